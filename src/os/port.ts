@@ -11,6 +11,7 @@ import type {Processes} from './parts/processes.ts';
 import type {RunningAs} from './parts/run-as.ts';
 import type {ArrayDisks} from './parts/array-disks.ts';
 import type {Watchdogs} from './parts/watchdog.ts';
+import type {Storage} from './parts/storage.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -28,4 +29,5 @@ export interface OperatingSystem {
   readonly machine: Machine;
   readonly network: Network;
   readonly watchdog: Watchdogs;
+  readonly storage: Storage;
 }

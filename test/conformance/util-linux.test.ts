@@ -4,8 +4,9 @@
  */
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {checkPassed} from '../../src/drivers/fs/commands.ts';
-import {mountAt, parseMountInfo} from '../../src/drivers/fs/mount-table.ts';
+import {storage} from '../../src/os/linux/storage.ts';
+import {parseMountInfo} from '../../src/os/linux/mounts.ts';
+import {mountAt} from '../../src/drivers/fs/mount-table.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {canMount, inNamespace, type Said} from './in-namespace.ts';
 
@@ -95,7 +96,11 @@ describe.skipIf(!canMount)('mount, umount and losetup', {timeout: 60_000}, () =>
     for (const [damage, code, passes] of cases) {
       const script = `cp disk d; { ${damage}; } >/dev/null 2>&1; e2fsck -p d`;
       const said = await inNamespace(folder.path, script);
-      expect([damage, said.code, checkPassed('ext4', said.code)]).toEqual([damage, code, passes]);
+      expect([damage, said.code, storage.checkPassed('ext4', said.code)]).toEqual([
+        damage,
+        code,
+        passes,
+      ]);
     }
   });
 });

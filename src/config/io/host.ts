@@ -4,10 +4,11 @@
  */
 
 import {constants} from 'node:fs';
-import {access, lstat, readFile, realpath, stat} from 'node:fs/promises';
+import {access, lstat, stat} from 'node:fs/promises';
 import {isKeyText, isSampleKey, keyFileBytesMax} from '../key-text.ts';
 import {executionFault} from '../../drivers/host/check-program.ts';
 import {ask} from '../../drivers/host/ask.ts';
+import {query} from '../../drivers/host/query.ts';
 import {system} from '../../os/system.ts';
 import type {HostFacts} from '../host-facts.ts';
 import {codeOf, isMissing, readBounded} from './bounded.ts';
@@ -63,7 +64,9 @@ export async function deviceFact(path: string): Promise<DeviceFact | undefined> 
     const found = await stat(path, {bigint: true});
     await access(path, constants.R_OK | constants.W_OK);
     if (found.isFile()) return {blockBytes: sectorBytes, bytes: Number(found.size)};
-    return found.isBlockDevice() ? await blockDevice(found.rdev) : undefined;
+    const {storage} = system;
+    const isRaw = storage.directFlag === null ? found.isCharacterDevice() : found.isBlockDevice();
+    return isRaw ? await storage.diskSize(path, found.rdev, query) : undefined;
   } catch (error) {
     if (isMissing(error)) return null;
     return ['EACCES', 'EPERM'].includes(codeOf(error)) ? null : undefined;
@@ -82,41 +85,6 @@ export async function watchdogFact(path: string): Promise<HostFacts['watchdog']>
     return {kind: 'device', isVirtual, driver, ...(identity === null ? {} : {identity})};
   } catch (error) {
     return isMissing(error) ? {kind: 'missing', isVirtual} : undefined;
-  }
-}
-
-/**
- * Returns a block device's size and block size. They are read from /sys, because opening the device
- * could hang. A partition has no block size in /sys, so that of its parent disk is used.
- */
-async function blockDevice(rdev: bigint): Promise<DeviceFact | undefined> {
-  const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & ~0xfffn);
-  const minor = (rdev & 0xffn) | ((rdev >> 12n) & ~0xffn);
-  const folder = `/sys/dev/block/${major}:${minor}`;
-  const sectors = await numberIn(`${folder}/size`);
-  const blockBytes =
-    (await numberIn(`${folder}/queue/logical_block_size`)) ??
-    (await numberIn(`${await realFolder(folder)}/../queue/logical_block_size`));
-  if (sectors === null || blockBytes === null) return undefined;
-  return {blockBytes, bytes: sectors * sectorBytes};
-}
-
-async function realFolder(path: string): Promise<string> {
-  try {
-    return await realpath(path);
-  } catch {
-    // The path does not exist in /sys. The caller will fail to read the size, and handles that.
-    return path;
-  }
-}
-
-async function numberIn(path: string): Promise<number | null> {
-  try {
-    const value = Number((await readFile(path, 'utf8')).trim());
-    return Number.isSafeInteger(value) && value >= 0 ? value : null;
-  } catch {
-    // The file is missing in /sys, so the device's size stays unknown and is not checked.
-    return null;
   }
 }
 

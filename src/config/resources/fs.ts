@@ -19,6 +19,7 @@ const fsTypes = [
   'ext4',
   'xfs',
   'btrfs',
+  'ufs',
   'zfs',
   'nfs',
   'nfs4',
@@ -71,8 +72,11 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   keys: fsKeys,
   read: readFs,
   thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
-  needs: ({fsType, owner}) => ({
-    programs: [...programsOf(fsType), ...(owner === undefined ? [] : ownerPrograms(owner))],
+  needs: ({fsType, owner}, {facts: {platform = 'linux'}}) => ({
+    programs: [
+      ...programsOf(fsType, platform),
+      ...(owner === undefined ? [] : ownerPrograms(owner)),
+    ],
   }),
   // Refuse btrfs and ZFS inside a container. The driver finds a mount in the mount table, and the
   // table of a container does not reliably identify these two types.
@@ -88,12 +92,14 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });
 
-function programsOf(fsType: FsType): readonly string[] {
+function programsOf(fsType: FsType, platform: string): readonly string[] {
+  if (platform !== 'linux' && fsType.startsWith('nfs')) return ['mount', 'umount'];
   const own: Partial<Readonly<Record<FsType, readonly string[]>>> = {
     ext2: ['e2fsck'],
     ext3: ['e2fsck'],
     ext4: ['e2fsck'],
     btrfs: ['btrfs'],
+    ufs: ['fsck'],
     auto: ['fsck'],
     zfs: ['zfs'],
     nfs: ['mount.nfs'],

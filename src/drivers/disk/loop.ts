@@ -6,7 +6,8 @@ import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf} from '../outcome.ts';
 import {answer} from '../verdict.ts';
-import {identify, loopsOver, type Loop} from '../fs/device-identity.ts';
+import {loopsOver, type Loop} from '../../os/linux/disk-facts.ts';
+import {identify} from '../fs/device-identity.ts';
 import {pathReady} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 

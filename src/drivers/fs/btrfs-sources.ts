@@ -1,16 +1,13 @@
 /**
  * Finds the mounts of a btrfs file system, given any one of its devices. The mount table alone is
  * not enough: it shows only one of the devices, and possibly under another name than the configured
- * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the devices are read from /sys, which
+ * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the devices come from the kernel, which
  * lists all of them while the file system is mounted.
  */
 
-import {readdir} from 'node:fs/promises';
-import {textOf} from '../host/text-of.ts';
+import {devicesBeside} from '../../os/linux/in-kernel.ts';
 import {identify} from './device-identity.ts';
 import type {Mount} from './mount-table.ts';
-
-const folder = '/sys/fs/btrfs';
 
 /**
  * Returns the device names under which a btrfs file system appears in the mount table. `numbers`
@@ -30,22 +27,4 @@ export async function btrfsSources(
     if (theirs.some((one) => devices.includes(one))) found.push(source);
   }
   return found;
-}
-
-/**
- * Finds the mounted btrfs file system that uses one of the given devices, and returns all devices
- * of that file system. Empty if there is no such file system. Devices are written as `MAJOR:MINOR`.
- */
-export async function devicesBeside(numbers: readonly string[]): Promise<readonly string[]> {
-  for (const id of await namesIn(folder)) {
-    const names = await namesIn(`${folder}/${id}/devices`);
-    const read = names.map((name) => textOf(`${folder}/${id}/devices/${name}/dev`));
-    const devices = (await Promise.all(read)).filter((one) => one !== null);
-    if (devices.some((one) => numbers.includes(one))) return devices;
-  }
-  return [];
-}
-
-function namesIn(path: string): Promise<readonly string[]> {
-  return readdir(path).catch((): string[] => []);
 }

@@ -3,8 +3,9 @@
  * mount that hangs.
  */
 
-import {lstat, readdir, readFile, realpath, stat} from 'node:fs/promises';
+import {lstat, realpath, stat} from 'node:fs/promises';
 import {drbdOfPath} from '../../kernel/drbd-path.ts';
+import {loopsOver} from '../../os/linux/disk-facts.ts';
 import {devicePath} from '../drbd/device-path.ts';
 import {inTime} from '../host/in-time.ts';
 
@@ -17,7 +18,7 @@ export interface Identity {
    * the loop devices that use it. Empty for anything else.
    */
   readonly numbers: readonly string[];
-  /** The loop devices that use the file, as /sys names them: `loop0`. */
+  /** The loop devices that use the file, as the kernel names them: `loop0`. */
   readonly loops: readonly string[];
   /** Other names that the mount table may have for the device. Absent if there are none. */
   readonly aliases?: readonly string[];
@@ -102,41 +103,4 @@ export function numbersOf(rdev: number): string {
   const major = ((wide >> 8n) & 0xfffn) | ((wide >> 32n) & ~0xfffn);
   const minor = (wide & 0xffn) | ((wide >> 12n) & ~0xffn);
   return `${major}:${minor}`;
-}
-
-export interface Loop {
-  readonly name: string;
-  readonly numbers: string;
-}
-
-/** The loop devices that use `file`. This only reads /sys, and opens no device. */
-export async function loopsOver(file: string): Promise<readonly Loop[]> {
-  const loops: Loop[] = [];
-  for (const name of await blockNames()) {
-    const backing = await textOf(`/sys/block/${name}/loop/backing_file`);
-    if (backing !== file) continue;
-    const numbers = await textOf(`/sys/block/${name}/dev`);
-    if (numbers !== null) loops.push({name, numbers});
-  }
-  return loops;
-}
-
-async function blockNames(): Promise<readonly string[]> {
-  try {
-    return (await readdir('/sys/block')).filter((name) => /^loop\d+$/.test(name));
-  } catch {
-    return []; // There is no /sys, so this is not Linux, and there are no loop devices.
-  }
-}
-
-/**
- * Returns the content of a file in /sys without its line end. Null if the file does not exist. For
- * example, a loop device that is not in use has no `backing_file`.
- */
-async function textOf(path: string): Promise<string | null> {
-  try {
-    return (await readFile(path, 'utf8')).replace(/\n$/, '');
-  } catch {
-    return null;
-  }
 }

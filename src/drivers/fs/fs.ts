@@ -8,12 +8,13 @@ import type {FsResource} from '../../config/resources/fs.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
+import {system} from '../../os/system.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
-import {checkCommand, checkPassed, mountCommand, unmountCommand} from './commands.ts';
+import {mountCommand, unmountCommand} from './commands.ts';
 import {presentPath, type Identity} from './device-identity.ts';
-import {diskAnswers} from './disk-answers.ts';
+import {diskAnswers} from '../../os/linux/disk-answers.ts';
 import {hasDevice, inspectMount, keyOf, type Kept, type Order, type Seen} from './inspect-mount.ts';
 import type {Mount} from './mount-table.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from './zfs-dataset.ts';
@@ -40,7 +41,7 @@ function describe(resource: FsResource, action: 'start' | 'stop'): readonly stri
   const {mountPoint, fsType, device} = resource;
   if (action === 'stop') return [commandLine(unmountCommand(mountPoint))];
   if (fsType === 'zfs') return describeDataset(resource);
-  const checking = checkCommand(fsType, device);
+  const checking = system.storage.checkCommand(fsType, device);
   return [
     ...(checking === null ? [] : [commandLine(checking)]),
     commandLine(mountCommand(resource, device, {loop: resource.options.includes('loop')})),
@@ -204,8 +205,11 @@ function deviceFault(resource: FsResource, identity: Identity | null): string | 
   if (fsType === 'bind') {
     return kind === 'folder' ? null : `${device} must be a folder for a bind mount`;
   }
-  if (kind === 'block' || kind === 'file') return null;
-  return `${device} is neither a block device nor an image file`;
+  const {diskKind, mountsImages} = system.storage;
+  if (kind === diskKind || (kind === 'file' && mountsImages)) return null;
+  return mountsImages
+    ? `${device} is neither a block device nor an image file`
+    : `${device} is not a ${diskKind} device`;
 }
 
 /**
@@ -254,11 +258,11 @@ async function makeInside(order: Order): Promise<string | null> {
  */
 async function check(order: Order, device: string): Promise<Untimed | null> {
   const {fsType} = order.resource;
-  const argv = checkCommand(fsType, device);
+  const argv = system.storage.checkCommand(fsType, device);
   if (argv === null) return null;
   const resource = {...order.resource, encap: false};
   const result = await call({...order, resource, action: 'start', argv});
-  if (result.kind === 'exited' && checkPassed(fsType, result.code)) return null;
+  if (result.kind === 'exited' && system.storage.checkPassed(fsType, result.code)) return null;
   // A file system check fails if the disk is write-protected. Accept this failure if the file
   // system is going to be mounted read-only.
   const isShut = /not permitted|read-only/i.test(result.stderr);

@@ -1,94 +1,18 @@
-/**
- * Finds the processes that use a mount. Such a process has its working directory, root directory,
- * program, an open file or a mapped file on the mounted file system. Only processes that see this
- * mount are checked: those of this host, or those of a container.
- *
- * Like fuser(1), this only reads links in /proc, and no file of the mount itself.
- */
+/** The processes that prevent an unmount. */
 
-import {readdir, readFile, readlink} from 'node:fs/promises';
-import {freebsdHolders} from './freebsd.ts';
-import type {Holder} from './holder.ts';
-import {isWithin} from './mount-table.ts';
+import type {Holder} from '../../os/parts/storage.ts';
+import {system} from '../../os/system.ts';
+import {query} from '../host/query.ts';
 
 /** Maximum number of processes that a message names. The others are only counted. */
 const namedMax = 8;
-/**
- * Maximum number of open files that are checked per process. A proxy may have a hundred thousand
- * open sockets.
- */
-const linksMax = 65_536;
 
-/**
- * Returns the processes that use the mount. On Linux, only one mount namespace is searched: that of
- * the process whose pid is `member`. The default, `self`, selects the daemon's own namespace.
- */
-export async function holdersOf(mountPoint: string, member = 'self'): Promise<readonly Holder[]> {
-  if (process.platform === 'freebsd') return freebsdHolders(mountPoint);
-  const theirs = await linkOf(`/proc/${member}/ns/mnt`);
-  // The process `member` has ended, so its mount namespace is unknown.
-  if (theirs === null) return [];
-  const holders: Holder[] = [];
-  for (const entry of await namesIn('/proc')) {
-    const pid = Number(entry);
-    if (!Number.isInteger(pid) || pid === process.pid) continue;
-    if ((await linkOf(`/proc/${pid}/ns/mnt`)) !== theirs) continue;
-    const how = await holdOf(pid, mountPoint);
-    if (how !== null) holders.push({pid, name: await nameOf(pid), how});
-  }
-  return holders;
+export function holdersOf(mountPoint: string, member = 'self'): Promise<readonly Holder[]> {
+  return system.storage.holders(mountPoint, member, query);
 }
 
 export function holdersText(holders: readonly Holder[]): string {
   const named = holders.slice(0, namedMax).map(({pid, name, how}) => `${pid} (${name}: ${how})`);
   const more = holders.length - named.length;
   return [...named, ...(more > 0 ? [`and ${more} more`] : [])].join(', ');
-}
-
-async function holdOf(pid: number, mountPoint: string): Promise<string | null> {
-  const holds = (path: string | null): boolean =>
-    path !== null && isWithin(path.replace(/ \(deleted\)$/, ''), mountPoint);
-  const links = {cwd: 'folder', root: 'root', exe: 'program'} as const;
-  for (const [link, how] of Object.entries(links)) {
-    if (holds(await linkOf(`/proc/${pid}/${link}`))) return how;
-  }
-  const files = await namesIn(`/proc/${pid}/fd`);
-  for (const fd of files.slice(0, linksMax)) {
-    if (holds(await linkOf(`/proc/${pid}/fd/${fd}`))) return 'file';
-  }
-  return (await mappedPaths(pid)).some(holds) ? 'mapped file' : null;
-}
-
-/** The paths of mapped files: the sixth column of /proc/PID/maps. */
-async function mappedPaths(pid: number): Promise<readonly string[]> {
-  try {
-    const text = await readFile(`/proc/${pid}/maps`, 'utf8');
-    return text.split('\n').flatMap((line) => /^(?:\S+\s+){5}(\/.*)$/.exec(line)?.[1] ?? []);
-  } catch {
-    return []; // The process has ended, or we may not read its data.
-  }
-}
-
-async function nameOf(pid: number): Promise<string> {
-  try {
-    return (await readFile(`/proc/${pid}/comm`, 'utf8')).trim();
-  } catch {
-    return 'ended';
-  }
-}
-
-async function namesIn(path: string): Promise<readonly string[]> {
-  try {
-    return await readdir(path);
-  } catch {
-    return []; // The process has ended meanwhile.
-  }
-}
-
-async function linkOf(path: string): Promise<string | null> {
-  try {
-    return await readlink(path);
-  } catch {
-    return null; // The process has ended, or it is a thread of the kernel.
-  }
 }

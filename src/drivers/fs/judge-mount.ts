@@ -65,13 +65,21 @@ function matcher(
   const {fsType, device} = resource;
   if (fsType === 'bind') {
     const bound = bindIdentity(mounts, identity?.path ?? device);
-    return (mount) => mount.root === bound?.root && mount.numbers === bound.numbers;
+    // A table without numbers, as that of FreeBSD, names the folder itself.
+    return (mount) =>
+      mount.numbers === ''
+        ? [device, identity?.path].includes(mount.source)
+        : mount.root === bound?.root && mount.numbers === bound.numbers;
   }
   // A file system of zfs-fuse has the type `fuse.zfs` in the mount table.
   if (fsType === 'zfs') {
     return (mount) => /^(?:fuse\.)?zfs$/.test(mount.fsType) && mount.source === device;
   }
-  if (fsType === 'tmpfs') return (mount) => mount.fsType === 'tmpfs' && mount.source === device;
+  if (fsType === 'tmpfs') {
+    // FreeBSD calls the source of each one `tmpfs`.
+    return ({fsType: type, source, numbers}) =>
+      type === 'tmpfs' && (source === device || (numbers === '' && source === 'tmpfs'));
+  }
   if (fsType === 'nfs' || fsType === 'nfs4') {
     const wanted = withoutSlash(device);
     return (mount) => /^nfs4?$/.test(mount.fsType) && withoutSlash(mount.source) === wanted;

@@ -1,63 +1,8 @@
-/**
- * Parses the text of a mount table (/proc/PID/mountinfo, see proc(5)), and finds mounts in it.
- * These functions never access a mounted file system, so they can not hang.
- */
+/** Finds mounts in a mount table. This never accesses a file system, so it can not hang. */
 
-export interface Mount {
-  /**
-   * `MAJOR:MINOR` of the file system. For btrfs, nfs and tmpfs this is not the number of a device.
-   */
-  readonly numbers: string;
-  /**
-   * The folder inside the file system whose content appears at the mount point. This is usually
-   * `/`. For a bind mount it can be another folder.
-   */
-  readonly root: string;
-  readonly mountPoint: string;
-  readonly fsType: string;
-  /** The source that was given to mount: a device, HOST:/PATH or any other word. */
-  readonly source: string;
-  /** True if this mount or its file system is read-only. */
-  readonly isReadOnly: boolean;
-  /** Set if the kernel says that it has shut the file system down, as newer versions of ext4 do. */
-  readonly isShutDown?: true;
-}
+import {isWithin, type Mount} from '../../os/parts/storage.ts';
 
-/** The mounts in the order of the mount table. A mount that covers another one comes after it. */
-export function parseMountInfo(text: string): readonly Mount[] {
-  return text.split('\n').flatMap((line) => mountOf(line) ?? []);
-}
-
-function mountOf(line: string): Mount | null {
-  const [left, right] = splitOnce(line, ' - ');
-  const [, , numbers, root, mountPoint, flags] = left.split(' ');
-  const [fsType, source, superFlags] = (right ?? '').split(' ');
-  if (numbers === undefined || root === undefined || mountPoint === undefined) return null;
-  if (fsType === undefined || source === undefined) return null;
-  const words = [...(flags ?? '').split(','), ...(superFlags ?? '').split(',')];
-  return {
-    numbers,
-    root: unescaped(root),
-    mountPoint: unescaped(mountPoint),
-    fsType,
-    source: unescaped(source),
-    // After an error, newer versions of ext4 add `emergency_ro` but still show `rw`.
-    isReadOnly: words.includes('ro') || words.includes('emergency_ro'),
-    ...(words.includes('shutdown') && {isShutDown: true}),
-  };
-}
-
-function splitOnce(text: string, separator: string): readonly [string, string?] {
-  const at = text.indexOf(separator);
-  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + separator.length)];
-}
-
-/** Decodes blanks, tabs, line ends and backslashes, which are written as `\040` and so on. */
-function unescaped(text: string): string {
-  return text.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCharCode(Number.parseInt(octal, 8)),
-  );
-}
+export {isWithin, type Mount};
 
 /**
  * Returns the mount that is visible at a path. If several mounts have this path, the last one in
@@ -86,10 +31,6 @@ export function mountsBelow(mounts: readonly Mount[], path: string): readonly st
     .map((mount) => mount.mountPoint)
     .filter((point) => point !== path && isWithin(point, path))
     .toReversed();
-}
-
-export function isWithin(path: string, folder: string): boolean {
-  return folder === '/' || path === folder || path.startsWith(`${folder}/`);
 }
 
 /**

@@ -7,7 +7,8 @@ import type {FsResource} from '../../config/resources/fs.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import type {DriverHost} from '../call.ts';
 import {containerPid} from '../container/first-process.ts';
-import {mountsOf, readMounts, type MountsRead} from './read-mounts.ts';
+import {mountsOf, rootOf} from '../../os/linux/mounts.ts';
+import {readMounts, type MountsRead} from './read-mounts.ts';
 
 export interface MountPlace {
   readonly mounts: () => Promise<MountsRead>;
@@ -17,7 +18,7 @@ export interface MountPlace {
    */
   readonly process: string;
   /**
-   * `/proc/PID/root` if the file system is mounted in a container. With this prefix, the host can
+   * The container's root folder, if the file system is mounted in one. With this prefix, the host can
    * read a path inside the container. Empty if the file system is mounted on this host.
    */
   readonly root: string;
@@ -38,5 +39,5 @@ export async function placeOf(order: {
   const pid = await containerPid(order);
   if (typeof pid === 'string') return pid;
   const process = String(pid);
-  return {mounts: () => mountsOf(process), process, root: `/proc/${process}/root`};
+  return {mounts: () => mountsOf(process), process, root: rootOf(process)};
 }

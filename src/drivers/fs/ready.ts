@@ -9,7 +9,7 @@ import {judgePath} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
-import {checkCommand} from './commands.ts';
+import {system} from '../../os/system.ts';
 import {identify, numbersOf, type Identity} from './device-identity.ts';
 import {hasDevice, identityOf} from './inspect-mount.ts';
 import {isOnDisk, judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
@@ -40,8 +40,11 @@ export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
 
 function toolsOf({fsType, device}: FsResource): readonly string[] {
   if (fsType === 'zfs') return ['zfs'];
-  const helper = fsType.startsWith('nfs') ? `mount.${fsType}` : checkCommand(fsType, device)?.[0];
-  return ['mount', 'umount', ...(helper === undefined ? [] : [helper])];
+  const {storage} = system;
+  const helper = fsType.startsWith('nfs')
+    ? storage.mountHelper(fsType)
+    : (storage.checkCommand(fsType, device)?.[0] ?? null);
+  return ['mount', 'umount', ...(helper === null ? [] : [helper])];
 }
 
 /**
@@ -74,7 +77,8 @@ async function sourceReady(asking: Asking<FsResource>, found: Identity | null): 
   if (fsType === 'tmpfs') return ready('it needs no device');
   if (!hasDevice(asking.resource)) return unmeasured(`the server of ${device} is not asked`);
   const isBind = fsType === 'bind';
-  const judged = judgePath(device, found ?? 'missing', isBind ? 'folder' : 'device or file');
+  const disk = system.storage.mountsImages ? 'device or file' : 'device';
+  const judged = judgePath(device, found ?? 'missing', isBind ? 'folder' : disk);
   const need = {path: device, ...(!isBind && {isDevice: true as const})};
   return onOwnStorage(asking, device) ?? unlessProvided(asking, judged, need);
 }

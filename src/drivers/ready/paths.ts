@@ -1,6 +1,6 @@
-/** Checks that a device, a file or a folder is there. It only asks stat(2) and /sys. */
+/** Checks that a device, a file or a folder is there. It only asks the kernel. */
 
-import {readFileSync} from 'node:fs';
+import {diskFault} from '../../os/linux/disk-facts.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {identify, type Identity, type IdentityRead} from '../fs/device-identity.ts';
 import {notReady, ready, statMs, unknown, type Asking} from './answers.ts';
@@ -28,25 +28,6 @@ export function judgePath(path: string, found: IdentityRead, sort: Sort): Readin
   if (found === 'hung') return unknown(`${path} is not responding to stat`);
   if (found === 'missing') return notReady(`${path}: no such ${sort}`);
   if (!sorts[sort].some((kind) => kind === found.kind)) return notReady(`${path} is not a ${sort}`);
-  const fault = found.kind === 'block' ? diskFault(found) : null;
+  const fault = found.kind === 'block' ? diskFault(found.numbers[0] ?? '') : null;
   return fault === null ? ready(`${path} is there`) : notReady(`${path} ${fault}`);
-}
-
-/** The name of a disk stays for a while, or for good, after the kernel has lost the disk. */
-function diskFault({numbers: [numbers = '']}: Identity): string | null {
-  if (kernelValue(`${numbers}/size`) === '0') return 'has the size 0';
-  const state = scsiDisk.test(numbers) ? kernelValue(`${numbers}/device/state`) : null;
-  return state?.endsWith('offline') === true ? `is ${state}` : null;
-}
-
-/** The major numbers of the driver sd. */
-const scsiDisk = /^(?:8|6[5-9]|7[01]|12[89]|13[0-5]):/;
-
-/** The kernel has these values in memory. To hand the read to a thread costs ten times as much. */
-function kernelValue(name: string): string | null {
-  try {
-    return readFileSync(`/sys/dev/block/${name}`, 'utf8').trim();
-  } catch {
-    return null; // This is not Linux, or the device is a partition.
-  }
 }

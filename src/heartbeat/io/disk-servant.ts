@@ -9,6 +9,7 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
+import {system} from '../../os/system.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 
@@ -141,7 +142,7 @@ function readRange(open: OpenDevice, range: SlotRange): Buffer {
 }
 
 function openDevice(): OpenDevice {
-  const direct = process.platform === 'linux' ? constants.O_DIRECT : 0;
+  const direct = system.storage.directFlag ?? 0;
   const flags = constants.O_RDWR | (constants.O_DSYNC ?? constants.O_SYNC);
   let note: string | null = null;
   let fd: number;
@@ -157,7 +158,11 @@ function openDevice(): OpenDevice {
   try {
     const stat = fstatSync(fd);
     const isFile = stat.isFile();
-    const isDevice = stat.isBlockDevice() || (direct === 0 && stat.isCharacterDevice());
+    if (direct === 0 && stat.isBlockDevice())
+      throw new DiskFailure('reads of a block device are cached: use the device in /dev/rdsk');
+    if (direct === 0 && isFile)
+      note = `${system.title} caches this file, so only daemons on the same machine can share it`;
+    const isDevice = direct === 0 ? stat.isCharacterDevice() : stat.isBlockDevice();
     if (!isFile && !isDevice) throw new DiskFailure('the path is not a disk or a regular file');
     if (note !== null && !isFile)
       throw new DiskFailure('the device does not support direct I/O (O_DIRECT)');

@@ -8,6 +8,7 @@ import {zfs} from './zfs.ts';
 import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {watchdog} from './watchdog.ts';
+import {storage} from './mounts.ts';
 
 export const illumos: OperatingSystem = {
   name: 'illumos',
@@ -20,4 +21,5 @@ export const illumos: OperatingSystem = {
   machine,
   network,
   watchdog,
+  storage,
 };

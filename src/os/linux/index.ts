@@ -8,6 +8,7 @@ import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {arrayDisks} from './array-disks.ts';
 import {watchdog} from './watchdog.ts';
+import {storage} from './storage.ts';
 
 export const linux: OperatingSystem = {
   name: 'linux',
@@ -16,8 +17,15 @@ export const linux: OperatingSystem = {
   processes,
   runningAs,
   arrayDisks,
-  lacks: [],
   machine,
   network,
   watchdog,
+  lacks: [
+    {
+      types: ['fs'],
+      when: {key: 'type', field: 'fsType', values: ['ufs']},
+      reason: 'it can not check UFS, or safely write to it',
+    },
+  ],
+  storage,
 };

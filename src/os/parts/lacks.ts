@@ -4,6 +4,22 @@ import type {Lack} from '../../kernel/lack.ts';
 
 export const onlyOnLinux: readonly Lack[] = [
   {
+    types: ['disk.md', 'disk.vg', 'disk.lv', 'disk.loop', 'disk.crypt', 'sync.btrfs'],
+    reason: 'only Linux has this kind of storage',
+    hint: 'Use a ZFS pool, or UFS on a disk.',
+  },
+  {
+    types: ['fs'],
+    when: {key: 'type', field: 'fsType', values: ['ext2', 'ext3', 'ext4', 'xfs', 'btrfs']},
+    reason: 'ha mounts this file system only on Linux',
+    hint: 'Write type = ufs or type = zfs.',
+  },
+  {
+    types: ['share.nfs'],
+    reason: 'ha exports folders only with exportfs of Linux',
+    hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
+  },
+  {
     types: ['container.lxc', 'container.image', 'task.container', 'ip.netns'],
     reason: 'containers need the namespaces of Linux',
   },

@@ -2,6 +2,7 @@ import {describe, expect, it} from 'vitest';
 import type {FsResource} from '../../../src/config/resources/fs.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {Identity} from '../../../src/drivers/fs/device-identity.ts';
+import {parseMountInfo} from '../../../src/os/linux/mounts.ts';
 import {numbersOf} from '../../../src/drivers/fs/device-identity.ts';
 import {judgeMount, subvolumesBeside} from '../../../src/drivers/fs/judge-mount.ts';
 import {
@@ -9,7 +10,6 @@ import {
   mountAround,
   mountAt,
   mountsBelow,
-  parseMountInfo,
 } from '../../../src/drivers/fs/mount-table.ts';
 import {resourceId} from '../../../src/kernel/ids.ts';
 

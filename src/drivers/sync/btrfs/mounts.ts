@@ -1,6 +1,7 @@
 /** Finds the mount points of a btrfs file system on a node, by the file system's label. */
 
-import {parseMountInfo, type Mount} from '../../fs/mount-table.ts';
+import {parseMountInfo} from '../../../os/linux/mounts.ts';
+import type {Mount} from '../../fs/mount-table.ts';
 import {sentence} from '../../outcome.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
 

@@ -4,9 +4,11 @@
  * write to it. /sys has a folder for the file system as long as it is used.
  */
 
-import {access, readlink} from 'node:fs/promises';
+import {access, readdir, readlink} from 'node:fs/promises';
 import {basename} from 'node:path';
-import {devicesBeside} from './btrfs-sources.ts';
+import {textOf} from './disk-facts.ts';
+
+const folder = '/sys/fs/btrfs';
 
 /**
  * The file system types that have a folder `/sys/fs/TYPE/DEVICE` as long as the kernel uses the
@@ -41,4 +43,22 @@ function isThere(path: string): Promise<boolean> {
     () => true,
     () => false,
   );
+}
+
+/**
+ * Finds the mounted btrfs file system that uses one of the given devices, and returns all devices
+ * of that file system. Empty if there is no such file system. Devices are written as `MAJOR:MINOR`.
+ */
+export async function devicesBeside(numbers: readonly string[]): Promise<readonly string[]> {
+  for (const id of await namesIn(folder)) {
+    const names = await namesIn(`${folder}/${id}/devices`);
+    const read = names.map((name) => textOf(`${folder}/${id}/devices/${name}/dev`));
+    const devices = (await Promise.all(read)).filter((one) => one !== null);
+    if (devices.some((one) => numbers.includes(one))) return devices;
+  }
+  return [];
+}
+
+function namesIn(path: string): Promise<readonly string[]> {
+  return readdir(path).catch((): string[] => []);
 }

@@ -1,0 +1,14 @@
+/** Runs the programs with which the operating system is asked about disks and mounts. */
+
+import {listBytesMax} from '../../kernel/limits.ts';
+import type {Query} from '../../os/parts/storage.ts';
+import {run} from './run.ts';
+
+/** Usually they answer at once, unless a file system hangs. */
+const deadlineMs = 5_000;
+
+export const query: Query = async (argv) => {
+  const {kind, code, stdout, fault} = await run({argv, deadlineMs, outputBytesMax: listBytesMax});
+  if (kind === 'exited' && code === 0) return {stdout, fault: ''};
+  return {stdout, fault: fault || (kind === 'exited' ? `exit code ${code}` : kind)};
+};
