@@ -1,7 +1,7 @@
 /**
  * Finds the mounts of a btrfs file system, given any one of its devices. The mount table alone is
  * not enough: it shows only one of the devices, and possibly under another name than the configured
- * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the devices come from the kernel, which
+ * one (`/dev/mapper/vg1-data` instead of `/dev/vg1/data`). So the devices are asked of Linux, which
  * lists all of them while the file system is mounted.
  */
 

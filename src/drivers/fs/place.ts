@@ -18,7 +18,7 @@ export interface MountPlace {
    */
   readonly process: string;
   /**
-   * The container's root folder, if the file system is mounted in one. With this prefix, the host can
+   * The root folder of the container that has the mount. With this prefix, the host can
    * read a path inside the container. Empty if the file system is mounted on this host.
    */
   readonly root: string;
