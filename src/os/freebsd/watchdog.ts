@@ -71,7 +71,13 @@ export async function arm(
     earlyMs: Math.ceil(timeoutMs - msOf(power) * 0.8),
     feed: () => send(pat, active | power),
     shorten: () => send(pat, active | oneSecond),
-    release: () => send(pat, 0).finally(close),
+    async release() {
+      try {
+        await send(pat, 0);
+      } finally {
+        await close();
+      }
+    },
     abandon: () => void close().catch(() => undefined),
   };
 }
