@@ -3,6 +3,7 @@
 import {formatAge, formatDuration} from './duration.ts';
 import type {NodeName} from './ids.ts';
 import type {CopyOrigin, Readiness} from './readiness.ts';
+import {formatBytes} from './size.ts';
 
 /** The latest run of a service. A start that has failed is no run. */
 export interface LastRun {
@@ -82,14 +83,9 @@ const from = (writer: string | null): string => (writer === null ? '' : ` from $
 /** Null if nothing is lacking, or if the amount is not known. */
 export function lackText(lacks: CopyOrigin['lacks']): string | null {
   const {bytes = 0, ms = 0} = lacks ?? {};
-  const parts = [...(bytes > 0 ? [sizeText(bytes)] : []), ...(ms > 0 ? [formatAge(ms)] : [])];
+  const parts = [
+    ...(bytes > 0 ? [formatBytes(bytes, 1_000)] : []),
+    ...(ms > 0 ? [formatAge(ms)] : []),
+  ];
   return parts.length === 0 ? null : parts.join(' and ');
-}
-
-const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
-
-function sizeText(bytes: number): string {
-  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  const count = bytes / 1_000 ** power;
-  return `${power === 0 || count >= 100 ? Math.round(count) : count.toFixed(1)} ${units[power]}`;
 }

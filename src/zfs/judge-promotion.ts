@@ -5,7 +5,7 @@
  */
 
 import {formatAge} from '../kernel/duration.ts';
-import {formatBytes} from './send-progress.ts';
+import {formatBytes} from '../kernel/size.ts';
 
 export interface PromotionFacts {
   /** The service, and the node on which it would start. */

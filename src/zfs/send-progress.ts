@@ -5,6 +5,7 @@
 
 import {formatAge} from '../kernel/duration.ts';
 import type {Progress} from '../kernel/progress.ts';
+import {formatBytes} from '../kernel/size.ts';
 
 /**
  * `zfs send -v -P` first prints header lines (`full`, `incremental`, and `size` with the estimated
@@ -89,13 +90,4 @@ export function complaintsOf(text: string): string {
     .split('\n')
     .filter((line) => !noise.test(line))
     .join('\n');
-}
-
-const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-
-/** Formats a number of bytes, for example `2.6 GiB`. */
-export function formatBytes(bytes: number): string {
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  const count = bytes / 1_024 ** power;
-  return `${power === 0 || count >= 100 ? Math.round(count) : count.toFixed(1)} ${units[power]}`;
 }

@@ -1,7 +1,8 @@
 /** What `zfs send -v -P` says while it sends, and that nothing of it is taken for a complaint. */
 
 import {expect, test} from 'vitest';
-import {complaintsOf, formatBytes, sendProgress} from '../../src/zfs/send-progress.ts';
+import {formatBytes} from '../../src/kernel/size.ts';
+import {complaintsOf, sendProgress} from '../../src/zfs/send-progress.ts';
 
 const begin =
   'incremental\ta\ttank/a@b\t1048576\nincremental\tb\ttank/a@c\t1048576\nsize\t2097152\n';
