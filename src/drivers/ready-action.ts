@@ -68,11 +68,19 @@ async function ask(order: Order): Promise<Readiness> {
   return judge(argv[0] ?? '', result, order.context.deadlineMs);
 }
 
+/** Text in another encoding has a few bytes that are no UTF-8, but no NUL. */
+function isBinary(output: string): boolean {
+  return output.includes('\0') || output.split('\uFFFD').length - 1 > output.length / 4;
+}
+
 function judge(program: string, result: RunResult, deadlineMs: number): Readiness {
   const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
   if (word === undefined) return {word: 'unknown', detail: sentence({program, result, deadlineMs})};
   const {fields, rest} = readCopyLine(result.stdout);
-  const said = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  const line = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  const said = isBinary(rest)
+    ? `${program}: exit code ${result.code}, with output that is no text`
+    : line;
   if (fields !== null) return withOrigin({word, detail: said}, fields);
   return {word, detail: said || `${program}: exit code ${result.code}`};
 }

@@ -50,6 +50,15 @@ describe('the action ready', () => {
     expect(found).toEqual({word: 'unknown', detail: expect.stringContaining(reason)});
   });
 
+  test.each([
+    [String.raw`\177ELF\0\1`, 'no text'],
+    [String.raw`\377\376\375a`, 'no text'],
+    [String.raw`Ger\344t fehlt`, 't fehlt'],
+  ])('shows the output %s as "%s"', async (bytes, shown) => {
+    const found = await ask(await asking(`printf '${bytes}'; exit 1`));
+    expect(found).toEqual({word: 'not-ready', detail: expect.stringContaining(shown)});
+  });
+
   test('is not asked of a script on the unmounted disk of the service', async () => {
     const script = `${folder.path}/bin/app`;
     const app = appResource({start: [script, 'start'], readyCommand: [script, 'ready']});
