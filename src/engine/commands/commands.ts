@@ -340,7 +340,9 @@ function clear(
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
   markDirty(engine, service);
   persistChanged(engine, service);
-  reply(engine, asked.id, answer(exitCodes.done, `${name} is ${service.state}`));
+  const runner = runnerOf(engine, service) ?? engine.node;
+  const where = runner === engine.node ? '' : ` on ${engine.node}, and runs on ${runner}`;
+  reply(engine, asked.id, answer(exitCodes.done, `${name} is ${service.state}${where}`));
 }
 
 /**
