@@ -3,7 +3,7 @@
  * gives the first web server to its first client, which is another one.
  */
 
-import {writeFileSync} from 'node:fs';
+import {rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {siteIn, startAt} from '../emulators/hypervisors/site.ts';
@@ -36,6 +36,7 @@ recipeTest('haproxy', {
     await siteIn(cluster, '10.50.0.254');
     for (const address of ['10.50.0.21', '10.50.0.22']) await startWebServer(cluster, address);
   },
+  whileAllOff: () => rmSync(first, {force: true}),
   prepare: ['sh', '-ec', otherClient],
   write: () => ['sh', '-ec', visit, 'sh', first],
 });

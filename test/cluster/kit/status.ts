@@ -37,7 +37,7 @@ export interface StatusJson {
         readonly incarnation: number;
         readonly drained: boolean;
         readonly heardAgeMs: number | null;
-        readonly fence?: {readonly seenOn?: boolean | null} | null;
+        readonly fence?: {readonly state: string; readonly seenOn?: boolean | null} | null;
       }
     >
   >;

@@ -66,7 +66,7 @@ function script(path: string, lines: readonly string[]): readonly string[] {
 export const freebsdBoot = ({disks = ['ada1'], driver = 'em'}: Hardware = {}): string[] => [
   '[ -e /etc/rc.subr ] || {',
   // The smallest size that ZFS accepts.
-  ...disks.map((disk) => `truncate -s 64M /run/vda/${disk}`),
+  ...disks.map((disk) => `fallocate -l 64M /run/vda/${disk}`),
   ...firstBoot,
   '}',
   ...disks.map((disk) => `ln -s /run/vda/${disk} /dev/${disk}`),

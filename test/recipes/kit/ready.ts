@@ -20,3 +20,12 @@ export function untilReady(machines: readonly Machine[], service: string): Promi
     readyMs,
   );
 }
+
+/** Waits until `active` has noticed that `other` is off. A fencing would hit it during its boot. */
+export async function untilMissed(active: Machine, other: Machine): Promise<void> {
+  const isSettled = async (): Promise<boolean> => {
+    const {state, fence} = (await askStatus(active.node)).nodes[other.name]!;
+    return state !== 'alive' && state !== 'degraded' && fence?.state !== 'pending';
+  };
+  await waitFor(`${active.name} has dealt with the loss of ${other.name}`, isSettled, readyMs);
+}

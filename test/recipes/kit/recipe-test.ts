@@ -14,7 +14,7 @@ import {packagesOf} from './bare.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
 import {Machine, type Disks} from './machine.ts';
-import {readyMs, untilReady} from './ready.ts';
+import {readyMs, untilMissed, untilReady} from './ready.ts';
 import {typeBlocks} from './type-blocks.ts';
 
 export interface Recipe extends Traffic {
@@ -30,6 +30,8 @@ export interface Recipe extends Traffic {
   readonly packages?: readonly string[];
   /** Lines of sh on the active machine: they need room, and leave an absent copy far behind. */
   readonly churn?: string;
+  /** Called while no machine is on, for a service that keeps something in memory only. */
+  readonly whileAllOff?: () => void;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
   /** Further assertions at the end. */
@@ -134,7 +136,7 @@ class Play {
 
   /** After each event the service must be back by itself, be ready to move, and have all writes. */
   async #liveOn(client: Client): Promise<void> {
-    const {service, churn = ':'} = this.#recipe;
+    const {service, churn = ':', whileAllOff} = this.#recipe;
     const events: Record<string, (active: Machine, other: Machine) => Promise<unknown>> = {
       'the service goes back': async (active, other) => {
         await active.type(`ha switch ${service}`);
@@ -153,10 +155,12 @@ class Play {
           await client.served();
           await shutDown(machine);
         }
+        whileAllOff?.();
         await Promise.all([active.powerOn(), other.powerOn()]);
       },
       'both lose their power': async (active, other) => {
         await Promise.all([active.powerOff(), other.powerOff()]);
+        whileAllOff?.();
         await Promise.all([active.powerOn(), other.powerOn()]);
       },
       'the disk of the active machine fills': async (active) => {
@@ -169,6 +173,7 @@ class Play {
         await other.powerOff();
         await client.served();
         await active.type(churn);
+        await untilMissed(active, other);
         await other.powerOn();
         await this.#crash(client);
       },
