@@ -52,6 +52,7 @@ import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
 import type {Copies} from './sync/copies.ts';
 import {createCopies} from './sync/create.ts';
+import {tryTransfers} from './sync/try-transfers.ts';
 import {ConfFiles, type ConfFilesPorts} from './config-files/conf-files.ts';
 import {createTasks} from './tasks/create-tasks.ts';
 import type {Tasks} from './tasks/tasks.ts';
@@ -299,6 +300,8 @@ export class Daemon {
       service: (name) => this.#services.known.get(name),
       useConfig: (digest) => this.#files.use(digest),
       adopt: (effect) => this.#services.adopt(effect),
+      tryTransfers: (asked) =>
+        void tryTransfers(this.#copies.data(), asked, (input) => this.#loop.give(input)),
       give: (input) => this.#loop.give(input),
       drain: () => this.#loop.drain(this.#release),
       exit: (code) => void this.#shutdown.end(code),

@@ -38,6 +38,7 @@ import {yieldAdopted} from './service/removed.ts';
 import {followFolders} from './service/renamed.ts';
 import {onReadyResult} from './readiness/ask.ts';
 import {tendProofs} from './readiness/proofs.ts';
+import {onTransfers} from './commands/prepare-move.ts';
 import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
 import type {Rights} from '../ownership/rights.ts';
 import {lookAt, serviceDueMs} from './turn/decide-service.ts';
@@ -98,6 +99,8 @@ function handle(engine: Engine, input: Input): void {
       return onProbeResult(engine, input);
     case 'ready-result':
       return onReadyResult(engine, input);
+    case 'transfers':
+      return onTransfers(engine, input);
     case 'peer-checks':
       return onPeerChecks(engine, input);
     case 'leftover':

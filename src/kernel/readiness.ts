@@ -50,6 +50,11 @@ export interface AgedCheck extends Check {
   readonly isProof?: true;
 }
 
+/** The transfers that the active node tries before a planned move. `faults` is set at their end. */
+export type Transfers =
+  | {readonly progress: string}
+  | {readonly faults: readonly {readonly node: string; readonly text: string}[]};
+
 /** False for a check that only a takeover depends on. */
 export function holdsMove({isProof, isMendedByMove}: AgedCheck): boolean {
   return isProof !== true && isMendedByMove !== true;

@@ -78,6 +78,8 @@ export class SimShell {
       }
       case 'check-ready':
         return this.#checkReady(effect);
+      case 'try-transfers':
+        return this.#tryTransfers(effect.service);
       case 'run-plan': {
         const {plan} = effect;
         const service = this.#process.service(plan.service);
@@ -125,6 +127,11 @@ export class SimShell {
   #checkReady(effect: OutwardEffect & {type: 'check-ready'}): void {
     const service = this.#process.service(effect.service);
     if (service !== undefined) this.runner.checkReady({...effect, service});
+  }
+
+  /** Scheduled transfers are not simulated. */
+  #tryTransfers(service: ServiceName): void {
+    this.#process.later(0, () => this.#process.give({type: 'transfers', service, faults: []}));
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
@@ -198,6 +205,7 @@ export class SimShell {
       case 'ask-arbiter':
       case 'probe':
       case 'check-ready':
+      case 'try-transfers':
       case 'drain':
       case 'adopt':
       case 'open-beside':

@@ -45,6 +45,10 @@ describe.skipIf(!isHere)('a service on copies of folders', () => {
     await pair.untilState('node2', 'STARTED');
     expect(await files('node1')).toBe('a mine');
     expect((await pair.ha('node2', 'status', '--json')).stdout).toContain('COPY_REFUSED');
+    // Now that is known, so the next try stops nothing.
+    const again = await pair.ha('node2', 'switch', 'web', '--to', 'node1');
+    expect(again.code).not.toBe(exitCodes.done);
+    expect(again.stdout + again.stderr).toContain('transfers fail');
     await pair.must('node2', 'sync', 'resync', 'web', '--rid', 'sync#1', '--force');
     expect(await files('node1')).toBe('a b');
 

@@ -197,6 +197,27 @@ describe.each(moves)('$verb', (command) => {
     expect(one.state()).toBe('STOPPING');
   });
 
+  it.each([true, false])('tries a transfer first; it fails: %s', (fails) => {
+    const desks = pair();
+    const [one] = desks;
+    const [service] = one.engine.services;
+    const [script] = service!.config.resources;
+    const copy = {...script, rid: 'sync#1', type: 'task.rsync', disabled: true};
+    Object.assign(service!, {config: {...service!.config, resources: [script, copy]}});
+    one.command(command);
+    expect(one.effects).toContainEqual({type: 'try-transfers', service: web, nodes: [node2]});
+    one.give({type: 'transfers', service: web, progress: '40 %'});
+    run(desks, 90_000);
+    expect(one.effects).toContainEqual(expect.objectContaining({text: naming('40 %')}));
+    expect(replies(one)).toEqual([]);
+    const faults = [{node: fails ? node2 : 'node3', text: 'no login'}];
+    one.give({type: 'transfers', service: web, faults});
+    run(desks, 1_500);
+    expect(one.state()).toBe(fails ? 'STARTED' : 'STOPPING');
+    expect(replies(one)).toMatchObject(fails ? [{text: naming('node2', 'no login')}] : []);
+    expect(service!.ready.transfers).toBeNull();
+  });
+
   it('gives up on a copy that makes no progress', () => {
     const desks = pair();
     desks[1].ready = {word: 'behind', detail: ''};

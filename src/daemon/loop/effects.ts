@@ -58,6 +58,7 @@ export interface EffectPorts {
    */
   service(name: ServiceName): ServiceConfig | undefined;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
+  tryTransfers(effect: Extract<Effect, {readonly type: 'try-transfers'}>): void;
   useConfig(digest: string): void;
   give(input: Input): void;
   drain(): void;
@@ -106,6 +107,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return probe(effect, ports);
     case 'check-ready':
       return checkReady(effect, ports);
+    case 'try-transfers':
+      return ports.tryTransfers(effect);
     case 'run-plan':
       return runPlan(effect.plan, ports);
     case 'abort-plan':
@@ -192,6 +195,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'ask-arbiter':
     case 'probe':
     case 'check-ready':
+    case 'try-transfers':
     case 'drain':
     case 'notice':
     case 'progress':
@@ -223,20 +227,21 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'check-ready':
       ports.give({type: 'ready-result', service: effect.service, checks: []});
       return;
+    case 'try-transfers': {
+      const faults = effect.nodes.map((node) => ({node, text: why}));
+      ports.give({type: 'transfers', service: effect.service, faults});
+      return;
+    }
     case 'fence': {
       const report = {off: false, level: null, detail: why, durationMs: 0};
       ports.give({type: 'fence-result', node: effect.node, attempt: effect.attempt, report});
       return;
     }
-    case 'look-power':
-      ports.give({
-        type: 'power',
-        node: effect.node,
-        attempt: effect.attempt,
-        state: 'unknown',
-        detail: why,
-      });
+    case 'look-power': {
+      const {node} = effect;
+      ports.give({type: 'power', node, attempt: effect.attempt, state: 'unknown', detail: why});
       return;
+    }
     case 'drain':
       ports.give({type: 'drained'});
       return;

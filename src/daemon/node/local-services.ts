@@ -28,7 +28,7 @@ export interface LocalServicesPorts {
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
   readonly engine: () => Engine | null;
-  readonly copies: () => Pick<Copies, 'hostIds' | 'folders' | 'lastRun'>;
+  readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun'>;
   readonly give: (input: Input) => boolean;
   readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
 }
@@ -67,7 +67,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     actions,
     findArray: arrayIn(config),
     hostIds: () => copies().hostIds().others,
-    folders: () => copies().folders(),
+    folders: () => copies().data(),
     lastRun: (service) => copies().lastRun(service),
     relabelled: () => {
       labels = null;

@@ -224,8 +224,8 @@ export class Copies {
     return this.#timetable.views();
   }
 
-  /** The part that moves copied folders with their service. */
-  folders(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready'> {
+  /** The part that moves copied data with its service. */
+  data(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready' | 'all' | 'run' | 'views'> {
     return this.#data;
   }
 

@@ -4,6 +4,7 @@
  * is refused there if no node is ready.
  */
 
+import {isDataCopy} from '../../config/resources/table.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
@@ -13,7 +14,7 @@ import {answer, cause, notice} from '../state/emit.ts';
 import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../state/state.ts';
-import type {Answer} from '../state/types.ts';
+import type {Answer, Input} from '../state/types.ts';
 
 /** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */
 const stillMsMax = 60_000;
@@ -35,7 +36,24 @@ export function prepare(engine: Engine, move: Move): boolean {
     {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
   ];
   askOthers(engine);
+  for (const service of servicesOf(engine, move)) tryTransfers(engine, service, move);
   return true;
+}
+
+/** The last transfer follows the stop. Only this node knows whether transfers work at all. */
+function tryTransfers(engine: Engine, service: ServiceRuntime, move: Move): void {
+  const {ready, config} = service;
+  if (ready.transfers !== null || !config.resources.some(isDataCopy)) return;
+  ready.transfers = {
+    progress: 'a transfer runs first, because the last one has failed or is too old',
+  };
+  const nodes = candidates(engine, service, move).map(({name}) => name);
+  engine.out.push({type: 'try-transfers', service: config.name, nodes});
+}
+
+export function onTransfers(engine: Engine, news: Input & {readonly type: 'transfers'}): void {
+  const ready = engine.byName.get(news.service)?.ready;
+  if (ready !== undefined) ready.transfers = ready.asks || 'progress' in news ? news : null;
 }
 
 /** Removes and returns the moves that have waited enough. Carry them out, then `askOthers`. */
@@ -52,6 +70,7 @@ export function askOthers(engine: Engine): void {
   for (const service of engine.services) {
     if (service.ready.asks === asked.has(service)) continue;
     service.ready.asks = asked.has(service);
+    if ('faults' in (service.ready.transfers ?? {})) service.ready.transfers = null;
     markDirty(engine, service);
   }
 }
@@ -106,6 +125,11 @@ interface Wait {
 /** Null if the first node that may become ready is ready now, or if none will be. */
 function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wait | null {
   const {name} = service.config;
+  const {transfers} = service.ready;
+  const isLong = engine.nowMs - move.sinceMs >= reasonMsMax;
+  if (transfers !== null && 'progress' in transfers) {
+    return {text: `${name} waits: ${transfers.progress}`, stillMsMax: waitMsMax, isShown: isLong};
+  }
   let later: Wait | null = null;
   for (const peer of candidates(engine, service, move)) {
     const claim = service.ready.heard.get(peer.name)?.claim;
@@ -114,7 +138,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
     const found = unreadyOn(engine, service, peer.name);
     if (isStopped && !claim.isFresh) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
-      return {text, stillMsMax, isShown: engine.nowMs - move.sinceMs >= reasonMsMax};
+      return {text, stillMsMax, isShown: isLong};
     }
     if (found === null && !lacksCopy(service)) return null;
     if (found === null || found.word === 'behind') {

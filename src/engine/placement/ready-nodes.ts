@@ -56,11 +56,17 @@ export function unreadyOn(
   {ready}: ServiceRuntime,
   node: NodeName,
 ): Unready | null {
+  const {transfers, asks} = ready;
+  if (asks && transfers !== null) {
+    if ('progress' in transfers) return {word: 'behind', detail: transfers.progress};
+    const fault = transfers.faults.find((one) => one.node === node);
+    if (fault !== undefined) return {word: 'not-ready', detail: fault.text};
+  }
   const heard = ready.heard.get(node);
   if (heard === undefined) return null;
   const {word, isFresh} = heard.claim;
   if (word === 'ready') {
-    return ready.asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
+    return asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
   }
   const why = weakestOf(heardChecks(heard, nowMs).filter(holdsMove));
   return {word, detail: why === null ? null : `${why.about}: ${why.detail}`};

@@ -2,7 +2,7 @@
 
 import type {NodeName, ResourceId} from '../../kernel/ids.ts';
 import {holdsMove, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
-import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
+import type {AgedCheck, Check, ReadyClaim, Transfers} from '../../kernel/readiness.ts';
 
 export interface ReadyRuntime {
   /** The last answer of each resource since the last start or stop. */
@@ -23,6 +23,8 @@ export interface ReadyRuntime {
   wantedMs: number | null;
   /** True while this node asks the others for a new check. */
   asks: boolean;
+  /** Null unless a planned move waits, and the service has scheduled copies. */
+  transfers: Transfers | null;
   /** What our heartbeats say. */
   told: ReadyClaim;
   /** What each other node said last. A node that does not check has no entry. */
@@ -69,6 +71,7 @@ export function createReady(): ReadyRuntime {
     beganMs: -Infinity,
     wantedMs: null,
     asks: false,
+    transfers: null,
     told: readyClaimOf(1),
     heard: new Map(),
   };

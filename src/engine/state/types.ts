@@ -18,7 +18,7 @@ import type {
 import type {GuardOrder, GuardReport} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
-import type {AgedCheck, Check} from '../../kernel/readiness.ts';
+import type {AgedCheck, Check, Transfers} from '../../kernel/readiness.ts';
 import type {Selection} from '../../kernel/selection.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
@@ -158,6 +158,8 @@ export type Input =
       readonly service: ServiceName;
       readonly checks: readonly Check[];
     }
+  /** The response to `try-transfers`: its progress, and at last `faults`. */
+  | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
   /**
    * The checks behind what `node` says in its heartbeats. They only supply words, and decide
    * nothing.
@@ -301,6 +303,12 @@ export type Effect =
       readonly sequence: number;
     }
   | {readonly type: 'probe'; readonly service: ServiceName; readonly alone?: true}
+  /** Repeats each scheduled transfer to `nodes` that has failed or is late, before a move. */
+  | {
+      readonly type: 'try-transfers';
+      readonly service: ServiceName;
+      readonly nodes: readonly NodeName[];
+    }
   /** Asks the resources whether they could start. The result is the input `ready-result`. */
   | {
       readonly type: 'check-ready';
