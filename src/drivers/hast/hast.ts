@@ -14,6 +14,7 @@ import type {HastDisk} from '../../config/resources/disk-hast.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {listBytesMax} from '../../kernel/limits.ts';
+import {Places} from '../../kernel/places.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {lastRunOf} from '../copy-origin.ts';
 import {refused, sentence, timed, type Untimed} from '../outcome.ts';
@@ -32,6 +33,8 @@ import {usersOf} from './device-users.ts';
  */
 const pauseMsMin = 10;
 const pauseMsMax = 200;
+/** hastd queues only 8 connections (sbin/hastd/proto_uds.c), and an operator needs some too. */
+const callsMax = 4;
 
 /** What the daemon remembers about the replicas, because hastd does not report it. */
 interface Memory {
@@ -44,11 +47,13 @@ export function createHastDriver(host: DriverHost): Driver<HastDisk> {
   const splits = new SplitBrains();
   const caughtUp = new CaughtUp();
   const memory: Memory = {splits, caughtUp, progress: new SyncProgress()};
+  const calls = new Places(callsMax);
   const order = (resource: HastDisk, context: DriverContext): HastOrder => ({
     host,
     resource,
     context,
     sinceMs: performance.now(),
+    calls,
   });
   return {
     type: 'disk.hast',
@@ -249,20 +254,13 @@ async function textOf(
   return {text: '', fault: sentence({program: words.join(' '), result, deadlineMs})};
 }
 
-/** hastd queues only 8 connections (sbin/hastd/proto_uds.c), and probes need some of them. */
-const callsMax = 4;
-
 /** Sets the role of all resources. Returns null if hastd has accepted all of them. */
 async function setRoles(
   order: HastOrder,
   role: 'primary' | 'secondary',
   names: readonly string[],
 ): Promise<string | null> {
-  const faults: (string | null)[] = [];
-  for (let first = 0; first < names.length; first += callsMax) {
-    const some = names.slice(first, first + callsMax);
-    faults.push(...(await Promise.all(some.map((name) => setRole(order, role, name)))));
-  }
+  const faults = await Promise.all(names.map((name) => setRole(order, role, name)));
   const told = faults.flatMap((fault, index) =>
     fault === null ? [] : [`${names[index]} can not become ${role}: ${fault}`],
   );

@@ -6,7 +6,8 @@
 import {readdir} from 'node:fs/promises';
 import type {HastDisk} from '../../config/resources/disk-hast.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {call, withRest, type DriverHost} from '../call.ts';
+import type {Places} from '../../kernel/places.ts';
+import {call, withRest, type Call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import type {RunResult} from '../host/run.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
@@ -18,6 +19,8 @@ export interface HastOrder {
   readonly context: DriverContext;
   /** The time when the action began, from `performance.now()`. */
   readonly sinceMs: number;
+  /** Limits the calls of hastctl. All resources of the node share it. */
+  readonly calls: Places;
 }
 
 /** Folder in which hastd creates its devices. Only a primary resource has a device. */
@@ -102,9 +105,8 @@ export async function setRole(
   role: HastRole,
   name: string,
 ): Promise<string | null> {
-  const argv = hastctlArgv(order, ['role', role, name]);
   const action = role === 'primary' ? 'start' : 'stop';
-  const result = await call({...within(order), action, argv});
+  const result = await ask(order, ['role', role, name], action);
   return result.kind === 'exited' && result.code === 0 ? null : explain(order, result);
 }
 
@@ -131,10 +133,46 @@ export async function workersOf(
   return seen.filter(({result}) => result.code === 0).map(({name}) => name);
 }
 
-function ask(order: HastOrder, words: readonly string[]): Promise<RunResult> {
-  const argv = hastctlArgv(order, words);
-  return call({...within(order), action: 'status', argv});
+/** Calls hastctl when its turn has come. The wait counts against the deadline of the action. */
+function ask(
+  order: HastOrder,
+  words: readonly string[],
+  action: Call['action'] = 'status',
+): Promise<RunResult> {
+  const {signal, deadlineMs} = within(order).context;
+  const {promise, resolve, reject} = Promise.withResolvers<RunResult>();
+  let isWaiting = true;
+  const endWait = (): void => {
+    isWaiting = false;
+    clearTimeout(timer);
+    signal.removeEventListener('abort', giveUp);
+  };
+  const giveUp = (): void => {
+    endWait();
+    resolve({...notRun, kind: signal.aborted ? 'aborted' : 'timed-out'});
+  };
+  const timer = setTimeout(giveUp, deadlineMs);
+  signal.addEventListener('abort', giveUp);
+  if (signal.aborted) giveUp();
+  const inTurn = async (): Promise<void> => {
+    if (!isWaiting) return;
+    endWait();
+    resolve(await call({...within(order), action, argv: hastctlArgv(order, words)}));
+  };
+  order.calls.within(inTurn).catch(reject);
+  return promise;
 }
+
+const notRun = {
+  code: null,
+  signal: null,
+  stdout: '',
+  stderr: '',
+  durationMs: 0,
+  began: false,
+  ended: true,
+  fault: '',
+} as const;
 
 function within(order: HastOrder): HastOrder {
   return {...order, context: withRest(order.context, order.sinceMs)};
