@@ -11,6 +11,7 @@ import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from './state/host-names.ts';
 import type {LastRun} from '../kernel/copy-readiness.ts';
+import {isOutdated} from '../ownership/endings.ts';
 import {runnerOf} from './service/orders.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
@@ -116,6 +117,14 @@ export function saysReady(engine: Engine, name: ServiceName): boolean {
 export function runningNode(engine: Engine, name: ServiceName): NodeName | null {
   const service = engine.byName.get(name);
   return service === undefined ? null : serviceView(engine, service).owner;
+}
+
+/** True if a node that is said to be off could have come back and taken the service, unseen. */
+export function mayHaveReturned(engine: Engine, node: NodeName, name: ServiceName): boolean {
+  const peer = engine.peers.get(node);
+  const service = engine.byName.get(name);
+  if (peer === undefined || service === undefined) return true;
+  return isOutdated(engine, peer, service.config.serviceClass);
 }
 
 /** The result of the last probe of a service on this node. Null if there is none yet. */

@@ -2,6 +2,7 @@
 
 import {performance} from 'node:perf_hooks';
 import {
+  mayHaveReturned,
   mayRunHere,
   runningEpoch,
   runningNode,
@@ -15,7 +16,7 @@ import {standingViews} from '../../engine/status/alarms.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import type {InstanceView} from '../../engine/state/view.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import {isPresent} from '../../status/model.ts';
 import type {Log} from '../log/log.ts';
@@ -42,6 +43,15 @@ export interface CopiesSetup extends Pick<
 const atRest: readonly ServiceState[] = ['STOPPED', 'FROZEN_STOP', 'START_FAILED'];
 const running: readonly ServiceState[] = ['STARTED', 'FROZEN_START'];
 
+/** A node that may run the service. One that was fenced or confirmed dead runs nothing. */
+export function restlessNode(engine: Engine, nowMs: number, name: ServiceName): NodeName | null {
+  const {nodes, services} = view(engine, nowMs, name);
+  const said = nodes.filter(({state}) => state === 'dead').map((one) => one.name);
+  const dead = new Set(said.filter((node) => !mayHaveReturned(engine, node, name)));
+  const living = (services[0]?.instances ?? []).filter(({node}) => !dead.has(node));
+  return living.find(({state}) => !atRest.includes(state))?.node ?? null;
+}
+
 export function createCopies(setup: CopiesSetup): Copies {
   const {options, log, engine, keys, registry, ...ports} = setup;
   const states = (name: ServiceName): readonly InstanceView[] =>
@@ -58,12 +68,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     ...about,
     run: registry.runCopy,
     epochOf: (name) => Math.max(0, ...states(name).map(({epoch}) => epoch)),
-    restless(name) {
-      const {nodes} = view(engine(), performance.now(), name);
-      const dead = new Set(nodes.filter(({state}) => state === 'dead').map((one) => one.name));
-      const living = states(name).filter(({node}) => !dead.has(node));
-      return living.find(({state}) => !atRest.includes(state))?.node ?? null;
-    },
+    restless: (name) => restlessNode(engine(), performance.now(), name),
   };
   const copies = {
     ...ports,
