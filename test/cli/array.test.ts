@@ -170,8 +170,8 @@ describe('ha proxy', () => {
     const {directory} = place;
     mkdirSync(join(directory, 'conf'));
     const check = async (certificate: string, key = certificate): Promise<Outcome> => {
-      const logs = 'access_log = /tmp/a\nerror_log = /tmp/e\n';
-      const text = `[proxy]\ncertificate = ${certificate}.crt\nkey = ${key}.key\n${logs}`;
+      const rest = 'access_log = /tmp/a\nerror_log = /tmp/e\nuser = nobody\n';
+      const text = `[proxy]\ncertificate = ${certificate}.crt\nkey = ${key}.key\n${rest}`;
       writeFileSync(join(directory, 'conf', 'array-proxy.ini'), text);
       return place.ha(['proxy', 'check']);
     };

@@ -63,10 +63,18 @@ async function check(invocation: Invocation): Promise<number> {
   const {groupsFor} = await import('../../arrays/io/proxy-process.ts');
   const groups = await groupsFor(config);
   const tlsFault = identity.ok ? datesFault(identity.value, Date.now()) : identity.error;
-  const fault = tlsFault ?? (groups.ok ? null : groups.error);
-  if (fault === null) return exitCodes.done;
-  world.stderr.write(`ha: ${printable(fault)}\n`);
-  return exitCodes.configuration;
+  if (tlsFault !== null) {
+    world.stderr.write(`ha: ${printable(tlsFault)}\n`);
+    return exitCodes.configuration;
+  }
+  if (groups.ok) return exitCodes.done;
+  if (config.user !== null) {
+    world.stderr.write(`ha: ${printable(groups.error)}\n`);
+    return exitCodes.configuration;
+  }
+  // Not an error: the unit of systemd starts the proxy as another user, and needs no such key.
+  world.stderr.write('ha: warning: root can not start this proxy without "user" in [proxy]\n');
+  return exitCodes.done;
 }
 
 async function convert({world}: Invocation, file: string): Promise<number> {
