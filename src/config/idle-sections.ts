@@ -36,14 +36,16 @@ export function onlyChecks(section: IniSection, document: IniDocument): boolean 
  */
 export function copiesNothing(section: IniSection, document: IniDocument, report: Report): boolean {
   const keys = section.entries.map(({key}) => key);
+  const isOld = document.file.endsWith('.env');
   const isClone = keys.includes('symid') || keys.includes('pairs');
   if (!keys.includes('type') && lacks(['src', 'dst', 'target'], section, document)) {
-    const message = `[${section.name}] has no key "type" and nothing for rsync, so it is ignored`;
+    const end = isOld ? '' : ', so it is ignored';
+    const message = `[${section.name}] has no key "type" and nothing for rsync${end}`;
     const hint = `Write type = ${isClone ? 'symclone' : 'TYPE'}, without ";" or "#" before it.`;
     report('HA_CONF_IDLE_SECTION', section, message, hint);
-    if (!document.file.endsWith('.env')) return true;
+    if (!isOld) return true;
   }
-  if (document.file.endsWith('.env') || !lacks(['target'], section, document)) return false;
+  if (isOld || !lacks(['target'], section, document)) return false;
   const message = `[${section.name}] has no key "target", so its files are not copied to any node`;
   const hint =
     `Write target = ${targetExample} to copy them; this overwrites "dst" on all other nodes. ` +

@@ -26,6 +26,9 @@ function storageOf(resource: ResourceConfig): readonly DiskSource[] {
   }
 }
 
+/** A file system that is mounted read-only may lie on a disk that is protected on purpose. */
+const writes = (one: ResourceConfig): boolean => one.type !== 'fs' || !one.options.includes('ro');
+
 /** A disk that is not found is left to the resource that needs it, which says more about it. */
 async function unprotect(
   users: readonly ResourceConfig[],
@@ -50,7 +53,7 @@ export function withWritableDisks(host: DriverHost, driver: Driver, own: Resourc
       const sinceMs = performance.now();
       const promoted = isArray ? await driver.start(resource, context) : null;
       if (promoted !== null && promoted.kind !== 'done') return promoted;
-      const users = isArray ? context.service.resources : [resource];
+      const users = isArray ? context.service.resources.filter(writes) : [resource];
       const detail = await unprotect(users, {host, resource, context: withRest(context, sinceMs)});
       if (detail !== '') return {kind: 'failed', code: 'degraded', detail};
       return promoted ?? driver.start(resource, withRest(context, sinceMs));

@@ -15,6 +15,12 @@ export const onlyOnLinux: readonly Lack[] = [
     hint: 'Write type = ufs or type = zfs.',
   },
   {
+    types: ['fs', 'disk.zpool', 'disk.raw'],
+    when: {key: 'promote_rw', field: 'promoteRw'},
+    reason: 'ha lifts the write protection of disks only on Linux',
+    hint: 'Remove the key, and make the disks writable in blocking_pre_start.',
+  },
+  {
     types: ['share.nfs'],
     reason: 'ha exports folders only with exportfs of Linux',
     hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',

@@ -1,6 +1,7 @@
 /** `sync.hp3par`: what a start sends, what it never sends, and what the status says. */
 
 import {describe, expect, test} from 'vitest';
+import {createArrayPool} from '../../../src/arrays/io/array-pool.ts';
 import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
@@ -24,10 +25,10 @@ class Desk {
   readonly driver;
   writer = 'node1';
 
-  constructor(arrays = new ArraysInProcess()) {
+  constructor(arrays = new ArraysInProcess(), pool = arrays.pool()) {
     this.arrays = arrays;
     this.driver = createHp3parDriver({
-      pool: arrays.pool(),
+      pool,
       wallMs: () => arrays.nowMs,
       pauseMs: 1,
       lastRun: () => runOn(this.writer),
@@ -314,6 +315,59 @@ describe('a verb', () => {
     setLinks(desk.arrays.state, 'up');
     expect(await desk.verb('node2', 'revert')).toMatchObject({kind: 'done'});
     expect(await desk.verb('node1', 'resume')).toMatchObject({kind: 'done'});
+    expect(desk.arrays.sides).toBe('Primary Started, Secondary Started');
+  });
+});
+
+describe('behind a proxy with the list of release 0.2', () => {
+  const allowed = [
+    'syncrcopy -w',
+    'stoprcopygroup -f',
+    'startrcopygroup',
+    'setrcopygroup reverse -f -waittask',
+    'setrcopygroup failover -f -waittask',
+    'setrcopygroup reverse -f -local -current -waittask',
+    'setrcopygroup reverse -f -waittask -stopgroups -local -current',
+  ];
+  const refusal = {kind: 'answered', code: 1, stdout: '', stderr: 'not allowed'} as const;
+
+  function proxied(): Desk {
+    const arrays = new ArraysInProcess();
+    const direct = arrays.pool();
+    const way = (name: string) => direct.get(name, {service: 'web', group: ''})!.accessor;
+    const passes = (words: readonly string[]): boolean =>
+      words[0] === 'showrcopy' || allowed.includes(words.slice(0, -1).join(' '));
+    const pool = createArrayPool({
+      find: (name) => way(name).config,
+      connect: ({name}) => ({
+        ...way(name),
+        ask: async (words, how) => (passes(words) ? way(name).ask(words, how) : refusal),
+      }),
+    });
+    return new Desk(arrays, pool);
+  }
+
+  test('a planned move works', async () => {
+    const desk = proxied();
+    expect((await desk.verb('node1', 'update')).kind).toBe('done');
+    expect((await desk.start({forceSync: true})).kind).toBe('done');
+    expect((await desk.verb('node2', 'resume')).kind).toBe('done');
+    expect((await desk.verb('node1', 'swap')).kind).toBe('done');
+    expect(desk.arrays.sides).toBe('Primary Started, Secondary Started');
+  });
+
+  test('a failover and its revert work, also after a refused recover', async () => {
+    const desk = proxied();
+    setLinks(desk.arrays.state, 'down');
+    expect((await desk.start({autoTakeover: true})).kind).toBe('done');
+    setLinks(desk.arrays.state, 'up');
+    expect(await desk.verb('node2', 'recover')).toMatchObject({
+      kind: 'failed',
+      detail: naming('setrcopygroup recover', refusal.stderr),
+    });
+    expect(desk.arrays.sides).toBe('Primary Stopped, Primary-Rev Stopped');
+    expect((await desk.verb('node2', 'revert')).kind).toBe('done');
+    expect((await desk.verb('node1', 'resume')).kind).toBe('done');
     expect(desk.arrays.sides).toBe('Primary Started, Secondary Started');
   });
 });
