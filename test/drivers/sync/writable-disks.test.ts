@@ -17,7 +17,7 @@ afterEach(() => folder.remove());
 /** It exists on every machine, and stands for the disk. All programs that get it are emulated. */
 const device = '/dev/null';
 const block = (path: string): string => `${folder.path}/sys/block/${path}`;
-const array = {...fsResource(), type: 'sync.hp3par', rid: resourceId('sync#1')} as ResourceConfig;
+const array = {type: 'sync.hp3par', rid: resourceId('sync#1')} as ResourceConfig;
 
 function lay(files: Readonly<Record<string, string>>): void {
   for (const [path, text] of Object.entries(files)) {
