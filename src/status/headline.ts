@@ -261,14 +261,16 @@ function notReady(view: DaemonView): string | null {
 }
 
 /**
- * Names the first alarm that concerns a service, or else a node that is not ready. Without either
- * the text is empty, and the caller shows the counts of working nodes and links instead.
+ * Names the first alarm that concerns a service, a node that is not ready, or files that differ.
+ * Otherwise the text is empty, and the caller shows the counts of working nodes and links.
  */
 function degraded(view: DaemonView): string | null {
   const first = view.alarms.find(({service}) => service !== undefined);
   if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
   const weakest = weakestText(unreadyNodes(view));
   if (weakest !== null) return `${weakest}; ${counts(view)}`;
+  const files = view.alarms.find(({code}) => ['FILES_DIFFER', 'SCRIPTS_DIFFER'].includes(code));
+  if (files !== undefined) return `${files.code}: ${files.text}; ${counts(view)}`;
   return isDegraded(view) ? '' : null;
 }
 

@@ -87,6 +87,15 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
     1,
   ],
   [
+    'an edit on one node',
+    healthy({
+      alarms: [{...persistFailed, code: 'FILES_DIFFER', severity: 'warning', text: 'web.conf'}],
+    }),
+    'DEGRADED - FILES_DIFFER: web.conf; 2/2 nodes, 3/3 links, takeover possible (proof: disk ' +
+      'lease, worst case 19 s)',
+    1,
+  ],
+  [
     'the survivor after a takeover',
     healthy({
       nodes: [node(), silent],
