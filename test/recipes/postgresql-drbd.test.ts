@@ -19,5 +19,9 @@ recipeTest('postgresql-drbd', {
     await drbd.fill(mebibytes);
     return {'/dev/drbd0': (node, name) => drbd.open(node, name)};
   },
+  // What makes a machine bare also covers the emulated programs.
+  boot: ['drbdsetup', 'drbdmeta'].map(
+    (one) => `mount --bind /run/drbd-module/${one} /usr/sbin/${one}`,
+  ),
   machines: {bmcs: true},
 });

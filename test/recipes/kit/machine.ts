@@ -155,7 +155,6 @@ export class Machine {
       'done',
       ...(this.#boots === 1 ? ['rm -rf /etc/ha /var/lib/ha', 'mkdir /etc/ha'] : []),
       'mount -t tmpfs none /dev/shm',
-      'mkdir -p /run/lock',
       'cat >/etc/hosts',
       // For the scripts of a service, which have the PATH of the daemon.
       `ln -sf ${projectRoot}/bin/ha /usr/local/bin/ha`,
