@@ -40,7 +40,7 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     part: 'processes',
     expected: 'a table with this process',
     async attempt() {
-      const all = (await readProcesses('HA_REPORT')) ?? [];
+      const all = (await readProcesses('HA_SERVICE')) ?? [];
       return verdict(
         all.some(({pid}) => pid === process.pid),
         `${all.length} processes`,

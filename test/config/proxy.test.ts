@@ -60,7 +60,10 @@ it('stands in the manual with each command that is ever sent for a group', () =>
   const {config, findings} = readProxyFile(example);
   expect(findings).toEqual([]);
   const kinds = ['sync', 'stop', 'start', 'reverse', 'failover', 'promote', 'revert'] as const;
-  const sent = kinds.map((kind) => copyCommand(kind, 'local', 'MYRCG').words.join(' '));
+  const back = ['revert-both', 'recover', 'restore'] as const;
+  const sent = [...kinds, ...back].map((kind) =>
+    copyCommand(kind, 'local', 'MYRCG').words.join(' '),
+  );
   const asked = ['showrcopy groups MYRCG', 'showrcopy links'];
   expect(config?.rules[0]?.commands).toEqual([...asked, ...sent]);
 });
