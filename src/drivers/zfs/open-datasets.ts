@@ -3,6 +3,7 @@
  * of a volume appears later than the command ends.
  */
 
+import type {ResourceConfig} from '../../config/types.ts';
 import {call, withRest} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import {volumeOf} from '../share/trial-names.ts';
@@ -28,6 +29,14 @@ export async function loadKey(job: PlaceJob, dataset: string): Promise<string | 
   return `the key of ${dataset} can not be loaded from its keylocation: ${said}`;
 }
 
+/** False if the service can do without the resource, or its `pre_start` may still load the key. */
+function needsKeyNow({optional, starts, triggers}: ResourceConfig): boolean {
+  const isPrepared = triggers.some(
+    ({action, moment}) => action === 'start' && moment.endsWith('pre'),
+  );
+  return starts && !optional && !isPrepared;
+}
+
 /** Opens the file systems and volumes below `root` that resources name. Null if that worked. */
 export async function openDatasets(job: PlaceJob, root: string): Promise<string | null> {
   for (const one of job.context.service.resources) {
@@ -35,9 +44,13 @@ export async function openDatasets(job: PlaceJob, root: string): Promise<string 
     const volume = volumeOf(one.device);
     const dataset = volume ?? one.device;
     if (!`${dataset}/`.startsWith(`${root}/`)) continue;
-    const fault = await loadKey(job, dataset);
-    if (fault !== null) return fault;
-    if (volume !== null) await untilDevice(one.device, withRest(job.context, job.sinceMs));
+    // The device of a partition is named after its volume.
+    const whole = volume?.replace(/-part\d+$/, '') ?? dataset;
+    const fault =
+      (await loadKey(job, dataset)) ?? (whole === dataset ? null : await loadKey(job, whole));
+    if (fault !== null && needsKeyNow(one)) return fault;
+    if (fault !== null) job.context.log(fault);
+    else if (volume !== null) await untilDevice(one.device, withRest(job.context, job.sinceMs));
   }
   return null;
 }

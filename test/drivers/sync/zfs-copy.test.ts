@@ -119,11 +119,45 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     );
   });
 
-  test.each([true, false])('is encrypted like its parent (new receiver: %s)', async (knows) => {
-    rig.pair.knowsMarks = knows;
-    rig.pair.node2.datasets.set('dr/site', emptyDataset({encrypted: true}));
+  test.each(['0.1', '0.2', 'this'])(
+    'is encrypted like its parent (receiver: %s)',
+    async (release) => {
+      rig.pair.knowsMarks = release !== '0.1';
+      rig.pair.knowsEncryption = release === 'this';
+      rig.pair.node2.datasets.set('dr/site', emptyDataset({encrypted: true}));
+      expect(await rig.copy()).toMatchObject({kind: 'done'});
+      expect(rig.target()).toMatchObject({data: 'one', encrypted: true});
+    },
+  );
+
+  test.each([false, true])('goes on as 0.2 began it (encrypted: %s)', async (encrypted) => {
+    const {pair} = rig;
+    rig.source().encrypted = encrypted;
+    pair.knowsEncryption = false;
+    pair.meanwhile = (call) => {
+      if (call.includes('zfs send')) pair.node1.breakAt = 1;
+    };
+    expect(await rig.copy()).toMatchObject({kind: 'failed'});
+    pair.meanwhile = () => undefined;
+    // 0.2 left a plain replica in clear, also below an encrypted dataset.
+    pair.node2.find('dr/site').encrypted = true;
+    sent();
+    rig.source().data += ' two';
     expect(await rig.copy()).toMatchObject({kind: 'done'});
-    expect(rig.target()).toMatchObject({data: 'one', encrypted: true});
+    expect(rig.target()).toMatchObject({data: 'one two', encrypted});
+    const lines = sent();
+    expect(lines.filter((line) => line.includes('encryption'))).toEqual([]);
+    expect(lines).toContainEqual(expect.stringContaining(encrypted ? '-p -w -I' : '-p -L -c -I'));
+  });
+
+  test('goes back from an encrypted replica to its plain original, and says so', async () => {
+    await rig.copy();
+    Object.assign(rig.source(), {encrypted: true, data: 'one two'});
+    const lines: string[] = [];
+    const outcome = await rig.copy(zfsCopy, {log: (line) => lines.push(line)});
+    expect(outcome).toMatchObject({kind: 'done'});
+    expect(rig.target()).toMatchObject({data: 'one two', encrypted: false});
+    expect(lines).toContainEqual(naming('dr/site/a', 'decrypted'));
   });
 
   test('leaves a few bookmarks for each receiver', async () => {

@@ -121,6 +121,7 @@ async function send(
   const mark = path === '' ? markOf(copyNameOf(job)) : null;
   // The original of a promoted replica may be in clear. It can not take encrypted blocks.
   const isBare = encrypted && last !== null && target?.encrypted === false;
+  if (isBare) job.context.log(`${to} is not encrypted, so the changes of ${from} go decrypted`);
   const about = {from, to, last, modern, chooses, encrypted: encrypted && !isBare, isBare, mark};
   // Below an encrypted source, a dataset is in clear on purpose, and the receiver may have no key.
   const parent = ends.source.datasets.find((one) => one.path === path.replace(/\/[^/]*$/, ''));
