@@ -5,7 +5,7 @@
  * can not be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
-import {ask} from '../../drivers/host/ask.ts';
+import {ask} from '../../drivers/host/query.ts';
 import type {WatchdogDevice} from '../../os/parts/watchdog.ts';
 import {system} from '../../os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';

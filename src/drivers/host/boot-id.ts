@@ -6,7 +6,7 @@
 import type {Result} from '../../kernel/result.ts';
 import type {BootPlace} from '../../os/parts/machine.ts';
 import {system} from '../../os/system.ts';
-import {ask} from './ask.ts';
+import {ask} from './query.ts';
 
 export function readBootId(place: BootPlace): Promise<Result<string>> {
   return system.machine.bootId(ask, place);

@@ -2,7 +2,7 @@
 
 import type {CarrierFault, CarrierWatch, Interface, UplinkWatch} from '../../os/parts/network.ts';
 import {system} from '../../os/system.ts';
-import {ask} from './ask.ts';
+import {ask} from './query.ts';
 
 /** All who look within this time share one run of the program, ms. */
 const sharedMs = 450;

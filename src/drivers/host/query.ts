@@ -1,6 +1,7 @@
-/** Runs the programs with which the operating system is asked about disks and mounts. */
+/** Runs the programs with which the operating system is asked. They only read. */
 
 import {listBytesMax} from '../../kernel/limits.ts';
+import type {Ask} from '../../os/parts/machine.ts';
 import type {Query} from '../../os/parts/storage.ts';
 import {run} from './run.ts';
 
@@ -11,4 +12,10 @@ export const query: Query = async (argv) => {
   const {kind, code, stdout, fault} = await run({argv, deadlineMs, outputBytesMax: listBytesMax});
   if (kind === 'exited' && code === 0) return {stdout, fault: ''};
   return {stdout, fault: fault || (kind === 'exited' ? `exit code ${code}` : kind)};
+};
+
+/** For those who need no reason: null after any failure. */
+export const ask: Ask = async (argv) => {
+  const {stdout, fault} = await query(argv);
+  return fault === '' ? stdout : null;
 };
