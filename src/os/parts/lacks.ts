@@ -21,6 +21,12 @@ export const onlyOnLinux: readonly Lack[] = [
     hint: 'Remove the key, and make the disks writable in blocking_pre_start.',
   },
   {
+    types: ['disk.scsireserv'],
+    when: {key: 'scsireserv', field: 'below'},
+    reason: 'only on Linux can ha find the disks and paths below a resource',
+    hint: 'Add a [disk#N] section with type = scsireserv, and name whole disks in "devs".',
+  },
+  {
     types: ['share.nfs'],
     reason: 'ha exports folders only with exportfs of Linux',
     hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
