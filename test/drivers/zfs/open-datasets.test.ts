@@ -64,6 +64,9 @@ function start(how: string, changes: Partial<FsResource> = {}) {
   return createOriginDriver(host).start(origin, {...context, gone: [nodeName('node2')]});
 }
 
+const isWritable = async (): Promise<boolean> =>
+  (await folder.read('calls')).includes('readonly tank/a');
+
 describe.each(['an import', 'a promotion'])('%s', (how) => {
   test('loads the key of the encryption root, and waits for the volume', async () => {
     await folder.file('key', '');
@@ -71,6 +74,7 @@ describe.each(['an import', 'a promotion'])('%s', (how) => {
     expect(await start(how)).toMatchObject({kind: 'done'});
     expect(await folder.read('calls')).toContain('load-key tank/a\n');
     expect(device.looks).toBe(2);
+    expect(await isWritable()).toBe(how === 'a promotion');
   });
 
   test('fails with the reason if the key is missing, and makes nothing writable', async () => {
@@ -78,7 +82,7 @@ describe.each(['an import', 'a promotion'])('%s', (how) => {
       kind: 'failed',
       detail: naming('tank/a/b', 'key material'),
     });
-    expect(await folder.read('calls')).not.toContain('readonly tank/a');
+    expect(await isWritable()).toBe(false);
   });
 });
 
