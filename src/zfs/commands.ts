@@ -16,15 +16,7 @@ export interface Transfer {
    * True if the receiver runs OpenZFS, whose `zfs receive` can exclude properties of the source.
    */
   readonly chooses: boolean;
-  /** True if the blocks are sent encrypted, as they are stored. */
   readonly encrypted: boolean;
-  /**
-   * True to send no properties. A stream with properties that is not raw creates its dataset in
-   * clear, also below an encrypted one, and ZFS refuses to make such a stream of encrypted data.
-   */
-  readonly isBare?: boolean;
-  /** True if a new replica is to be encrypted like its parent. */
-  readonly inherits?: boolean;
   /**
    * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null if the receiver runs an
    * older `ha` that does not allow the sender to set this property.
@@ -40,15 +32,13 @@ const told = ['-v', '-P'];
  * stay compressed, and encrypted blocks stay encrypted, so the receiver needs no key. Later
  * incremental transfers to the same replica must use the same stream format.
  */
-export function sendCommand(transfer: Transfer): readonly string[] {
-  const {from, step, modern, encrypted, isBare = false} = transfer;
+export function sendCommand({from, step, modern, encrypted}: Transfer): readonly string[] {
   if (step.type === 'resume') return ['zfs', 'send', ...told, '-t', step.token];
-  // No `-e`: an encrypted replica can not take embedded blocks.
-  const form = encrypted ? ['-w'] : ['-L', '-c'];
+  const form = encrypted ? ['-w'] : ['-L', '-e', '-c'];
   // Leave out `-p` (send properties) for an incremental transfer from a bookmark, because OpenZFS
   // 0.8 rejects that combination. Changed properties are sent with the next transfer instead.
   const isMarked = step.type === 'increment' && step.from.startsWith('#');
-  const properties = isMarked || isBare ? [] : ['-p'];
+  const properties = isMarked ? [] : ['-p'];
   const words = ['zfs', 'send', ...(modern ? [...told, ...properties, ...form] : [])];
   if (step.type === 'full') return [...words, `${from}@${step.to}`];
   return [...words, step.all ? '-I' : '-i', `${from}${step.from}`, `${from}@${step.to}`];
@@ -82,9 +72,8 @@ function marks(mark: string): readonly string[] {
  * Builds the `zfs receive` command. It never uses `-F`, which would delete data that exists only on
  * the replica. If both ends support it, `-s` makes an interrupted transfer resumable.
  */
-export function receiveCommand({to, modern, chooses, mark, inherits}: Transfer): readonly string[] {
+export function receiveCommand({to, modern, chooses, mark}: Transfer): readonly string[] {
   const chosen = [...chosenProperties, ...(mark === null ? [] : marks(mark))];
   const own = [...(modern ? ['-s'] : []), ...(chooses ? chosen : [])];
-  if (inherits === true) own.push('-x', 'encryption');
   return ['zfs', 'receive', '-u', ...own, to];
 }

@@ -69,7 +69,7 @@ const verbs: Readonly<Record<string, Verb>> = {
       '-s': null,
       '-A': null,
       '-o': /^(?:readonly=on|ha:copy=.+)$/,
-      '-x': /^(?:mountpoint|sharenfs|sharesmb|encryption|ha:run|ha:final)$/,
+      '-x': /^(?:mountpoint|sharenfs|sharesmb|ha:run|ha:final)$/,
     },
     middle: [],
     target: 'dataset',

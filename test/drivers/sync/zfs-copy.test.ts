@@ -41,7 +41,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(sent().filter((line) => line.includes('zfs send'))).toEqual([
       expect.stringMatching(/^node1: zfs send -v -P -t 1-/),
-      expect.stringContaining(`zfs send -v -P -p -L -c -I tank/a@${name} tank/a@ha.web.sync.1.`),
+      expect.stringContaining(`zfs send -v -P -p -L -e -c -I tank/a@${name} tank/a@ha.web.sync.1.`),
     ]);
     expect(rig.target()).toMatchObject({
       data: 'one two three four',
@@ -70,8 +70,8 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     };
     expect(await rig.copy()).toMatchObject({kind: 'failed'});
     rig.pair.meanwhile = () => undefined;
-    // What the original says of itself stays behind.
-    expect(rig.target().received['ha:run']).toBeUndefined();
+    // What the original says of itself came along, and counts for nothing.
+    expect(rig.target().received['ha:run']).toBe(knows ? undefined : '1');
     expect(rig.target().properties['ha:copy']).toBe(knows ? 'web/sync#1' : undefined);
     for (const forced of [false, true]) {
       expect(await startOn('node2', 2, forced)).toMatchObject({
@@ -92,7 +92,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     rig.pair.node1.isOld = true;
     sent();
     expect(await rig.copy()).toMatchObject({kind: 'done'});
-    expect(sent().toSorted()[0]).toMatch(/^node1: zfs send -v -P -L -c -i tank\/a#ha\.web/);
+    expect(sent().toSorted()[0]).toMatch(/^node1: zfs send -v -P -L -e -c -i tank\/a#ha\.web/);
     expect(rig.target().data).toBe('one two');
   });
 
@@ -117,47 +117,6 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
       'node2: zfs receive -u -s -o readonly=on -x mountpoint -x sharenfs -x sharesmb ' +
         "-o 'ha:copy=web/sync#1' -x ha:run -x ha:final dr/site/a",
     );
-  });
-
-  test.each(['0.1', '0.2', 'this'])(
-    'is encrypted like its parent (receiver: %s)',
-    async (release) => {
-      rig.pair.knowsMarks = release !== '0.1';
-      rig.pair.knowsEncryption = release === 'this';
-      rig.pair.node2.datasets.set('dr/site', emptyDataset({encrypted: true}));
-      expect(await rig.copy()).toMatchObject({kind: 'done'});
-      expect(rig.target()).toMatchObject({data: 'one', encrypted: true});
-    },
-  );
-
-  test.each([false, true])('goes on as 0.2 began it (encrypted: %s)', async (encrypted) => {
-    const {pair} = rig;
-    rig.source().encrypted = encrypted;
-    pair.knowsEncryption = false;
-    pair.meanwhile = (call) => {
-      if (call.includes('zfs send')) pair.node1.breakAt = 1;
-    };
-    expect(await rig.copy()).toMatchObject({kind: 'failed'});
-    pair.meanwhile = () => undefined;
-    // 0.2 left a plain replica in clear, also below an encrypted dataset.
-    pair.node2.find('dr/site').encrypted = true;
-    sent();
-    rig.source().data += ' two';
-    expect(await rig.copy()).toMatchObject({kind: 'done'});
-    expect(rig.target()).toMatchObject({data: 'one two', encrypted});
-    const lines = sent();
-    expect(lines.filter((line) => line.includes('encryption'))).toEqual([]);
-    expect(lines).toContainEqual(expect.stringContaining(encrypted ? '-p -w -I' : '-p -L -c -I'));
-  });
-
-  test('goes back from an encrypted replica to its plain original, and says so', async () => {
-    await rig.copy();
-    Object.assign(rig.source(), {encrypted: true, data: 'one two'});
-    const lines: string[] = [];
-    const outcome = await rig.copy(zfsCopy, {log: (line) => lines.push(line)});
-    expect(outcome).toMatchObject({kind: 'done'});
-    expect(rig.target()).toMatchObject({data: 'one two', encrypted: false});
-    expect(lines).toContainEqual(naming('dr/site/a', 'decrypted'));
   });
 
   test('leaves a few bookmarks for each receiver', async () => {

@@ -46,8 +46,6 @@ export class OpenZfsPair {
   user = 'root';
   /** Its `ha dr serve` is of a version that knows no marks in a receive. */
   knowsMarks = true;
-  /** False for the `ha dr serve` of 0.2, which lets no receive exclude the encryption. */
-  knowsEncryption = true;
   /** Datasets that its key opens there. */
   readonly served: string[] = [];
   /** `node1: zfs ...` in order. */
@@ -139,9 +137,7 @@ export class OpenZfsPair {
         ? 'no words'
         : isNews && words[1] === 'receive'
           ? 'receive -o is not allowed with this value'
-          : !this.knowsEncryption && line.includes(' -x encryption ')
-            ? 'receive -x is not allowed with this value'
-            : refusalOf(words, this.served);
+          : refusalOf(words, this.served);
     if (refusal !== null) return {code: 77, out: '', err: `ha: refused: ${refusal}: ${line}\n`};
     return this.node2.run(words!, {user: this.user, input});
   }

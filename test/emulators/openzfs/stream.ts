@@ -57,10 +57,7 @@ function begun(host: Pools, {rest, last}: Order): Stream {
   if (isStep && from === undefined) {
     throw new Refusal(`WARNING: could not send ${last}:\nincremental source (${base}) is missing`);
   }
-  // lib/libzfs/libzfs_sendrecv.c: only its properties need a raw stream.
-  if (encrypted && !raw && rest.includes('-p')) {
-    throw new Refusal(`cannot send ${last}: raw send is required`);
-  }
+  if (encrypted && !raw) throw new Refusal(`cannot send ${last}: raw send is required`);
   const {guid, created, data} = to;
   const about = {name: to.name, guid, created, raw, length: data.length, offset: null};
   const sent = rest.includes('-p') ? properties : {};
@@ -78,10 +75,7 @@ export function receive(host: Pools, order: Order, user: string): Said {
   const head = input.slice(0, input.indexOf('\n'));
   const stream = JSON.parse(head) as Stream;
   check(host, last, stream);
-  // lib/libzfs/libzfs_sendrecv.c: properties turn the encryption off, unless it is excluded.
-  const inherits = rest.includes('encryption') || Object.keys(stream.properties).length === 0;
-  const encrypted = stream.raw || (inherits && host.datasets.get(parent)?.encrypted === true);
-  const dataset = old ?? emptyDataset({encrypted});
+  const dataset = old ?? emptyDataset({encrypted: stream.raw});
   if (old === undefined) {
     host.need(user, parent, 'create');
     host.datasets.set(last, dataset);
@@ -142,7 +136,7 @@ function check(host: Pools, name: string, {offset, from, guid, raw}: Stream): vo
     const why = `most recent snapshot of ${name} does not\nmatch incremental source`;
     throw new Refusal(`cannot receive: ${why}`);
   }
-  if (raw && !dataset.encrypted) throw new Refusal('cannot receive: IV set guid mismatch');
+  if (dataset.encrypted !== raw) throw new Refusal('cannot receive: IV set guid mismatch');
   if (dataset.data !== last.data) {
     const why = `destination ${name} has been modified\nsince most recent snapshot`;
     throw new Refusal(`cannot receive incremental stream: ${why}`);

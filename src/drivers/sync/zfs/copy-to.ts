@@ -119,17 +119,10 @@ async function send(
   const last = target?.points.findLast(({kind}) => kind === 'snapshot')?.name ?? null;
   // Only the top dataset gets the property that marks a replica. Its children inherit it.
   const mark = path === '' ? markOf(copyNameOf(job)) : null;
-  // The original of a promoted replica may be in clear. It can not take encrypted blocks.
-  const isBare = encrypted && last !== null && target?.encrypted === false;
-  if (isBare) job.context.log(`${to} is not encrypted, so the changes of ${from} go decrypted`);
-  const about = {from, to, last, modern, chooses, encrypted: encrypted && !isBare, isBare, mark};
-  // Below an encrypted source, a dataset is in clear on purpose, and the receiver may have no key.
-  const parent = ends.source.datasets.find((one) => one.path === path.replace(/\/[^/]*$/, ''));
-  const mayInherit = modern && !encrypted && parent?.encrypted !== true;
+  const about = {from, to, last, modern, chooses, encrypted, mark};
   for (const step of steps) {
     const sinceMs = performance.now();
-    const inherits = mayInherit && step.type === 'full';
-    const fault = await transfer(job, place, {...about, step, inherits});
+    const fault = await transfer(job, place, {...about, step});
     if (fault === null) {
       job.context.log(`the transfer to ${to} took ${formatDuration(performance.now() - sinceMs)}`);
       continue;

@@ -40,12 +40,7 @@ export async function transfer(
   // Normally, `zfs receive -o` sets the property that marks the dataset as a replica. An older
   // version of `ha dr serve` on the receiver refuses the options -o and -x. In that case, repeat
   // the transfer without these options. The property is then set after the transfer.
-  const isRefused = /^ha: refused: receive -[ox] /m.test(receiver);
-  // A stream without properties inherits the encryption too. They follow with the next transfer.
-  if (isRefused && what.inherits === true) {
-    return transfer(job, place, {...what, inherits: false, isBare: true});
-  }
-  if (isRefused && what.mark !== null) {
+  if (what.mark !== null && /^ha: refused: receive -[ox] /m.test(receiver)) {
     return transfer(job, place, {...what, mark: null});
   }
   const sender = others.at(-1) ?? '';
