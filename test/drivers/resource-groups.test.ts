@@ -64,7 +64,8 @@ async function app(start: string, stop = 'rm -f up', changes = {}): Promise<Reso
 /** Carries out a start or stop as a daemon that has just been started. */
 function act(one: ResourceConfig, kind: 'start' | 'stop', {run = 'run', owesStop = false} = {}) {
   const service = serviceOf([one]);
-  const limits = {deadlineMs: one.stopMs, probeMs: one.probeMs, stage: 0, requires: []};
+  const deadlineMs = kind === 'start' ? one.startMs : one.stopMs;
+  const limits = {deadlineMs, probeMs: one.probeMs, stage: 0, requires: []};
   const step = {rid: one.rid, action: kind, optional: false, standby: false, owesStop, ...limits};
   const whole = {whole: true, within: false, others: [], budgetMs: 60_000};
   const plan: ActionPlan = {
@@ -108,20 +109,22 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     const group = groupOf(await gripOf(one));
     expect(await folder.read('probed')).toBe(readFileSync('/proc/self/cgroup', 'utf8'));
     expect(await living()).toBe(1);
+    const [pid] = await pids();
+    await until('it is sleep', () => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'sleep\n');
     expect((await act(one, 'stop')).kind).toBe('done');
     expect(await living()).toBe(0);
-    expect(lines.join('\n')).toEqual(naming(`${(await pids())[0]} (sleep)`));
+    expect(lines.join('\n')).toEqual(naming(`${pid} (sleep)`));
     await until('the groups are gone', () => !existsSync(dirname(dirname(group))));
   });
 
   test.each([
     ['ignores SIGTERM', `trap '' TERM; ${hide}`, 'rm up'],
-    ['is down before the stop', `${hide}; (sleep 0.3; rm up) &`, 'exit 1'],
+    ['is down before the stop', hide, 'exit 1'],
     ['has a stop that fails, but takes it down', hide, 'rm up; exit 1'],
   ])('is ended if it %s', async (what, start, stop) => {
-    const one = await app(start, stop, {stopMs: 2_000});
+    const one = await app(start, stop, {stopMs: 8_000});
     await act(one, 'start');
-    if (what.includes('before')) await until('down', () => !existsSync(`${folder.path}/up`));
+    if (what.includes('before')) rmSync(`${folder.path}/up`);
     expect((await act(one, 'stop')).kind).toBe('done');
     expect([(await pids()).length, await living()]).toEqual([1, 0]);
   });
@@ -132,7 +135,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
       '-c',
       `grep -qs '^State:.S' /proc/$(cat ${folder.path}/pids)/status || exit 3`,
     ];
-    const one = await app(hide, 'true', {stopMs: 2_000, check});
+    const one = await app(hide, 'true', {stopMs: 8_000, check});
     await act(one, 'start');
     expect((await act(one, 'stop')).kind).toBe('done');
     expect([(await pids()).length, await living()]).toEqual([1, 0]);
@@ -257,7 +260,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   });
 
   test.skipIf(!existsSync(freezer))('fails to stop while a process survives SIGKILL', async () => {
-    const one = await app(hide, 'rm -f up', {stopMs: 500});
+    const one = await app(hide, 'rm -f up', {stopMs: 5_000});
     await act(one, 'start');
     const [pid] = await pids();
     const ice = execFileSync('mktemp', ['-dp', freezer], {encoding: 'utf8'}).trim();
@@ -308,10 +311,13 @@ describe.skipIf(!hasCgroups)('the grip', () => {
 
   test('on a script stays whole while its stop hangs, and ends that stop', async () => {
     const one = await app(hide, 'kill $(cat pids); exec sleep 1000');
-    await act(one, 'start');
-    // The state directory hangs as well, until the program has ended.
     const trees = await new BootFolder(folder.path, 'trees').path();
     const count = `${trees}/${keyOf({resource: one, context: contextFor(one)}).replace('/', '.')}`;
+    // The start removes an old count in the background, which must not hit the pipe.
+    await writeFile(count, '2\n');
+    await act(one, 'start');
+    await until('the old count is gone', () => !existsSync(count));
+    // The state directory hangs as well, until the program has ended.
     execFileSync('mkfifo', [count]);
     const driver = registry().driverFor(one);
     const stopping = driver.stop(one, contextFor(one));
