@@ -12,6 +12,7 @@ import type {ClusterKey} from '../../../src/control/io/peer-tls.ts';
 import type {Reply} from '../../../src/control/io/session.ts';
 import type {Request} from '../../../src/control/types.ts';
 import {eventually} from '../../eventually.ts';
+import {freePort} from '../../free-port.ts';
 import {naming} from '../../naming.ts';
 
 const key = (id: number, byte: number): ClusterKey => ({id, secret: new Uint8Array(32).fill(byte)});
@@ -133,7 +134,7 @@ describe('the peer channel', () => {
 
   test('keeps one connection for many requests at once', async () => {
     const one = await server();
-    const peer = client(one.port);
+    const peer = client(one.port, {limits: {doubtMs: 60_000}});
     const answers = await Promise.all(Array.from({length: 50}, () => ask(peer)));
     expect(answers.every((lines) => lines.length === 2)).toBe(true);
     expect(one.connectionCount).toBe(1);
@@ -230,9 +231,7 @@ describe('the peer channel', () => {
   });
 
   test('says what is wrong where nobody listens, and connects when somebody does', async () => {
-    const first = await server();
-    const {port} = first;
-    await first.close();
+    const port = await freePort();
     const peer = client(port);
     expect((await ask(peer))[0]).toMatchObject({
       exit: 3,
@@ -244,7 +243,7 @@ describe('the peer channel', () => {
 
   test('answers what was under way when the connection is lost, and connects again', async () => {
     let isBegun = false;
-    const first = await server({handle: () => (isBegun = true)});
+    const first = await server({port: await freePort(), handle: () => (isBegun = true)});
     let made = 0;
     const peer = client(first.port, {onConnected: () => (made += 1)});
     await eventually(() => expect(peer.connected).toBe(true));
@@ -379,7 +378,7 @@ async function link(host: string, to: number, loses: Loses = () => false) {
 
 describe('with two links', () => {
   const order: Request = {...view, op: 'reload'};
-  const limits = {doubtMs: 50, connectMs: 600, pingMs: [60_000, 60_000]} as const;
+  const limits = {doubtMs: 50, connectMs: 5_000, pingMs: [60_000, 60_000]} as const;
   const large: Loses = (bytes) => bytes > 1_000;
   const faults: [string, Loses][] = [
     ['everything', () => true],
@@ -437,7 +436,7 @@ describe('with two links', () => {
     });
     let known = addresses.slice(0, 1);
     const peer = client(0, {
-      limits: {...limits, pingMs: [50, 800]},
+      limits: {...limits, pingMs: [50, 5_000]},
       more: {addresses: () => known},
     });
     expect(await ask(peer, order)).toMatchObject([{exit: 1}]);

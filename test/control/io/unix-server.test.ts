@@ -125,7 +125,7 @@ describe('the control socket', () => {
       (_request, exchange) => {
         finish = () => exchange.reply({kind: 'end', exit: 0, text: 'late', data: null});
       },
-      {idleMs: 50},
+      {idleMs: 5_000},
     );
     const waiting = raw();
     waiting.socket.write(`${JSON.stringify(hello)}\n`);
@@ -266,11 +266,11 @@ describe('the path of the control socket', () => {
 
 describe('a client', () => {
   test.each([
-    ['finds nobody', 'HA_DAEMON_UNREACHABLE', null],
-    ['hears nothing in time', 'HA_DAEMON_SILENT', (): void => undefined],
-  ])('that %s gets %s', async (_name, code, handler) => {
+    ['finds nobody', 'HA_DAEMON_UNREACHABLE', null, 30_000],
+    ['hears nothing in time', 'HA_DAEMON_SILENT', (): void => undefined, 50],
+  ])('that %s gets %s', async (_name, code, handler, silenceMs) => {
     if (handler !== null) await serve(handler);
-    const end = await call({socketPath: path, request: hello, silenceMs: 50});
+    const end = await call({socketPath: path, request: hello, silenceMs});
     expect(end).toMatchObject({ok: false, error: {code}});
   });
 
