@@ -8,6 +8,7 @@ import type {PeerRuntime} from '../../../src/engine/state/peer.ts';
 import type {EngineView} from '../../../src/engine/state/view.ts';
 import {clusterConfig, node1, node2} from '../../engine/rig.ts';
 import {eventually} from '../../eventually.ts';
+import {freePort} from '../../free-port.ts';
 
 beforeEach(() => void vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout']}));
 afterEach(() => void vi.useRealTimers());
@@ -32,22 +33,14 @@ test('a port that could not be had is given up once there is another one', async
   expect(warn).toHaveBeenCalledTimes(1);
   blocker.close();
   await once(blocker, 'close');
-  const other = createServer().listen(0);
-  await once(other, 'listening');
-  const {port: free} = other.address() as AddressInfo;
-  other.close();
-  await once(other, 'close');
-  await peers.apply(withPort(free));
+  await peers.apply(withPort(await freePort()));
   expect(vi.getTimerCount()).toBe(0);
   await peers.close();
 });
 
 test('a node that is heard but accepts no connection is an alarm, until it does', async () => {
   vi.useRealTimers();
-  const spare = createServer().listen(0);
-  await once(spare, 'listening');
-  const {port} = spare.address() as AddressInfo;
-  await once(spare.close(), 'close');
+  const port = await freePort();
   const keys = () => [{id: 1, secret: new Uint8Array(32)}];
   const heard = {
     state: 'alive',
