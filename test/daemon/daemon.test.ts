@@ -81,13 +81,14 @@ describe('a daemon', {timeout: 60_000}, () => {
     await node1.reaches('web', 'FROZEN_STOP');
     await node1.command(unfreeze);
     await node1.reaches('web', 'STARTED');
-    site.slowStop(1);
+    const letStop = site.holdStops();
     node1.signal('SIGTERM');
     await node1.says('spawn: ');
     await node1.reaches('web', 'STOPPING');
     node1.signal('SIGTERM');
     node1.signal('SIGINT');
     await node1.says('already shutting down');
+    letStop();
     expect(await node1.ended()).toBe(0);
     expect(site.calls()).toEqual(['start by node1', 'stop by node1']);
   });

@@ -104,9 +104,11 @@ export class Site {
     return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
   }
 
-  /** How long the next stops take. */
-  slowStop(seconds: number): void {
-    writeFileSync(join(this.path, 'slow-stop'), String(seconds));
+  /** The next stops wait until the returned function is called. */
+  holdStops(): () => void {
+    const path = join(this.path, 'held-stop');
+    writeFileSync(path, '');
+    return () => rmSync(path);
   }
 
   daemon(node: string, options: Partial<DaemonPlace> = {}): TestDaemon {
@@ -137,7 +139,7 @@ export class Site {
 case "$1" in
 start) echo "start by $HA_NODE" >> ${here('calls')}; touch ${here('up')} ;;
 stop)
-  [ -f ${this.path}/slow-stop ] && sleep "$(cat ${this.path}/slow-stop)"
+  while [ -f ${this.path}/held-stop ]; do sleep 0.05; done
   echo "stop by $HA_NODE" >> ${here('calls')}; rm -f ${here('up')}.$HA_NODE ${here('up')} ;;
 status)
   [ -f ${here('up')} ] || exit 3
