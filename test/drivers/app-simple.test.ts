@@ -1,5 +1,6 @@
 import {execFile} from 'node:child_process';
 import {constants, link, mkdir, open, readdir, rename, rm} from 'node:fs/promises';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
@@ -10,6 +11,11 @@ import {findProcesses} from '../../src/drivers/host/find-processes.ts';
 import {nodeName, resourceId} from '../../src/kernel/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
+
+vi.mock('node:timers/promises', async (original) => {
+  const real = await original<{setTimeout: typeof sleep}>();
+  return {...real, setTimeout: vi.fn(real.setTimeout)};
+});
 
 let folder: Folder;
 let count = 0;
@@ -165,7 +171,11 @@ describe('a program in the foreground', () => {
 
   test('that ends at once has not started', async () => {
     const one = resource([await folder.script('bad', 'exit 7')]);
+    // On a busy machine "at once" takes longer than the driver watches, so that time never ends.
+    const watch = vi.mocked(sleep).mockClear();
+    watch.mockReturnValueOnce(new Promise(() => undefined));
     const outcome = await driver().start(one, contextFor(one));
+    expect(watch.mock.calls[0]?.[0]).toBe(200);
     expect(outcome).toMatchObject({kind: 'failed', code: 'exited', detail: naming('exit code 7')});
   });
 
