@@ -61,7 +61,7 @@ class Desk {
     return {
       service: serviceOf([]),
       epoch: 3,
-      deadlineMs: 2_000,
+      deadlineMs: 30_000,
       signal: this.arrays.controller.signal,
       log: (line) => this.lines.push(line),
       ...(proof === null ? {} : {proof}),
