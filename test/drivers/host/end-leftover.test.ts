@@ -22,7 +22,8 @@ const facts = {
   deadlineMs: 400,
   words: ['/opt/web', 'start'],
 } as const;
-const mark = '11111111-2222-3333-4444-555555555555';
+/** It is looked for in all processes of the machine, where these tests may run twice. */
+const mark = `11111111-2222-3333-4444-${String(process.pid).padStart(12, '0')}`;
 
 let directory: string;
 const made: number[] = [];
