@@ -185,8 +185,9 @@ describe('where the Node of the machine is older', () => {
     ['v24.20.9', 'found 24.20.9'],
     ['nonsense', 'found nonsense'],
   ])('%s: it says which one is needed, and where it would be looked for', (version, found) => {
-    const {status, stderr} = start(machine(version));
-    expect(status).toBe(1);
+    const path = machine(version);
+    const {status, stderr} = start(path);
+    expect([status, start(path, ['status']).status]).toEqual([78, 1]);
     expect(String(stderr)).toContain(`expected Node 24.21 or newer, ${found}. Install it, or`);
     expect(String(stderr)).toContain(`npm install" in ${home}\n`);
   });
