@@ -69,11 +69,18 @@ const rules: readonly Rule[] = [
       '"zfs list -o name,origin", and remove the clone with "zfs destroy"',
   },
   {
-    pattern: /inherited key must be loaded|encryption key does not match/,
+    pattern: /inherited key must be loaded/,
     kind: 'form',
     remedy:
       'the replica\'s parent dataset is encrypted on NODE: run "zfs load-key" there, or set ' +
       '"dst" in the service file to another dataset',
+  },
+  {
+    pattern: /encryption key does not match/,
+    kind: 'form',
+    remedy:
+      'DST on NODE has another key than its source, so a new full copy is needed: run ' +
+      '"zfs rename DST DST.old" on NODE',
   },
   {
     pattern: /IV set guid mismatch|raw .*(?:non-raw|unencrypted)/i,
