@@ -19,6 +19,8 @@ nodes = node1 node2
 monitor = 1s
 timeout = 30s
 failure_memory = 0
+# Otherwise the move for the clients races with the restart of the address.
+track_delay = 10m
 [ip#0]
 type = carp
 ipname = ${address}
