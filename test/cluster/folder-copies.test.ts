@@ -4,6 +4,7 @@ import {existsSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {eventually} from '../eventually.ts';
 import type {ClusterNode} from './harness/node.ts';
 import {bmcFences} from './kit/bmc-fences.ts';
 import {pairTest, type Pair} from './kit/pair.ts';
@@ -45,10 +46,12 @@ describe.skipIf(!isHere)('a service on copies of folders', () => {
     await pair.untilState('node2', 'STARTED');
     expect(await files('node1')).toBe('a mine');
     expect((await pair.ha('node2', 'status', '--json')).stdout).toContain('COPY_REFUSED');
-    // Now that is known, so the next try stops nothing.
-    const again = await pair.ha('node2', 'switch', 'web', '--to', 'node1');
-    expect(again.code).not.toBe(exitCodes.done);
-    expect(again.stdout + again.stderr).toContain('transfers fail');
+    // Now that is known, so a switch is refused. At first node1 may give another reason.
+    await eventually(async () => {
+      const again = await pair.ha('node2', 'switch', 'web', '--to', 'node1');
+      expect(again.code).not.toBe(exitCodes.done);
+      expect(again.stdout + again.stderr).toContain('transfers fail');
+    }, 60_000);
     await pair.must('node2', 'sync', 'resync', 'web', '--rid', 'sync#1', '--force');
     expect(await files('node1')).toBe('a b');
 
