@@ -1,7 +1,7 @@
 /**
  * Finds the physical disks that underlie a resource, in two steps. First vgs(8), mdadm(8) or
  * zpool(8) lists the devices of the volume group, array or pool, which works even while the
- * resource is down. Then each device is traced through /sys to its disks. A multipath disk counts
+ * resource is down. Then each device is traced in sysfs to its disks. A multipath disk counts
  * as one.
  */
 
@@ -114,7 +114,7 @@ async function ask(
   throw new NotFound(sentence({program: argv.join(' '), result, deadlineMs}));
 }
 
-/** The name of the device in /sys. */
+/** The name of the device in sysfs. */
 async function entryOf(device: string): Promise<string> {
   const real = await realpath(device).catch(() => null);
   if (real === null) throw new NotFound(`${device}: no such device`);

@@ -1,11 +1,12 @@
 /**
- * Finds the paths to a SCSI disk in /sys. A plain disk has one, and a multipath disk has several. A
- * reservation always covers a whole disk. So partitions and volumes are refused.
+ * Finds the paths to a SCSI disk in sysfs. A plain disk has one, and a multipath disk has several.
+ * A reservation always covers a whole disk. So partitions and volumes are refused.
  */
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, join} from 'node:path';
 import {compareNames} from '../kernel/ids.ts';
+import {blockFolder} from '../os/linux/block-devices.ts';
 import {textOf} from './host/text-of.ts';
 import type {ToolName} from './scsi-reservation-text.ts';
 import type {Lun} from './scsi-reservation-tool.ts';
@@ -19,7 +20,7 @@ export interface HostTree {
 }
 
 export const hostTree: HostTree = {
-  sys: '/sys/class/block',
+  sys: blockFolder,
   dev: '/dev',
   multipathConf: '/etc/multipath.conf',
   tools: {sg_persist: 'sg_persist', mpathpersist: 'mpathpersist'},

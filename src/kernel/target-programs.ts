@@ -16,7 +16,7 @@ const known = {
   ],
 } as const;
 
-type TargetProgram = (typeof known)[keyof typeof known][number];
+export type TargetProgram = (typeof known)[keyof typeof known][number];
 
 /** Returns the supported iSCSI servers for a value of `process.platform`. The list may be empty. */
 export function targetPrograms(platform: string): readonly TargetProgram[] {

@@ -1,5 +1,5 @@
 /**
- * A device that is encrypted with LUKS (cryptsetup(8)). /sys shows which encrypted devices are
+ * A device that is encrypted with LUKS (cryptsetup(8)). sysfs shows which encrypted devices are
  * open.
  */
 

@@ -1,4 +1,4 @@
-/** A file that is used as a block device (losetup(8)). /sys shows these loop devices. */
+/** A file that is used as a block device (losetup(8)). The kernel lists these loop devices. */
 
 import type {LoopResource} from '../../config/resources/disk-loop.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';

@@ -14,7 +14,7 @@ export interface MdArray {
   readonly sync: string;
 }
 
-/** Parses /proc/mdstat. */
+/** Parses the kernel's report, mdstat. */
 export function parseMdstat(text: string): readonly MdArray[] {
   return text.split(/\n(?=md)/).flatMap((block) => {
     const [, name, state] = /^(md\S*) : (active|inactive)\b/.exec(block) ?? [];

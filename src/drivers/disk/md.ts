@@ -7,7 +7,7 @@
  * two nodes could write at the same time and destroy the data.
  */
 
-import {readFile, realpath} from 'node:fs/promises';
+import {realpath} from 'node:fs/promises';
 import {basename} from 'node:path';
 import type {MdResource} from '../../config/resources/disk-md.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
@@ -20,6 +20,7 @@ import {ArrayUuids, type Asked, type Identified} from './md-identity.ts';
 import {parseMdstat, parseUuid, type MdArray} from './md-text.ts';
 import {untilFree} from './until-free.ts';
 import {FoundDisks} from '../ready/found-disks.ts';
+import {raidReport} from '../../os/linux/block-devices.ts';
 import {arrayReady} from './md-ready.ts';
 
 interface Order extends Asked {
@@ -123,13 +124,8 @@ async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly
 }
 
 async function readArrays(root: string): Promise<readonly MdArray[] | string> {
-  try {
-    return parseMdstat(await readFile(`${root}/proc/mdstat`, 'utf8'));
-  } catch (error) {
-    const {code} = error as NodeJS.ErrnoException;
-    // If the kernel does not support software RAID, there are no arrays.
-    return code === 'ENOENT' ? [] : `/proc/mdstat can not be read: ${code ?? String(error)}`;
-  }
+  const report = await raidReport(root);
+  return typeof report === 'string' ? report : parseMdstat(report.text);
 }
 
 /** Finds our array by the link that udev creates for each running array. */

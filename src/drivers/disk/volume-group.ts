@@ -1,5 +1,7 @@
 /** Parses what LVM and the device-mapper report about a volume group. It runs no command itself. */
 
+import type {MappedDevice} from '../../os/linux/block-devices.ts';
+
 export interface VolumeGroup {
   readonly tags: readonly string[];
   readonly volumes: number;
@@ -79,14 +81,6 @@ function listIn(part: unknown, kind: string): readonly Fields[] {
 
 function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null;
-}
-
-/** A device of the device-mapper, as /sys names it. */
-export interface MappedDevice {
-  /** `GROUP-VOLUME`. Dashes inside either name are doubled. */
-  readonly name: string;
-  /** Begins with `LVM-` if LVM made the device. */
-  readonly uuid: string;
 }
 
 /** The volumes of a group that are active on this node. */

@@ -3,6 +3,7 @@
 import {readdir, readFile, realpath, stat} from 'node:fs/promises';
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
 import {digestText} from '../../kernel/hash.ts';
+import {lioFolder} from '../../os/linux/share-servers.ts';
 import type {Seen, Unit} from './server-types.ts';
 
 export interface LioSeen extends Seen {
@@ -48,7 +49,7 @@ export function naaOf(company: string, serial: string): string {
 }
 
 export async function readTree(root: string, share: IscsiShare): Promise<LioSeen> {
-  const base = `${root}/sys/kernel/config/target`;
+  const base = lioFolder(root);
   const target = `${base}/iscsi/${share.iqn}`;
   const groups = await Promise.all((await foldersOf(target, /^tpgt_\d+$/)).map(readGroup));
   // A stop must remove the target's backstore folders, or the disk stays in use. Find them by

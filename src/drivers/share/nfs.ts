@@ -4,7 +4,6 @@
  * or to another resource.
  */
 
-import {readFile} from 'node:fs/promises';
 import type {NfsClient, NfsShare} from '../../config/resources/share-nfs.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
@@ -20,12 +19,7 @@ import {pathReady} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';
 import {familyOf} from '../../kernel/families.ts';
-
-/**
- * This file contains the number of threads of the NFS server. It exists while the nfsd file system
- * is mounted.
- */
-const threads = '/proc/fs/nfsd/threads';
+import {servesNfs} from '../../os/linux/share-servers.ts';
 
 export function createNfsShareDriver(host: DriverHost): Driver<NfsShare> {
   return {
@@ -101,13 +95,7 @@ async function serverReady(order: Order): Promise<Readiness> {
   return unlessProvided(order, unknown('no NFS server runs'));
 }
 
-async function serves(host: DriverHost): Promise<boolean> {
-  try {
-    return Number(await readFile(`${host.root ?? ''}${threads}`, 'utf8')) > 0;
-  } catch {
-    return false; // This file does not exist until an NFS server has started for the first time.
-  }
-}
+const serves = (host: DriverHost): Promise<boolean> => servesNfs(host.root ?? '');
 
 async function start(order: Order): Promise<Untimed> {
   const sinceMs = performance.now();

@@ -1,7 +1,7 @@
 /** The supported iSCSI servers, and how to find out which one this host has. */
 
 import type {IscsiServer, IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {targetPrograms} from '../../kernel/target-programs.ts';
+import {system} from '../../os/system.ts';
 import type {DriverHost} from '../call.ts';
 import {recentChecks} from '../host/recent-checks.ts';
 import {comstar} from './comstar.ts';
@@ -25,12 +25,11 @@ export async function serverFor(
   {programs}: DriverHost,
 ): Promise<TargetServer | string> {
   if (server !== null) return servers[server];
-  const known = targetPrograms(process.platform);
+  const known = system.storage.iscsiServers;
   for (const [name, program] of known) {
     const {ok} = await recentChecks.check(programs?.[program] ?? program);
     if (ok) return servers[name];
   }
   const names = known.map(([, program]) => program).join(', ');
-  if (names === '') return 'ha does not support any iSCSI server on this operating system';
   return `this host has no iSCSI server (looked for: ${names})`;
 }

@@ -1,6 +1,7 @@
 /** Disks and mounts of FreeBSD, from mount(8), fstat(1) and diskinfo(8). */
 
 import {hostIdOf} from '../../kernel/host-id.ts';
+import {targetPrograms} from '../../kernel/target-programs.ts';
 import type {Holder, Mount, Query, Storage} from '../parts/storage.ts';
 
 /**
@@ -45,6 +46,7 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['nfsv4'] : [],
   }),
   mountHelper: () => null,
+  iscsiServers: targetPrograms('freebsd'),
   async hostId(_, query) {
     const text = (await query(['sysctl', '-n', 'kern.hostid'])).stdout.trim();
     if (/^-?\d{1,20}$/.test(text)) return hostIdOf(BigInt(text));

@@ -2,6 +2,7 @@
 
 import {readFile} from 'node:fs/promises';
 import {hostIdOf} from '../../kernel/host-id.ts';
+import {targetPrograms} from '../../kernel/target-programs.ts';
 import type {Mount, Storage} from '../parts/storage.ts';
 
 const types: Readonly<Record<string, string>> = {auto: 'ufs', bind: 'lofs', nfs4: 'nfs'};
@@ -34,6 +35,7 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['vers=4'] : [],
   }),
   mountHelper: () => null,
+  iscsiServers: targetPrograms('sunos'),
   async hostId(_, query) {
     const text = (await query(['hostid'])).stdout.trim();
     if (/^[\da-f]{1,8}$/.test(text)) return hostIdOf(BigInt(`0x${text}`));

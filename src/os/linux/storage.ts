@@ -4,6 +4,7 @@ import {constants} from 'node:fs';
 import {readFile} from 'node:fs/promises';
 import {endianness} from 'node:os';
 import {hostIdOf, type HostId} from '../../kernel/host-id.ts';
+import {targetPrograms} from '../../kernel/target-programs.ts';
 import type {Storage} from '../parts/storage.ts';
 import {blockDevice, textOf} from './disk-facts.ts';
 import {holdersOf} from './holders.ts';
@@ -22,6 +23,7 @@ export const storage: Storage = {
   checkPassed,
   mountType: (fsType) => ({words: fsType === 'bind' ? ['--bind'] : ['-t', fsType], options: []}),
   mountHelper: (fsType) => `mount.${fsType}`,
+  iscsiServers: targetPrograms('linux'),
   hostId: hostIdOfLinux,
 };
 

@@ -27,6 +27,12 @@ export const onlyOnLinux: readonly Lack[] = [
     hint: 'Add a [disk#N] section with type = scsireserv, and name whole disks in "devs".',
   },
   {
+    types: ['task.rsync'],
+    when: {key: 'snap', field: 'snap'},
+    reason: 'rsync reads from snapshots only on Linux',
+    hint: 'Remove the key, or replicate with type = zfs.',
+  },
+  {
     types: ['share.nfs'],
     reason: 'ha exports folders only with exportfs of Linux',
     hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',

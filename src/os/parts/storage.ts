@@ -1,6 +1,7 @@
 /** Disks, mounts and the processes that use them. */
 
 import type {HostId} from '../../kernel/host-id.ts';
+import type {TargetProgram} from '../../kernel/target-programs.ts';
 
 type Argv = readonly string[];
 
@@ -32,6 +33,8 @@ export interface Storage {
   mountType(fsType: string): {readonly words: Argv; readonly options: Argv};
   /** The program that mount(8) calls for a network share. Null if it is part of the system. */
   mountHelper(fsType: string): string | null;
+  /** In the order in which they are looked for. */
+  readonly iscsiServers: readonly TargetProgram[];
   /** The host id as ZFS uses it. Tests set `root`, a prefix for paths. */
   hostId(root: string, query: Query): Promise<HostId>;
 }

@@ -14,6 +14,7 @@ import {createCopier, type Copier, type CopyOutcome} from '../copier.ts';
 import {betweenTriggers} from '../freeze.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
 import {nameOf, withConnection, type Place} from '../place.ts';
+import {renameCommand} from '../../../os/linux/snapshot-commands.ts';
 import {noteRun} from './run-number.ts';
 import {lossHere} from './standing.ts';
 import {
@@ -173,7 +174,7 @@ async function send(
     return sentence({program, result: results[at]!, deadlineMs: job.context.deadlineMs});
   }
   const arrived = `${folder}/${goal.name}`;
-  return order(job, place, ['mv', '-T', arrived, wholeName(arrived)]);
+  return order(job, place, renameCommand(arrived, wholeName(arrived)));
 }
 
 interface Old {

@@ -4,6 +4,7 @@ import {parseMountInfo} from '../../../os/linux/mounts.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import {sentence} from '../../outcome.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
+import {mountInfoCommand} from '../../../os/linux/snapshot-commands.ts';
 
 /**
  * Returns the mounts of the btrfs with this label, or an error message if it is not mounted. Mounts
@@ -17,7 +18,7 @@ export async function mountsWithLabel(
 ): Promise<readonly Mount[] | string> {
   const {host, context} = job;
   const table = await callAt(job, place, {
-    argv: ['cat', '/proc/self/mountinfo'],
+    argv: mountInfoCommand,
     action: 'status',
     outputBytesMax: 4 * 1_024 * 1_024,
   });

@@ -21,6 +21,7 @@ import {refused, timed, type Untimed} from '../../outcome.ts';
 import {neutral} from '../../verdict.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
 import {callAt} from '../place.ts';
+import {renameCommand} from '../../../os/linux/snapshot-commands.ts';
 import {copyTo, keepHere, takeSnapshot} from './btrfs.ts';
 import {writeRun} from './run-number.ts';
 import {absentText, standingOf} from './standing.ts';
@@ -168,9 +169,11 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
     (await drop(job, null, store, isThere && !hasOthers ? [fresh, former] : [fresh])) ??
     (await order(job, null, made)) ??
     (isThere ? await order(job, null, mark) : null) ??
-    (isThere ? await order(job, null, ['mv', '-T', `${top}/${path}`, `${top}/${former}`]) : null) ??
+    (isThere
+      ? await order(job, null, renameCommand(`${top}/${path}`, `${top}/${former}`))
+      : null) ??
     (await order(job, null, ['mkdir', '-p', parent])) ??
-    (await order(job, null, ['mv', '-T', `${top}/${fresh}`, `${top}/${path}`]))
+    (await order(job, null, renameCommand(`${top}/${fresh}`, `${top}/${path}`)))
   );
 }
 
@@ -186,7 +189,7 @@ async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise
   // The new name contains the epoch. A retried start has the same epoch, so an earlier attempt
   // could have used this name already. In that case, append a counter.
   for (let count = 2; subvolumes.has(free); count += 1) free = `${name}.${count}`;
-  const fault = await order(job, null, ['mv', '-T', `${top}/${former}`, `${top}/${free}`]);
+  const fault = await order(job, null, renameCommand(`${top}/${former}`, `${top}/${free}`));
   if (fault !== null) return fault;
   job.context.log(
     `${top}/${free} is an old version of ${job.resource.src.path}. It was not deleted, because ` +

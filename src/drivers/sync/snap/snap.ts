@@ -10,6 +10,7 @@
 import {err, ok, type Result} from '../../../kernel/result.ts';
 import {commandLine} from '../../../kernel/shell-word.ts';
 import type {PlaceJob} from '../place.ts';
+import {bindCommand, withOwnMounts} from '../../../os/linux/snapshot-commands.ts';
 import {findSource, findSources, outermost, volumesOf, type Source} from './sources.ts';
 import {detached, output, type Volume} from './volume.ts';
 
@@ -21,11 +22,6 @@ export interface Taken {
 
 /** Timeout for creating one snapshot, ms. It allows for the file system to flush its cache. */
 const createMs = 120_000;
-/**
- * The command prefix that creates rsync's mount namespace. With `slave` propagation, mounts and
- * unmounts on the host reach the namespace, but those in the namespace do not reach the host.
- */
-const unshare = ['unshare', '--mount', '--propagation', 'slave'];
 
 /**
  * Takes the snapshots. Each volume is added to `made` before its snapshot is created, so that the
@@ -113,7 +109,7 @@ function scriptOf(
     ['mkdir', '-p', ...volumes.map(placeOf)],
     ...volumes.map((volume) => volume.mount(placeOf(volume))),
     ...outermost(sources).map(({volume, inside, folder}) => {
-      return ['mount', '--bind', `${placeOf(volume)}${inside}`, folder];
+      return bindCommand(`${placeOf(volume)}${inside}`, folder);
     }),
   ];
   const checks = sources.map(({path, volume}) => ['check', path, placeOf(volume)]);
@@ -139,7 +135,7 @@ export function onSnapshots(
   const {mounts, checks} = scriptOf(job, sources);
   const run = ['code=0', '"$@" || code=$?'];
   const lines = [checkFunction, ...mounts, ...checks, ...run, ...checks, 'exit $code'];
-  return [...unshare, 'sh', '-ec', lines.join('; '), 'sh', ...argv];
+  return [...withOwnMounts, 'sh', '-ec', lines.join('; '), 'sh', ...argv];
 }
 
 /** For `--dry-run`: returns the commands that a sync would run, or why the sync would fail. */
@@ -154,7 +150,7 @@ export async function foreseeSnapshots(
   const {mounts} = scriptOf(job, found.value);
   return [
     ...volumes.map(({create}) => `${commandLine(create)}  # once for all nodes`),
-    commandLine(unshare),
+    commandLine(withOwnMounts),
     ...[...mounts, commandLine(argv)].map((line) => `  ${line}`),
     ...volumes.map(({remove}) => `${commandLine(remove)}  # after the last node`),
   ];

@@ -6,8 +6,9 @@ import {err, ok, type Result} from '../../../kernel/result.ts';
 import {bindIdentity, isWithin, mountAround, mountsBelow} from '../../fs/mount-table.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
-import {textOf} from '../../host/text-of.ts';
 import type {PlaceJob} from '../place.ts';
+import {mappedUuid} from '../../../os/linux/block-devices.ts';
+import {propagation} from '../../../os/linux/snapshot-commands.ts';
 import {logicalVolume, mountOptions} from './lvm.ts';
 import {inSubvolume} from './subvolume.ts';
 import {looked, output, type Location, type Volume} from './volume.ts';
@@ -53,7 +54,7 @@ async function locate(
   if (/zfs/.test(mount.fsType)) {
     return err('it is on ZFS: use type = zfs, which replicates snapshots, or set snap = no');
   }
-  const uuid = await textOf(`/sys/dev/block/${mount.numbers}/dm/uuid`);
+  const uuid = await mappedUuid(mount.numbers);
   if (uuid?.startsWith('LVM-') !== true || !mountOptions.has(mount.fsType)) {
     return err(
       `it is on ${mount.source} (${mount.fsType}), where no snapshot is possible. Move it to ` +
@@ -96,14 +97,14 @@ export async function findSources(
  * services would then stay in use until the transfer ends.
  */
 async function propagationFault(job: PlaceJob): Promise<string | null> {
-  const printed = await output(job, 'status', ['findmnt', '-n', '-o', 'PROPAGATION', '/']);
+  const printed = await output(job, 'status', propagation.query);
   if (!printed.ok) return printed.error;
   return printed.value.includes('shared')
     ? null
     : 'mount propagation is not "shared" on this host. rsync runs in its own mount namespace, ' +
         'so file systems that other services unmount would stay in use until the transfer ' +
         'ends. Run this command at every boot: ' +
-        'mount --make-rshared /';
+        propagation.remedy;
 }
 
 /** Removes duplicate sources, and sources that are inside another source's folder. */

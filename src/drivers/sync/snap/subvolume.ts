@@ -9,6 +9,7 @@ import {dirname, join, relative} from 'node:path';
 import {err, ok, type Result} from '../../../kernel/result.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
+import {bindCommand} from '../../../os/linux/snapshot-commands.ts';
 import {looked, namePrefix, output, snapshotName, type Location, type Volume} from './volume.ts';
 
 /** The inode number of the top folder of every subvolume. */
@@ -56,7 +57,7 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
     snapshot,
     create: ['btrfs', 'subvolume', 'snapshot', '-r', top, snapshot],
     remove: ['btrfs', 'subvolume', 'delete', snapshot],
-    mount: (folder) => ['mount', '--bind', snapshot, folder],
+    mount: (folder) => bindCommand(snapshot, folder),
     async exists(now) {
       const facts = await looked(now, lstat(snapshot));
       if (!facts.ok) {
