@@ -6,6 +6,7 @@
 
 import {run} from './run.ts';
 import type {Output, World} from './terminal/process-context.ts';
+import {platform} from '../os/platform.ts';
 
 function output(stream: NodeJS.WriteStream): Output {
   // Ignore write errors. They are normal if the reader closes the pipe, as in `ha events | head`.
@@ -30,7 +31,7 @@ const world: World = {
   programName: process.env['HA_PROGRAM'] ?? script.slice(script.lastIndexOf('/') + 1),
   args,
   env: process.env,
-  platform: process.platform,
+  platform,
   stdout: output(process.stdout),
   // These are getters so that stderr and stdin are opened only if the command uses them. Opening
   // them slows down the start.

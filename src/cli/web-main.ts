@@ -9,6 +9,7 @@ import {program} from './command-table/run-command.ts';
 import type {Paths} from './terminal/paths.ts';
 import type {Output, World} from './terminal/process-context.ts';
 import {runWeb} from './verbs/web.ts';
+import {platform} from '../os/platform.ts';
 
 interface Settings {
   readonly paths: Paths;
@@ -29,7 +30,7 @@ const world: World = {
   programName: 'ha',
   args: [],
   env: {},
-  platform: process.platform,
+  platform,
   stdout: output(process.stdout),
   stderr: output(process.stderr),
   canAsk: false,

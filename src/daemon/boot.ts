@@ -14,12 +14,13 @@ import {createLog, stepLevel} from './log/log.ts';
 import type {Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
 import {parseOptions} from './process/options.ts';
-import {takePrecedence} from './start/cpu-priority.ts';
+import {urgency} from '../os/urgency.ts';
 import {prepare} from './start/prepare.ts';
 import {openServiceManager} from './start/service-manager.ts';
 import {shutdownFault} from './start/shutdown-limits.ts';
 import {shutdownMs} from './start/shutdown-time.ts';
 import type {StartFailure} from './process/start-failure.ts';
+import {platform} from '../os/platform.ts';
 
 /**
  * Durations are measured with the monotonic clock. The wall clock is for times that people read or
@@ -34,7 +35,7 @@ export async function boot(): Promise<void> {
   // own files itself.
   process.umask(0o022);
   const startedAt = new Date().toISOString();
-  const parsed = parseOptions(process.argv.slice(2), process);
+  const parsed = parseOptions(process.argv.slice(2), {env: process.env, platform});
   if (!parsed.ok) {
     fail({exit: exitCodes.usage, lines: [parsed.error, 'More: ha help daemon']});
     return;
@@ -47,7 +48,8 @@ export async function boot(): Promise<void> {
     pretty: isatty(1),
   });
   endOnDefects(log);
-  if (takePrecedence()) log.debug("raised the CPU priority of this daemon's scheduler autogroup");
+  if (urgency.takePrecedence())
+    log.debug("raised the CPU priority of this daemon's scheduler autogroup");
   const prepared = await prepare(options, clocks);
   if (!prepared.ok) {
     fail(prepared.error);
@@ -80,7 +82,7 @@ export async function boot(): Promise<void> {
   const started = await daemon.start().catch((error: unknown) => boundary.end(error));
   if (started === undefined) return;
   if (!started.ok) fail(started.error);
-  else if (process.platform === 'freebsd') await warnOfShutdown(prepared.value.config, log);
+  else await warnOfShutdown(prepared.value.config, log);
 }
 
 async function warnOfShutdown({services}: ClusterConfig, log: Log): Promise<void> {

@@ -10,13 +10,13 @@ import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover
 import {isSecretName} from '../kernel/secret-names.ts';
 import {shellWord} from '../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from './call.ts';
-import {ocfRoot} from './host/ocf-root.ts';
 import type {RunResult} from './host/run.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './ocf-codes.ts';
 import {outcomeOf} from './outcome.ts';
 import type {Readiness} from '../kernel/readiness.ts';
 import {notReady} from './ready/answers.ts';
 import {programReady} from './ready/programs.ts';
+import {system} from '../os/system.ts';
 
 type Action = 'start' | 'stop' | 'monitor' | 'meta-data';
 
@@ -182,7 +182,7 @@ class OcfAgents {
   }
 
   #root(): string {
-    return this.#host.ocfRoot ?? ocfRoot;
+    return this.#host.ocfRoot ?? system.ocfRoot;
   }
 }
 

@@ -3,10 +3,10 @@
  * does not restart a unit that is to stop.
  */
 
-import {readFile} from 'node:fs/promises';
 import type {Grip} from '../kernel/grip.ts';
-import {groupAround} from './host/foreign-group.ts';
+import {groupAround} from '../os/linux/foreign-group.ts';
 import type {Unit} from './systemd-unit.ts';
+import {system} from '../os/system.ts';
 
 /** Programs that only tell another manager what to run. To kill them does not end the work. */
 const clients = /^(?:(?:docker|podman)(?:-compose)?|conmon|nerdctl|ctr|lxc|incus|virsh)$/;
@@ -31,6 +31,6 @@ async function isItsProcesses({type, remains, sub, mainPid}: Unit): Promise<bool
   // Other kinds of units, such as mounts and targets, have no such type.
   if (!/^(?:simple|exec|forking|notify|notify-reload|idle)$/.test(type)) return false;
   if (mainPid === 0) return !remains || sub === 'running';
-  const program = await readFile(`/proc/${mainPid}/comm`, 'utf8').catch(() => '');
-  return !clients.test(program.trim());
+  const program = await system.processes.factsOf(mainPid).catch(() => null);
+  return !clients.test(program?.name ?? '');
 }

@@ -12,6 +12,9 @@ import type {RunningAs} from './parts/run-as.ts';
 import type {ArrayDisks} from './parts/array-disks.ts';
 import type {Watchdogs} from './parts/watchdog.ts';
 import type {Storage} from './parts/storage.ts';
+import type {OwnCgroups} from './parts/cgroups.ts';
+import type {EventSource} from './parts/events.ts';
+import type {ListedWriters} from './parts/access-list.ts';
 
 export type SystemName = 'linux' | 'freebsd' | 'illumos';
 
@@ -30,4 +33,10 @@ export interface OperatingSystem {
   readonly network: Network;
   readonly watchdog: Watchdogs;
   readonly storage: Storage;
+  readonly cgroups: OwnCgroups | null;
+  readonly events: readonly EventSource[];
+  /** Whom the ACL of a file lets write. Nobody if ha can not read ACLs here. */
+  listedWriters(path: string): Promise<ListedWriters>;
+  /** The folder with the resource agents. */
+  readonly ocfRoot: string;
 }

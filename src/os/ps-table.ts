@@ -11,6 +11,8 @@ export interface PsWords {
   readonly facts: readonly string[];
   /** It prints the pid, and after it the environment among other words. */
   readonly environments: readonly string[];
+  /** It prints the pid, and after it the whole command line. */
+  readonly commandLines: readonly string[];
 }
 
 const ps = '/bin/ps';
@@ -86,7 +88,7 @@ function tableOf(facts: string, environments: string): readonly ListedProcess[] 
   throw new Error('ps does not list our own process, so it can not be used to find others');
 }
 
-export function psProcesses({facts, environments}: PsWords): Processes {
+export function psProcesses({facts, environments, commandLines}: PsWords): Processes {
   return {
     async list(wanted) {
       const listed = await ask(facts);
@@ -97,6 +99,13 @@ export function psProcesses({facts, environments}: PsWords): Processes {
     childrenOf: () => Promise.resolve([]),
     memoryOf: () => Promise.resolve(null),
     exeOf: () => '',
+    commandLines: async () =>
+      rowsOf(await ask(commandLines)).map(([pid, ...words]) => ({
+        pid: Number(pid),
+        commandLine: words.join(' '),
+      })),
+    loadSpawn: () => Promise.resolve(null),
+    shell: {detach: 'nohup', runs: 'kill -0 "$pid"'},
     atOnce: {
       list: () => tableOf(askAtOnce(facts), askAtOnce(environments)),
       variablesOf: ({variables}) => variables,

@@ -6,11 +6,12 @@ import {networkInterfaces, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
 import {readBootId} from '../drivers/host/boot-id.ts';
-import {loadSocketCalls} from '../drivers/host/libc-socket.ts';
+import {loadSocketCalls} from '../os/libc-socket.ts';
 import {readProcesses} from '../drivers/host/process-table.ts';
 import {readInterfaces} from '../drivers/ip/read-interfaces.ts';
 import {system} from '../os/system.ts';
 import {verdict, type Trial} from './trial.ts';
+import {findTracking} from '../drivers/host/cgroup-place.ts';
 
 async function inFolder<Value>(work: (folder: string) => Promise<Value>): Promise<Value> {
   const folder = await mkdtemp(join(tmpdir(), 'ha-report-'));
@@ -117,6 +118,37 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     part: 'watchdog',
     expected: 'nothing',
     attempt: async () => ['not-tried', 'opening it could reset this machine'],
+  },
+  {
+    name: 'cgroups',
+    part: 'cgroups',
+    expected: 'a cgroup that this user may write to',
+    async attempt() {
+      const found = findTracking();
+      return found.way === 'marks' ? ['not-tried', found.detail] : verdict(true, found.way);
+    },
+  },
+  {
+    name: 'events',
+    part: 'events',
+    expected: 'nothing',
+    attempt: async () => ['not-tried', 'only a change of a link or a disk causes one'],
+  },
+  {
+    name: 'access lists',
+    part: 'listedWriters',
+    expected: 'nothing',
+    attempt: async () => ['not-tried', 'Node can not make a file that has one'],
+  },
+  {
+    name: 'resource agents',
+    part: 'ocfRoot',
+    expected: 'a folder that can be listed',
+    async attempt() {
+      const folder = `${system.ocfRoot}/resource.d`;
+      if (!existsSync(folder)) return ['not-tried', `there is no ${folder}`];
+      return verdict(true, `${(await readdir(folder)).length} providers`);
+    },
   },
   {
     name: 'koffi',

@@ -5,7 +5,7 @@
 import {spawn, spawnSync} from 'node:child_process';
 import {createInterface} from 'node:readline';
 import {expect, it, onTestFinished} from 'vitest';
-import {hintOfIp} from '../../src/drivers/host/system-lines.ts';
+import {hintOfIp} from '../../src/os/linux/events.ts';
 
 const can = process.getuid?.() === 0 && spawnSync('ip', ['-V']).status === 0;
 const [here, there] = [`ha-mon-${process.pid}-a`, `ha-mon-${process.pid}-b`];

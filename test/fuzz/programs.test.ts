@@ -17,7 +17,7 @@ import {parseHastList} from '../../src/drivers/hast/hastctl-text.ts';
 import {judgeSights} from '../../src/drivers/hast/judge.ts';
 import {parseCarpLines} from '../../src/drivers/host/carp/ifconfig-text.ts';
 import {parsePs} from '../../src/os/ps-table.ts';
-import {hintOfDevd, hintOfIp, hintOfUdev} from '../../src/drivers/host/system-lines.ts';
+import {hintOfIp, hintOfUdev} from '../../src/os/linux/events.ts';
 import type {Interface} from '../../src/drivers/ip/interfaces.ts';
 import {parseIfconfig} from '../../src/os/freebsd/parse-ifconfig.ts';
 import {parseIpJson} from '../../src/os/linux/parse-ip-json.ts';
@@ -34,6 +34,7 @@ import {carpResource} from '../drivers/carp/resource.ts';
 import {expectModest, play} from './play.ts';
 import * as given from './samples.ts';
 import {shortened, spoiled} from './spoil.ts';
+import {hintOfDevd} from '../../src/os/freebsd/events.ts';
 
 type Read = (text: string) => unknown;
 

@@ -1,10 +1,10 @@
 /** Two ways to ping a target: a raw socket, or ping(8) if there is no raw socket. */
 
 import {randomBytes} from 'node:crypto';
-import {openIcmp, type IcmpSocket} from '../../drivers/host/icmp-socket.ts';
 import {run} from '../../drivers/host/run.ts';
 import {decodeReply, echoTokenBytes, encodeEcho} from '../icmp-echo.ts';
 import {system} from '../../os/system.ts';
+import type {IcmpSocket} from '../../os/parts/sockets.ts';
 
 export interface Answer {
   readonly target: string;
@@ -30,7 +30,7 @@ export interface EchoPort {
 const packetsMax = 256;
 
 export async function openEcho(intervalMs: number): Promise<EchoPort> {
-  const socket = await openIcmp();
+  const socket = await system.network.openIcmp();
   return socket === null || typeof socket === 'string'
     ? programPort(intervalMs)
     : socketPort(socket);

@@ -1,13 +1,14 @@
 /** Finds free ports, so that two demos, or a demo and a daemon, do not collide. */
 
-import {readFile} from 'node:fs/promises';
 import {createServer, type Server} from 'node:net';
+import {system} from '../../os/system.ts';
 
 const attemptsMax = 64;
 
 /** Returns `count` different ports that are free for TCP. On Linux they are also free for UDP. */
 export async function freePorts(count: number): Promise<readonly number[]> {
-  const udp = await boundUdpPorts();
+  // Where they are not listed, the daemon reports a conflict.
+  const udp = new Set(await system.network.files?.boundUdpPorts());
   const held: Server[] = [];
   const ports: number[] = [];
   try {
@@ -39,19 +40,4 @@ function close(server: Server): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
   });
-}
-
-/**
- * Returns the UDP ports that are in use. Only Linux lists them, so on other systems the result is
- * empty. There the demo might pick a port that is in use, and the daemon then reports the conflict.
- */
-async function boundUdpPorts(): Promise<ReadonlySet<number>> {
-  const ports = new Set<number>();
-  for (const path of ['/proc/net/udp', '/proc/net/udp6']) {
-    const text = await readFile(path, 'utf8').catch(() => '');
-    for (const match of text.matchAll(/^\s*\d+: [0-9A-F]+:([0-9A-F]{4}) /gm)) {
-      ports.add(Number.parseInt(match[1] ?? '0', 16));
-    }
-  }
-  return ports;
 }

@@ -3,6 +3,7 @@
  */
 
 import {singleQuoted as quoted} from '../../kernel/shell-word.ts';
+import {system} from '../../os/system.ts';
 
 export interface WebLauncher {
   /** Absolute path of the program that runs JavaScript. */
@@ -16,10 +17,11 @@ export interface WebLauncher {
 
 /**
  * Returns the launcher script. `start` returns once the server listens, `stop` returns once it has
- * exited, and `status` exits with 0 for up and 3 for down. The server is detached with `setsid`, or
- * daemon(8) on FreeBSD, so that it survives an exit of the ha daemon.
+ * exited, and `status` exits with 0 for up and 3 for down. The server is detached so that it
+ * survives an exit of the ha daemon.
  */
 export function webLauncher({node, server, port, directory}: WebLauncher): string {
+  const {detach, runs} = system.processes.shell;
   return `#!/bin/sh
 # start | stop | status of the demo's web server. The daemon sets HA_NODE.
 dir=${quoted(directory)}
@@ -28,19 +30,15 @@ log=$dir/$HA_NODE.web.log
 
 running() {
 	[ -s "$pidfile" ] && pid=$(cat "$pidfile") || return 1
-	# On Linux, check that the pid still belongs to the web server. A zombie has no command line.
-	if [ -d /proc/self ]; then grep -qF "$pidfile" "/proc/$pid/cmdline" 2>/dev/null
-	else kill -0 "$pid" 2>/dev/null
-	fi
+	mark=$pidfile
+	${runs} 2>/dev/null
 }
 
 case $1 in
 start)
 	running && exit 0
 	: >"$log"
-	detach=setsid
-	command -v setsid >/dev/null 2>&1 || detach='daemon -f'
-	$detach ${quoted(node)} ${quoted(server)} ${port} "$HA_NODE" "$pidfile" </dev/null >"$log" 2>&1 &
+	${detach} ${quoted(node)} ${quoted(server)} ${port} "$HA_NODE" "$pidfile" </dev/null >"$log" 2>&1 &
 	# Written at once, so that "stop" finds the server even if "start" is interrupted.
 	echo $! >"$pidfile"
 	# Read the log once per round, because it may change between two reads.

@@ -9,8 +9,9 @@ import type {RecordEntry} from '../../engine/state/types.ts';
 import {HttpWatch} from './http-watch.ts';
 import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './layout.ts';
 import type {DemoNode} from './node.ts';
-import {processesNaming, type ProcessLine} from './process-table.ts';
+import {processesNaming} from './process-table.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
+import type {ProcessLine} from '../../os/parts/processes.ts';
 
 const readyMs = 15_000;
 const endMs = 10_000;

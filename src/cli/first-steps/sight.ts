@@ -7,7 +7,7 @@ import {readFile} from 'node:fs/promises';
 import {networkInterfaces} from 'node:os';
 import {isName} from '../../kernel/ids.ts';
 import {emptyDisks} from './empty-disk.ts';
-import {arpTable} from '../../os/linux/network-files.ts';
+import {system} from '../../os/system.ts';
 
 export interface Sight {
   readonly interfaces: readonly {readonly name: string; readonly address: string}[];
@@ -23,7 +23,7 @@ const inside = /^(?:docker|br-|veth|virbr|vnet|cni|flannel|cali|podman|lxc|lxd|t
 export async function lookAround(): Promise<Sight> {
   const [hosts, neighbours, disks] = await Promise.all([
     readFile('/etc/hosts', 'utf8').catch(() => ''),
-    readFile(arpTable, 'utf8').catch(() => ''),
+    system.network.files?.neighbours() ?? '',
     emptyDisks(),
   ]);
   return {interfaces: interfaces(), disks, neighbours: knownNeighbours(hosts, neighbours)};

@@ -3,9 +3,9 @@
  * this file.
  */
 
-import {readlinkSync} from 'node:fs';
 import {userInfo} from 'node:os';
 import {createInterface} from 'node:readline';
+import {system} from '../../os/system.ts';
 
 export function askLine(question: string): Promise<string | null> {
   const lines = createInterface({input: process.stdin, output: process.stderr});
@@ -41,11 +41,5 @@ function userName(): string {
 
 /** Returns for example `pts/1`, or null if there is no terminal or the system does not name it. */
 function terminalName(): string | null {
-  if (!process.stdin.isTTY) return null;
-  try {
-    return readlinkSync('/proc/self/fd/0').replace(/^\/dev\//, '');
-  } catch {
-    // Without /proc, the name of the terminal is unknown.
-    return null;
-  }
+  return process.stdin.isTTY ? system.machine.terminalName() : null;
 }

@@ -1,11 +1,11 @@
 /** Checks whether an OCF agent can run on this host, and gets its metadata. */
 
 import {checkProgram} from '../../drivers/host/check-program.ts';
-import {ocfRoot} from '../../drivers/host/ocf-root.ts';
 import {lastLine} from '../../drivers/host/output.ts';
 import {run} from '../../drivers/host/run.ts';
 import type {AgentFact} from '../host-facts.ts';
 import {readOcfMetadata} from '../ocf/metadata.ts';
+import {system} from '../../os/system.ts';
 
 /** Size limit for the output of an agent, bytes. */
 const outputBytesMax = 512 * 1_024;
@@ -13,7 +13,7 @@ const outputBytesMax = 512 * 1_024;
 /** `name` is PROVIDER/NAME. With `ask`, the agent is started to get its metadata. */
 export async function agentFact(
   name: string,
-  {ask, deadlineMs, root = ocfRoot}: {ask: boolean; deadlineMs: number; root?: string},
+  {ask, deadlineMs, root = system.ocfRoot}: {ask: boolean; deadlineMs: number; root?: string},
 ): Promise<AgentFact> {
   const path = `${root}/resource.d/${name}`;
   const checked = await checkProgram(path);

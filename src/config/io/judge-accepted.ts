@@ -14,6 +14,7 @@ import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {mapBounded, within} from './bounded.ts';
 import {deviceFact} from './host.ts';
+import {platform} from '../../os/platform.ts';
 
 const deadlineMs = 5_000;
 const parallelMax = 8;
@@ -31,7 +32,7 @@ export async function judgeAccepted({
   lost,
 }: TextsToJudge): Promise<ConfigOutcome & {readonly files: ConfigFiles}> {
   const scripts = new Map(lost.map((name) => [`${directory}/${name}`, 'missing'] as const));
-  const host = {hostName: hostname(), platform: process.platform, scripts};
+  const host = {hostName: hostname(), platform, scripts};
   const facts: HostFacts = {...unknownHost(nodeName), ...host};
   const devices = new Map<string, {readonly blockBytes: number; readonly bytes: number} | null>();
   await mapBounded(namedPaths({texts, directory, facts}).devices, parallelMax, async (path) => {

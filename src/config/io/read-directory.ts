@@ -31,6 +31,7 @@ import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
 import {system} from '../../os/system.ts';
 import {interfaceNames} from '../../drivers/host/interface-state.ts';
+import {platform} from '../../os/platform.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */
@@ -361,7 +362,7 @@ async function readFacts(
   return {
     nodeName: files.facts.nodeName,
     hostName: hostname(),
-    platform: process.platform,
+    platform,
     system: {title: system.title, lacks: system.lacks},
     secret: secret ?? null,
     writers,

@@ -4,7 +4,7 @@
  * daemon is absent.
  */
 
-import {hurryDaemon} from '../../drivers/host/urgency.ts';
+import {urgency} from '../../os/urgency.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {buildPlan} from '../../failover/plan.ts';
@@ -50,7 +50,7 @@ async function stop({config, epoch}: StopOrder): Promise<void> {
 }
 
 // The stop commands do not inherit the priority with which this process has loaded.
-await hurryDaemon(async () => undefined);
+await urgency.hurryDaemon(async () => undefined);
 process.title = 'ha-stopper';
 process.umask(0o022);
 // If the guard is replaced or killed, the stops that have begun still run to their end.

@@ -21,7 +21,7 @@ export interface SelfFencePorts {
   readonly say: (text: string) => void;
   /** Exits this process immediately. Its child processes keep running. */
   readonly exit: () => void;
-  readonly reset: Omit<Reset, 'fault'>;
+  readonly reset: Pick<Reset, 'byKernel' | 'command'>;
 }
 
 /** Resets this node, as the engine has decided. Returns before the reset. */

@@ -5,7 +5,7 @@ import type {DriverContext} from '../../failover/types.ts';
 import {joinGrips, type Grip} from '../../kernel/grip.ts';
 import type {DriverHost} from '../call.ts';
 import {callsGrip} from '../calls-grip.ts';
-import {groupAround} from '../host/foreign-group.ts';
+import {groupAround} from '../../os/linux/foreign-group.ts';
 
 /** What the engine has said of a running container. */
 export interface Running {

@@ -17,7 +17,7 @@ import {storedVariables, type StoredVariables} from '../stored.ts';
 import {answer, neutral} from '../verdict.ts';
 import {engineOf} from './engine.ts';
 import {runningGrip, startingGrip, type Running} from './image-grip.ts';
-import {leftOf, unseenEnd} from './left-behind.ts';
+import {leftOf, unseenEnd} from '../../os/linux/left-behind.ts';
 import {shutdownSeconds} from './shutdown.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {allOf, ready, unknown} from '../ready/answers.ts';

@@ -7,7 +7,7 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts'
 import type {Grip} from '../../kernel/grip.ts';
 import {commandLine} from '../../kernel/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import {groupAround} from '../host/foreign-group.ts';
+import {groupAround} from '../../os/linux/foreign-group.ts';
 import {printable} from '../host/output.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';

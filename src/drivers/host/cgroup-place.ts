@@ -4,77 +4,16 @@
  */
 
 import {createHash} from 'node:crypto';
-import {accessSync, constants, readFileSync, readlinkSync, statSync, writeFileSync} from 'node:fs';
-import {basename, dirname, join, resolve} from 'node:path';
+import {readFileSync, statSync, writeFileSync} from 'node:fs';
+import {basename, dirname, resolve} from 'node:path';
 import {pidsInGroup} from './process-set.ts';
+import type {Tracking} from '../../os/parts/cgroups.ts';
+import {system} from '../../os/system.ts';
 
-/** How the processes of services are tracked, and without cgroups why. */
-export type Tracking =
-  | {readonly way: 'cgroup2' | 'cgroup1'; readonly group: string}
-  | {
-      readonly way: 'marks';
-      readonly reason: 'unsupported' | 'not-mounted' | 'read-only' | 'not-permitted';
-      readonly detail: string;
-    };
-
-/** Hierarchies of cgroup v1 in which a new group limits nothing, the best first. */
-const hierarchies = ['name=systemd', 'pids', 'freezer', 'cpuacct'];
-
-/** Tells how this process would track services. It reads two small files, and changes nothing. */
+/** Tells how this process would track services. It changes nothing. */
 export function findTracking(): Tracking {
-  if (process.platform !== 'linux') {
-    return {way: 'marks', reason: 'unsupported', detail: 'this system has no cgroups'};
-  }
-  const mounts = textOr('', () => readFileSync('/proc/self/mountinfo', 'utf8'));
-  const own = textOr('', () => readFileSync('/proc/self/cgroup', 'utf8'));
-  let refusal: Tracking | null = null;
-  for (const one of ownGroups(mounts, own)) {
-    try {
-      for (const path of [one.group, `${one.group}/cgroup.procs`]) accessSync(path, constants.W_OK);
-      return one;
-    } catch (error) {
-      refusal ??= refusalOf(one.group, (error as NodeJS.ErrnoException).code);
-    }
-  }
-  const detail = 'no cgroup file system is mounted';
-  return refusal ?? {way: 'marks', reason: 'not-mounted', detail};
-}
-
-function refusalOf(group: string, code: string | undefined): Tracking | null {
-  if (code === 'ENOENT') return null; // Another mount covers this one.
-  return code === 'EROFS'
-    ? {way: 'marks', reason: 'read-only', detail: `${group} is read-only`}
-    : {way: 'marks', reason: 'not-permitted', detail: `this user may not write to ${group}`};
-}
-
-/** The directories of a process's cgroups, the best first, from its `mountinfo` and `cgroup`. */
-export function ownGroups(
-  mountinfo: string,
-  cgroup: string,
-): readonly Extract<Tracking, {readonly group: string}>[] {
-  const mounts = mountinfo.split('\n').flatMap((line) => {
-    const [before = '', after = ''] = line.split(' - ');
-    const [type, , options = ''] = after.split(' ');
-    const [root = '', point = ''] = before.split(' ').slice(3).map(unescaped);
-    if (type === 'cgroup2') return [{root, point, names: ['']}];
-    return type === 'cgroup' ? [{root, point, names: options.split(',')}] : [];
-  });
-  const lines = [...cgroup.matchAll(/^\d+:([^:\n]*):(.*)$/gm)];
-  return ['', ...hierarchies].flatMap((name) => {
-    const path = lines.find(([, names = '']) => names.split(',').includes(name))?.[2];
-    // `..` means that the group is outside of our cgroup namespace.
-    if (path === undefined || path.split('/').includes('..')) return [];
-    const way = name === '' ? 'cgroup2' : 'cgroup1';
-    return mounts
-      .filter(({names, root}) => names.includes(name) && `${path}/`.startsWith(join(root, '/')))
-      .map(({root, point}) => ({way, group: resolve(join(point, path.slice(root.length)))}));
-  });
-}
-
-function unescaped(field: string): string {
-  return field.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCodePoint(Number.parseInt(octal, 8)),
-  );
+  const detail = 'this system has no cgroups';
+  return system.cgroups?.tracking() ?? {way: 'marks', reason: 'unsupported', detail};
 }
 
 export interface NodePlaces {
@@ -93,7 +32,7 @@ export function baseRecord({run}: NodePlaces): string {
  * recorded one has processes it stays in use, in whichever cgroup the caller runs.
  */
 export function findBase(places: NodePlaces): string | null {
-  const namespace = textOr('', () => readlinkSync('/proc/self/ns/pid'));
+  const namespace = system.cgroups?.namespace() ?? '';
   const prefix = `ha-${digest([places.node, resolve(places.run), namespace])}`;
   const recorded = textOr('', () => {
     const base = readFileSync(baseRecord(places), 'utf8').trim();
@@ -115,7 +54,7 @@ export function findBase(places: NodePlaces): string | null {
  * has started is inside, and would be ended with that service.
  */
 export function leaveServices(places: NodePlaces): void {
-  if (!textOr('', () => readFileSync('/proc/self/cgroup', 'utf8')).includes('.svc/')) return;
+  if (system.cgroups?.paths().includes('.svc/') !== true) return;
   const base = findBase(places);
   if (base === null || !pidsInGroup(base).includes(process.pid)) return;
   writeFileSync(`${dirname(base)}/cgroup.procs`, '0');

@@ -7,6 +7,7 @@
 import {closeSync} from 'node:fs';
 import {Socket} from 'node:net';
 import type {Readable} from 'node:stream';
+import type {ReadPipe} from '../../os/parts/spawn.ts';
 
 export interface ChildOutput {
   /**
@@ -32,12 +33,6 @@ export interface ChildOutput {
 const readBytesMax = 64 * 1_024;
 
 const scratch = Buffer.alloc(readBytesMax);
-
-/**
- * read(2). Returns the number of bytes, 0 at the end, or -1 if there is no data yet or after an
- * error.
- */
-export type ReadPipe = (fd: number, into: Buffer, bytesMax: number) => number;
 
 /**
  * Reads a child's output from the non-blocking pipe `fd`. `read` must be a direct call of read(2).

@@ -7,7 +7,7 @@
 import type {Stats} from 'node:fs';
 import {lstat, readlink} from 'node:fs/promises';
 import {openToAll, type ForeignWriter} from '../../kernel/foreign-writer.ts';
-import {listedWriters} from './access-list.ts';
+import {system} from '../../os/system.ts';
 
 export interface Trust {
   /** Reads the owner and mode of a path. Default: lstat(2). */
@@ -103,7 +103,7 @@ async function writerOf(
   if ((stats.mode & 0o002) !== 0) return openToAll(at);
   if ((stats.mode & 0o020) === 0) return null;
   if (!isOurGroup(stats.gid)) return writableBy(at, `the group ${stats.gid}`);
-  const {users, groups} = await listedWriters(at);
+  const {users, groups} = await system.listedWriters(at);
   const user = users.find((uid) => !isOurUser(uid, owner));
   const group = groups.find((gid) => !isOurGroup(gid));
   if (user !== undefined) return writableBy(at, `the user ${user} (ACL)`);

@@ -2,8 +2,9 @@
 
 import type {HeldAddress} from '../../kernel/grip.ts';
 import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
-import {openAddressNetlink, type AddressNetlink, type KernelAddress} from './address-netlink.ts';
 import {isListedByProgram, removeByProgram} from './address-programs.ts';
+import type {KernelAddress, KernelAddresses} from '../../os/parts/sockets.ts';
+import {system} from '../../os/system.ts';
 
 interface Listing {
   readonly byHex: Map<string, readonly KernelAddress[]>;
@@ -11,13 +12,13 @@ interface Listing {
   readonly shared: Set<number>;
 }
 
-let netlink: AddressNetlink | null = null;
+let netlink: KernelAddresses | null = null;
 /** Kept until the calling code yields, so that a thousand removals need only one list. */
 let listing: Listing | null = null;
 
 /** Loads what a removal needs, so that it later needs no disk and starts no program. */
 export async function prepareRemoval(): Promise<void> {
-  netlink ??= await openAddressNetlink();
+  netlink ??= await system.network.openAddresses();
   listed();
 }
 

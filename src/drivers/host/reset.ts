@@ -6,7 +6,7 @@ import {spawn} from 'node:child_process';
 import type {Reset} from '../../os/parts/machine.ts';
 import {system} from '../../os/system.ts';
 import {fixedPath} from './fixed-path.ts';
-import {asOrdinary} from './urgency.ts';
+import {asOrdinary} from '../../os/niceness.ts';
 
 /** A short command is killed after this time. A reset that has not happened by then has failed. */
 const commandMsMax = 3_000;

@@ -8,7 +8,9 @@ import {constants} from 'node:os';
 import {isMainThread} from 'node:worker_threads';
 import {pipeOutput} from './child-output.ts';
 import type {Child, Exit, StartChild} from './child.ts';
-import {loadLibcSpawn, type LibcSpawn} from './libc-spawn.ts';
+import type {LibcSpawn} from '../../os/parts/spawn.ts';
+import {spawnTurn} from './spawn-turn.ts';
+import {system} from '../../os/system.ts';
 
 let loaded: Promise<StartChild | null> | null = null;
 
@@ -19,7 +21,9 @@ let loaded: Promise<StartChild | null> | null = null;
  */
 export function spawnChildIfAny(): Promise<StartChild | null> {
   loaded ??= isMainThread
-    ? loadLibcSpawn().then((libc) => (libc === null ? null : makeSpawnChild(libc)))
+    ? system.processes
+        .loadSpawn(spawnTurn)
+        .then((libc) => (libc === null ? null : makeSpawnChild(libc)))
     : Promise.resolve(null);
   return loaded;
 }

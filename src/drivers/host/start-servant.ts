@@ -5,7 +5,7 @@
 
 import {spawn} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
-import {asOrdinary, hurryProcess} from './urgency.ts';
+import {asOrdinary, hurryProcess} from '../../os/niceness.ts';
 
 export interface ServantOptions {
   /** The script that the helper process runs. */

@@ -1,7 +1,6 @@
 /**
- * Reads the events of the operating system, without starting a process for each event. On FreeBSD
- * they come from the pipe of devd, on Linux from `ip monitor` and `udevadm monitor`. If an event is
- * missed, the next regular probe finds the change.
+ * Reads the events of the operating system, without starting a process for each event. If an event
+ * is missed, the next regular probe finds the change.
  */
 
 import {spawn} from 'node:child_process';
@@ -10,9 +9,8 @@ import {createInterface} from 'node:readline';
 import type {Readable} from 'node:stream';
 import type {Hint} from '../../kernel/hint.ts';
 import {fixedPath} from './fixed-path.ts';
-import {hintOfDevd, hintOfIp, hintOfUdev} from './system-lines.ts';
+import {system} from '../../os/system.ts';
 
-const devdPipe = '/var/run/devd.pipe';
 /** The delay before reopening an event source that has closed or does not exist, ms. */
 const againMs = 30_000;
 /** Events are collected for this time, ms. So a repeated event is handled only once. */
@@ -38,11 +36,12 @@ export class SystemEvents {
   #telling: NodeJS.Timeout | null = null;
   #isOver = false;
 
-  /** Starts listening for events at once. `pipe` is the path of devd's pipe. */
-  constructor(heed: (hint: Hint) => void, platform = process.platform, pipe = devdPipe) {
+  /** Starts listening for events at once. */
+  constructor(heed: (hint: Hint) => void, sources = system.events) {
     this.#heed = heed;
-    if (platform === 'freebsd') this.#follow(devd(pipe));
-    if (platform === 'linux') for (const one of [ipMonitor, udevMonitor]) this.#follow(one);
+    for (const one of sources) {
+      this.#follow('pipe' in one ? pipe(one.hintOf, one.pipe) : monitor(one.hintOf, one.argv));
+    }
   }
 
   close(): void {
@@ -87,8 +86,8 @@ export class SystemEvents {
   }
 }
 
-const devd = (path: string): Source => ({
-  hintOf: hintOfDevd,
+const pipe = (hintOf: Source['hintOf'], path: string): Source => ({
+  hintOf,
   open: (over) => {
     const socket = connect(path).unref();
     socket.on('error', () => undefined).on('close', over);
@@ -121,7 +120,3 @@ const monitor = (hintOf: Source['hintOf'], words: readonly string[]): Source => 
     return {lines: child.stdout, close: () => child.stdin.destroy()};
   },
 });
-
-const ipMonitor = monitor(hintOfIp, ['ip', '-o', 'monitor', 'link', 'address']);
-const disks = ['--kernel', '--subsystem-match=block/disk'];
-const udevMonitor = monitor(hintOfUdev, ['udevadm', 'monitor', ...disks]);

@@ -6,12 +6,12 @@
  */
 
 import type {IpAddress} from '../../kernel/ip-address.ts';
-import {openArp, openIcmpv6, type LinkSocket} from '../host/link-socket.ts';
 import type {Interface} from './interfaces.ts';
 import {arpAnnouncements, neighbourAdvertisement} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {glimpse} from './read-interfaces.ts';
 import {system} from '../../os/system.ts';
+import type {LinkSocket} from '../../os/parts/sockets.ts';
 
 /** When to repeat the announcement, in ms after the first one. */
 const repeatsMs = [100, 500, 2_000, 5_000] as const;
@@ -61,7 +61,9 @@ async function announceOnce(address: IpAddress, on: Interface): Promise<string |
   if (typeof there === 'string') return there;
   const {index, own, everybody} = there;
   const isIpv4 = address.family === 4;
-  const socket = await (isIpv4 ? openArp(index, everybody) : openIcmpv6(index, address.bytes));
+  const socket = await (isIpv4
+    ? (system.network.packets?.openArp(index, everybody) ?? null)
+    : (system.network.packets?.openIcmpv6(index, address.bytes) ?? null));
   if (socket === null) return 'the Node.js package koffi is not installed';
   if (typeof socket === 'string') return socket;
   const packets = isIpv4

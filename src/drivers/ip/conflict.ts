@@ -8,12 +8,12 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpAddress} from '../../kernel/ip-address.ts';
-import {openArp, type LinkSocket} from '../host/link-socket.ts';
 import {run} from '../host/run.ts';
 import {system} from '../../os/system.ts';
 import type {Interface} from './interfaces.ts';
 import {arpProbe, arpQuestion, claimant, type Bytes} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
+import type {LinkSocket} from '../../os/parts/sockets.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;
@@ -101,7 +101,7 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
   const {index, own, everybody} = there;
   const packet = questionFor(question, own);
   if (packet === null) return undefined;
-  const socket = await openArp(index, everybody);
+  const socket = (await system.network.packets?.openArp(index, everybody)) ?? null;
   if (socket === null || typeof socket === 'string') {
     log(
       'the ARP check for an address conflict was skipped: ' +

@@ -108,13 +108,15 @@ export function parseIfInet6(text: string): readonly Ipv6Line[] {
  * system does not report the state.
  */
 export async function ipv6State(address: IpAddress): Promise<Ipv6Line | null | undefined> {
+  if (system.network.files === null) {
+    const interfaces = await readInterfaces();
+    return typeof interfaces === 'string' ? undefined : ipv6LineIn(interfaces, address);
+  }
   try {
     const text = await readFile(netFile('self', 'if_inet6'), 'utf8');
     return parseIfInet6(text).find((line) => sameAddress(line.address, address)) ?? null;
   } catch {
-    if (system.network.files !== null) return undefined; // This kernel has no IPv6.
-    const interfaces = await readInterfaces();
-    return typeof interfaces === 'string' ? undefined : ipv6LineIn(interfaces, address);
+    return undefined; // This kernel has no IPv6.
   }
 }
 

@@ -7,7 +7,7 @@ import {unlinkSync} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
 import {openDeadMan} from '../../drivers/host/dead-man.ts';
 import {prepareRemoval} from '../../drivers/host/remove-address.ts';
-import {hardenGuard} from '../../drivers/host/urgency.ts';
+import {urgency} from '../../os/urgency.ts';
 import {checkMs, noteMs} from '../../kernel/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
@@ -119,7 +119,7 @@ function endIfIdle(): void {
 
 await prepareRemoval();
 const deadMan = await openDeadMan();
-await hardenGuard();
+await urgency.hardenGuard();
 process.title = 'ha-guard';
 // Whatever goes wrong with one service, and whoever says "terminate": the deadlines must hold.
 process.on('uncaughtException', () => setTimeout(wake, 100));

@@ -9,14 +9,18 @@ import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {watchdog} from './watchdog.ts';
 import {storage} from './mounts.ts';
+import {plainSystem} from '../plain.ts';
+import {events} from './events.ts';
 
 export const freebsd: OperatingSystem = {
+  ...plainSystem,
   name: 'freebsd',
   title: 'FreeBSD',
   zfs,
   processes,
   runningAs,
-  arrayDisks: null,
+  events,
+  ocfRoot: '/usr/local/lib/ocf',
   lacks,
   machine,
   network,

@@ -3,15 +3,17 @@
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import type {Ask, BootPlace, Machine} from '../parts/machine.ts';
-import {lockBySocket} from '../parts/socket-lock.ts';
+import {shutdownLimits} from './shutdown-limits.ts';
+import {plainMachine, plainReset} from '../plain.ts';
 
 /** RB_NOSYNC of sys/sys/reboot.h. */
 const noSync = 0x4;
 
 export const machine: Machine = {
+  ...plainMachine,
   bootId,
-  lock: lockBySocket,
-  reset: {fault: () => null, byKernel, command: ['reboot', '-n', '-q']},
+  shutdownLimits,
+  reset: {...plainReset, byKernel, command: ['reboot', '-n', '-q']},
 };
 
 /**

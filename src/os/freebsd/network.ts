@@ -2,26 +2,14 @@
 
 import type {Network} from '../parts/network.ts';
 import {parseIfconfig} from './parse-ifconfig.ts';
-
-const words = {4: 'inet', 6: 'inet6'} as const;
+import {ifconfigNetwork} from '../plain.ts';
+import {openIcmp} from '../icmp-socket.ts';
 
 export const network: Network = {
-  listCommand: ['ifconfig', '-a'],
+  ...ifconfigNetwork({add: (to) => [to, 'alias'], remove: (text) => [text, '-alias']}),
   parseList: parseIfconfig,
-  addCommand: ({address: {family, text}, prefix, device}) => [
-    'ifconfig',
-    device,
-    words[family],
-    `${text}/${prefix}`,
-    'alias',
-  ],
-  deleteCommand: ({address: {family, text}, device}) => [
-    'ifconfig',
-    device,
-    words[family],
-    text,
-    '-alias',
-  ],
+  // sys/sys/socket.h. On BSD an address begins with its length.
+  openIcmp: () => openIcmp({closeOnExec: 0x10000000, dontWait: 0x80, addressHead: [16, 2]}),
   // `-W` would count milliseconds here.
   pingCommand: ({family, text}, seconds) => [
     'ping',
@@ -34,6 +22,4 @@ export const network: Network = {
     String(seconds),
     text,
   ],
-  announcesItself: true,
-  files: null,
 };

@@ -6,4 +6,5 @@ import {columns, psProcesses} from '../ps-table.ts';
 export const processes = psProcesses({
   facts: ['-ax', ...columns('pid', 'ppid', 'pgid', 'sid', 'stat', 'ucomm')],
   environments: ['-axeww', ...columns('pid', 'command')],
+  commandLines: ['-axww', ...columns('pid', 'command')],
 });

@@ -9,14 +9,17 @@ import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {watchdog} from './watchdog.ts';
 import {storage} from './mounts.ts';
+import {plainSystem} from '../plain.ts';
 
 export const illumos: OperatingSystem = {
+  ...plainSystem,
   name: 'illumos',
   title: 'illumos',
   zfs,
   processes,
   runningAs,
-  arrayDisks: null,
+  events: [],
+  ocfRoot: '/usr/lib/ocf',
   lacks,
   machine,
   network,

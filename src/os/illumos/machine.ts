@@ -4,14 +4,14 @@ import {randomUUID} from 'node:crypto';
 import {readlink, symlink} from 'node:fs/promises';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import type {Machine} from '../parts/machine.ts';
-import {lockBySocket} from '../parts/socket-lock.ts';
+import {plainMachine, plainReset} from '../plain.ts';
 
 export const machine: Machine = {
+  ...plainMachine,
   // The kernel has no id. This folder is in memory, and empty after each boot.
   bootId: () => idAt('/etc/svc/volatile/ha.boot-id'),
-  lock: lockBySocket,
   reset: {
-    fault: () => null,
+    ...plainReset,
     byKernel: () => Promise.reject(new Error('koffi has no build for this system')),
     // A_REBOOT and AD_BOOT. reboot(8) would signal all processes and wait 5 s, even with -q.
     command: ['uadmin', '1', '1'],

@@ -2,30 +2,12 @@
 
 import {parseAddress, prefixOfMask} from '../../kernel/ip-address.ts';
 import type {Interface, InterfaceAddress, Network} from '../parts/network.ts';
-
-const words = {4: 'inet', 6: 'inet6'} as const;
+import {ifconfigNetwork} from '../plain.ts';
 
 export const network: Network = {
-  listCommand: ['ifconfig', '-a'],
+  ...ifconfigNetwork({add: (to) => ['addif', to, 'up'], remove: (text) => ['removeif', text]}),
   parseList,
-  addCommand: ({address: {family, text}, prefix, device}) => [
-    'ifconfig',
-    device,
-    words[family],
-    'addif',
-    `${text}/${prefix}`,
-    'up',
-  ],
-  deleteCommand: ({address: {family, text}, device}) => [
-    'ifconfig',
-    device,
-    words[family],
-    'removeif',
-    text,
-  ],
   pingCommand: ({text}, seconds) => ['ping', '-n', text, String(seconds)],
-  announcesItself: true,
-  files: null,
 };
 
 /** Each address has its own block, such as `net0:1`. The flag RUNNING follows the link. */

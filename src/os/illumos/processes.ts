@@ -5,4 +5,5 @@ import {columns, psProcesses} from '../ps-table.ts';
 export const processes = psProcesses({
   facts: ['-A', ...columns('pid', 'ppid', 'pgid', 'sid', 's', 'fname')],
   environments: ['axeww'],
+  commandLines: ['axww'],
 });

@@ -8,3 +8,11 @@ export async function textOf(path: string): Promise<string | null> {
     return null; // The file does not exist on this machine, or was removed meanwhile.
   }
 }
+
+export function readOr(read: () => string): string {
+  try {
+    return read();
+  } catch {
+    return ''; // There is no /proc.
+  }
+}

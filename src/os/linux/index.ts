@@ -9,6 +9,9 @@ import {runningAs} from './run-as.ts';
 import {arrayDisks} from './array-disks.ts';
 import {watchdog} from './watchdog.ts';
 import {storage} from './storage.ts';
+import {cgroups} from './cgroups.ts';
+import {events} from './events.ts';
+import {listedWriters} from './access-list.ts';
 
 export const linux: OperatingSystem = {
   name: 'linux',
@@ -17,6 +20,10 @@ export const linux: OperatingSystem = {
   processes,
   runningAs,
   arrayDisks,
+  cgroups,
+  events,
+  listedWriters,
+  ocfRoot: '/usr/lib/ocf',
   machine,
   network,
   watchdog,

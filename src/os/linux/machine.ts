@@ -6,19 +6,22 @@ import {createServer} from 'node:net';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import type {Lock, Machine} from '../parts/machine.ts';
 import {socketOwner} from './socket-owner.ts';
+import {autoboot, openTimer} from './reset-timer.ts';
+import {readOr} from './file-text.ts';
 
 const bootIdPath = '/proc/sys/kernel/random/boot_id';
 /** The process namespace of the machine itself has this number (linux/proc_ns.h). */
 const firstNamespace = 'pid:[4026531836]';
 /** The bit of CAP_SYS_BOOT (linux/capability.h). */
 const bootCapability = 22n;
-/** RB_AUTOBOOT of reboot(2). */
-export const autoboot = 0x01234567;
 
 export const machine: Machine = {
   bootId,
   lock,
-  reset: {fault, byKernel, command: ['reboot', '-f', '-f']},
+  reset: {fault, byKernel, command: ['reboot', '-f', '-f'], openTimer},
+  swapFree: () => swapFreeIn(readOr(() => readFileSync('/proc/meminfo', 'utf8'))),
+  terminalName: () => readOr(() => readlinkSync('/proc/self/fd/0')).replace(/^\/dev\//, '') || null,
+  shutdownLimits: [],
 };
 
 async function bootId(): Promise<Result<string>> {
@@ -68,10 +71,10 @@ async function byKernel(): Promise<void> {
   throw new Error(`reboot(2) has failed with error ${koffi.errno()}`);
 }
 
-function readOr(read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return ''; // There is no /proc.
-  }
+/** Returns the free fraction of the swap space from the text of /proc/meminfo. */
+export function swapFreeIn(text: string): number {
+  const kilobytes = (name: string): number =>
+    Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(text)?.[1] ?? 0);
+  const total = kilobytes('SwapTotal');
+  return total === 0 ? 1 : kilobytes('SwapFree') / total;
 }

@@ -1,7 +1,5 @@
 /** The files in which Linux shows its network. Other systems do not have them. */
 
-export const arpTable = '/proc/net/arp';
-
 export function netFile(process: number | 'self', name: 'if_inet6' | 'fib_trie'): string {
   return `/proc/${process}/net/${name}`;
 }

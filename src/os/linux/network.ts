@@ -5,6 +5,10 @@ import type {Network} from '../parts/network.ts';
 import {Carrier} from './carrier.ts';
 import {parseIpJson} from './parse-ip-json.ts';
 import {Uplink} from './uplink.ts';
+import {openIcmp} from '../icmp-socket.ts';
+import {openAddressNetlink} from './address-netlink.ts';
+import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
+import {icmpDialect} from './sockets.ts';
 
 /** The longest prefix with which an IPv4 network has a broadcast address (RFC 3021). */
 const broadcastPrefixMax = 30;
@@ -47,11 +51,28 @@ export const network: Network = {
     text,
   ],
   announcesItself: false,
-  files: {names, carrier: () => new Carrier(), uplink: (device) => new Uplink(device)},
+  files: {
+    names,
+    carrier: () => new Carrier(),
+    uplink: (device) => new Uplink(device),
+    neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
+    boundUdpPorts,
+  },
+  packets: {openArp, openIcmpv6, openIpv4Tap},
+  openIcmp: () => openIcmp(icmpDialect),
+  openAddresses: openAddressNetlink,
 };
 
 /** /sys/class/net is not used, because it may show another namespace. */
 async function names(): Promise<readonly string[] | null> {
   const text = await readFile('/proc/self/net/dev', 'utf8').catch(() => null);
   return text === null ? null : [...text.matchAll(/^\s*([^\s:]+):/gm)].map((match) => match[1]!);
+}
+
+async function boundUdpPorts(): Promise<readonly number[]> {
+  const texts = await Promise.all(
+    ['udp', 'udp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => '')),
+  );
+  const lines = texts.join('\n').matchAll(/^\s*\d+: [0-9A-F]+:([0-9A-F]{4}) /gm);
+  return [...lines].map(([, port = '0']) => Number.parseInt(port, 16));
 }

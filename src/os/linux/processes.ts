@@ -11,6 +11,7 @@ import {
   type Processes,
 } from '../parts/processes.ts';
 import {readEach} from '../read-each.ts';
+import {loadLibcSpawn} from './libc-spawn.ts';
 
 /** How long to wait for the environment of a process in uninterruptible sleep, ms. */
 const stuckMsMax = 250;
@@ -150,6 +151,13 @@ export const processes: Processes = {
     return size === undefined ? null : Number(size) * 1_024;
   },
   exeOf,
+  commandLines: async () =>
+    readEach(pidsAmong(await readdir('/proc')), async (pid) => {
+      const text = await readProc(`${pid}/cmdline`).catch(() => null);
+      return text === null ? null : {pid, commandLine: text.replaceAll('\0', ' ').trim()};
+    }),
+  loadSpawn: loadLibcSpawn,
+  shell: {detach: 'setsid', runs: 'grep -qF "$mark" "/proc/$pid/cmdline"'},
   atOnce: {
     list: () =>
       pidsAmong(readdirSync('/proc'))

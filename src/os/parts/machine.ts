@@ -23,6 +23,16 @@ export interface Reset {
   byKernel(): Promise<void>;
   /** Stops nothing and flushes nothing. */
   readonly command: readonly string[];
+  /** A timer of the kernel that resets the machine. Null if there is none. The time 0 stops it. */
+  openTimer(): Promise<((ms: number) => void) | null>;
+}
+
+export interface ShutdownLimit {
+  readonly ask: readonly string[];
+  /** The commands that raise the limit for services which need so many seconds. */
+  readonly set: (seconds: number) => string;
+  /** The system's default limit in seconds. It is used if the actual limit can not be read. */
+  readonly usual: number;
 }
 
 export interface Machine {
@@ -31,4 +41,10 @@ export interface Machine {
   /** Null if another process has the lock. It ends with the process. */
   lock(directory: string): Promise<Lock | null>;
   readonly reset: Reset;
+  /** The free fraction of the swap space. 1 if the system does not tell. Never waits for a disk. */
+  swapFree(): number;
+  /** The terminal on standard input, such as `pts/1`. Null if the system does not name it. */
+  terminalName(): string | null;
+  /** How long a shutdown waits for the daemon, unless the shipped unit says so. */
+  readonly shutdownLimits: readonly ShutdownLimit[];
 }

@@ -1,6 +1,7 @@
 /** Interfaces and addresses. */
 
 import type {IpAddress} from '../../kernel/ip-address.ts';
+import type {IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
 
 export interface InterfaceAddress {
   readonly address: IpAddress;
@@ -55,7 +56,16 @@ export interface Network {
     carrier(): CarrierWatch;
     /** Also looks at the cards below a virtual interface. */
     uplink(device: string): UplinkWatch;
+    /** The ARP table. Empty if it can not be read. */
+    neighbours(): Promise<string>;
+    boundUdpPorts(): Promise<readonly number[]>;
   } | null;
+  /** Null if ha can not send and watch the packets of one interface here. */
+  readonly packets: Packets | null;
+  /** Null without koffi, or a message if the system refuses the socket. */
+  openIcmp(): Promise<IcmpSocket | string | null>;
+  /** Null if only programs can list and remove addresses. */
+  openAddresses(): Promise<KernelAddresses | null>;
 }
 
 /** What is wrong with an interface. Null if it has carrier, undefined if this is unknown. */

@@ -1,5 +1,7 @@
 /** The processes of this machine. A method that lists them throws if they are unknown. */
 
+import type {LibcSpawn, SpawnTurn} from './spawn.ts';
+
 export interface ProcessFacts {
   readonly pid: number;
   /** Ticks since boot. 0 if the system has no start time that survives a step of the clock. */
@@ -22,6 +24,11 @@ export interface ListedProcess extends ProcessFacts {
   readonly variables: readonly string[];
 }
 
+export interface ProcessLine {
+  readonly pid: number;
+  readonly commandLine: string;
+}
+
 /** Which environments to read. `ready` leaves out those that wait for a device. */
 export type Environments = 'none' | 'ready' | 'all';
 
@@ -38,6 +45,17 @@ export interface Processes {
   memoryOf(pid: number): Promise<number | null>;
   /** The path of the program. Empty if it is unknown. */
   exeOf(pid: number): string;
+  /** The command line of a zombie does not contain its arguments. */
+  commandLines(): Promise<readonly ProcessLine[]>;
+  /** Null if children are started through Node.js. */
+  loadSpawn(turn: SpawnTurn): Promise<LibcSpawn | null>;
+  /** Words for scripts of sh(1). */
+  readonly shell: {
+    /** Before a command that is to outlive its caller. The command keeps the pid. */
+    readonly detach: string;
+    /** Succeeds if `$pid` runs. Where that is cheap to see, its arguments must contain `$mark`. */
+    readonly runs: string;
+  };
   /** For the guard, which acts in one turn. */
   readonly atOnce: {
     /** With the environments that are ready. */

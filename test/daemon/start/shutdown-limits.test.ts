@@ -2,6 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {shutdownFault, type Ask} from '../../../src/daemon/start/shutdown-limits.ts';
+import {shutdownLimits} from '../../../src/os/freebsd/shutdown-limits.ts';
 
 const host =
   (rc: string, init: string): Ask =>
@@ -29,7 +30,7 @@ test.each<[string, number, [string, string], string | null]>([
   ['init alone ends too early', 600, ['600\n', '0\n'], 'kern.init_shutdown_timeout=660'],
   ['rc.shutdown waits for ever, and init for its 120 s', 121, ['\n', ''], 'waits only 2m for'],
 ])('%s', async (_, seconds, [rc, init], expected) => {
-  const fault = await shutdownFault(seconds * 1_000, host(rc, init));
+  const fault = await shutdownFault(seconds * 1_000, host(rc, init), shutdownLimits);
   if (expected === null) expect(fault).toBeNull();
   else expect(fault).toContain(expected);
 });

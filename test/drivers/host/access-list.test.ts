@@ -3,7 +3,7 @@
 import {execFileSync} from 'node:child_process';
 import {chmodSync} from 'node:fs';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {listedWriters} from '../../../src/drivers/host/access-list.ts';
+import {listedWriters} from '../../../src/os/linux/access-list.ts';
 import {makeFolder, type Folder} from '../scripts.ts';
 
 let folder: Folder;

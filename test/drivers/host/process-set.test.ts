@@ -1,7 +1,7 @@
 import {execFileSync, spawn} from 'node:child_process';
 import {existsSync, mkdirSync, mkdtempSync, readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {ownGroups} from '../../../src/drivers/host/cgroup-place.ts';
+import {ownGroups} from '../../../src/os/linux/cgroups.ts';
 import {leaderOf} from '../../../src/drivers/host/find-processes.ts';
 import {killAll, membersOf} from '../../../src/drivers/host/process-set.ts';
 import {removeGroups} from '../../suite/own-cgroup.ts';

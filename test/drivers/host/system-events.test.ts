@@ -7,10 +7,11 @@ import {connect, createServer, type Socket} from 'node:net';
 import {join} from 'node:path';
 import {describe, expect, it, onTestFinished} from 'vitest';
 import {SystemEvents} from '../../../src/drivers/host/system-events.ts';
-import {hintOfDevd, hintOfIp, hintOfUdev} from '../../../src/drivers/host/system-lines.ts';
+import {hintOfIp, hintOfUdev} from '../../../src/os/linux/events.ts';
 import type {Hint} from '../../../src/kernel/hint.ts';
 import {eventually} from '../../eventually.ts';
 import {makeFolder} from '../scripts.ts';
+import {hintOfDevd} from '../../../src/os/freebsd/events.ts';
 
 const worded = (hint: Hint | null): string | null => hint?.words.join(' ') ?? null;
 
@@ -76,7 +77,7 @@ describe('the events of the system', () => {
     process.on('uncaughtExceptionMonitor', note);
     onTestFinished(() => void process.off('uncaughtExceptionMonitor', note));
     const pipe = '/nowhere/devd.pipe';
-    const events = new SystemEvents(() => undefined, 'freebsd', pipe);
+    const events = new SystemEvents(() => undefined, [{pipe, hintOf: hintOfDevd}]);
     onTestFinished(() => events.close());
     // This one learns it after the one above.
     const later = connect(pipe);
@@ -91,7 +92,7 @@ describe('the events of the system', () => {
     const server = createServer().listen(pipe);
     onTestFinished(() => void server.close());
     const hints: Hint[] = [];
-    const events = new SystemEvents((hint) => hints.push(hint), 'freebsd', pipe);
+    const events = new SystemEvents((hint) => hints.push(hint), [{pipe, hintOf: hintOfDevd}]);
     onTestFinished(() => events.close());
     const [devd] = (await once(server, 'connection')) as [Socket];
     const master = '!system=CARP subsystem=1@em0 type=MASTER\n';
@@ -111,7 +112,7 @@ describe('the events of the system', () => {
       try {
         for (;;) open.push(openSync('/dev/null'));
       } catch {}
-      const events = new SystemEvents(() => {}, 'linux');
+      const events = new SystemEvents(() => {});
       for (const one of open) closeSync(one);
       setImmediate(() => {
         events.close();
@@ -126,7 +127,7 @@ describe('the events of the system', () => {
     const source = new URL('../../../src/drivers/host/system-events.ts', import.meta.url);
     const story = `
       import {SystemEvents} from '${source.href}';
-      new SystemEvents(() => {}, 'linux');
+      new SystemEvents(() => {});
       setInterval(() => {}, 1_000);`;
     const parent = spawn(process.execPath, ['--input-type=module', '--eval', story]);
     onTestFinished(() => void parent.kill('SIGKILL'));
@@ -141,7 +142,7 @@ describe('the events of the system', () => {
 
   it.runIf(process.getuid?.() === 0)('come from the kernel of Linux', async () => {
     const hints: Hint[] = [];
-    const events = new SystemEvents((hint) => hints.push(hint), 'linux');
+    const events = new SystemEvents((hint) => hints.push(hint));
     onTestFinished(() => events.close());
     const address = '127.7.7.7/32';
     const folder = await makeFolder();

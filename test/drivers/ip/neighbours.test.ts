@@ -5,7 +5,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {openArp} from '../../../src/drivers/host/link-socket.ts';
+import {openArp} from '../../../src/os/linux/link-socket.ts';
 import {arpAnnouncements, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
 import {neighboursOn} from '../../../src/drivers/ip/neighbours.ts';
 import {parseIpJson} from '../../../src/os/linux/parse-ip-json.ts';

@@ -3,7 +3,6 @@
  * The kernel stores the packets until `take` reads them.
  */
 
-import {openIpv4Tap, type LinkSocket} from '../link-socket.ts';
 import {Advertisers} from './advertisers.ts';
 import {
   carpGroup,
@@ -13,6 +12,8 @@ import {
   type CarpFault,
   type CarpSecret,
 } from './packet.ts';
+import type {LinkSocket} from '../../../os/parts/sockets.ts';
+import {system} from '../../../os/system.ts';
 
 /** Maximum number of packets that one call reads, so that a flood does not block the caller. */
 const packetsMax = 2_000;
@@ -38,7 +39,11 @@ export class CarpListener {
    * socket can not be opened.
    */
   static async open(device: string): Promise<CarpListener | string> {
-    const socket = await openIpv4Tap(device, {protocol: carpProtocol, group: carpGroup});
+    const socket =
+      (await system.network.packets?.openIpv4Tap(device, {
+        protocol: carpProtocol,
+        group: carpGroup,
+      })) ?? null;
     if (socket === null) return 'the Node.js package koffi is not installed, or this is not Linux';
     return typeof socket === 'string' ? socket : new CarpListener(socket);
   }

@@ -7,25 +7,7 @@
  */
 
 import {constants} from 'node:os';
-import type {ReadPipe} from './child-output.ts';
-import {spawnTurn} from './spawn-turn.ts';
-
-/** The functions of the C library that are needed. They are loaded once. */
-export interface LibcSpawn {
-  /** Returns the pid of the child and its outputs. Rejects with an error that has a `code`. */
-  spawn(path: string, argv: readonly string[], variables: readonly string[]): Promise<Spawned>;
-  readonly read: ReadPipe;
-  /** The exit status of the child. Null if it still runs, and -1 if it is not our child. */
-  wait(pid: number): number | null;
-  /** Returns the pid of a child that has exited but was not reaped yet, or null. */
-  ended(): number | null;
-}
-
-export interface Spawned {
-  readonly pid: number;
-  readonly stdoutFd: number;
-  readonly stderrFd: number;
-}
+import type {LibcSpawn, SpawnTurn} from '../parts/spawn.ts';
 
 interface Call {
   (...args: readonly unknown[]): number;
@@ -64,17 +46,15 @@ const siginfoPidAt = 16;
 const firstUnused = 3;
 
 /**
- * Loads the C library functions that start child processes. Returns null if this is not Linux, or
- * if the package koffi or one of the functions is missing. In that case, child processes are
- * started through Node.js instead.
+ * Loads the C library functions that start child processes. Returns null if the package koffi or
+ * one of the functions is missing.
  */
-export async function loadLibcSpawn(): Promise<LibcSpawn | null> {
-  if (process.platform !== 'linux') return null;
+export async function loadLibcSpawn(spawnTurn: SpawnTurn): Promise<LibcSpawn | null> {
   try {
     const koffi = await import('koffi');
     const library = koffi.load(null);
     const bind = (prototype: string): Call => library.func(prototype) as Call;
-    return bindAll(bind);
+    return bindAll(bind, spawnTurn);
   } catch {
     return null; // koffi is not installed, or the C library is too old to have all these functions.
   }
@@ -115,7 +95,7 @@ function pipeFrom(
   throw errorOf(constants.errno.EBADF);
 }
 
-function bindAll(bind: (prototype: string) => Call): LibcSpawn {
+function bindAll(bind: (prototype: string) => Call, spawnTurn: SpawnTurn): LibcSpawn {
   const libc = bindCalls(bind);
   const attributes = makeAttributes(bind);
   const siginfo = Buffer.alloc(siginfoBytes);

@@ -1,32 +1,12 @@
-/**
- * Converts one line about a system event to a `Hint`. Returns null if the event does not concern a
- * service.
- */
+/** The events of links, addresses and disks. */
 
 import type {Hint} from '../../kernel/hint.ts';
+import type {EventSource} from '../parts/events.ts';
 
-const devdSystems = new Set(['CARP', 'DEVFS', 'IFNET']);
-
-/**
- * Parses a line from devd(8), such as `!system=CARP subsystem=1@em0 type=MASTER`. The result is the
- * same as if devd(8) had called `ha hook` for this event. Lines about attached and detached
- * hardware (`+`, `-`, `?`) are ignored.
- */
-export function hintOfDevd(line: string): Hint | null {
-  if (!line.startsWith('!')) return null;
-  const values = new Map<string, string>();
-  for (const [, key = '', quoted, bare = ''] of line.matchAll(/([\w-]+)=(?:"([^"]*)"|(\S*))/g)) {
-    values.set(key, quoted ?? bare);
-  }
-  const valueOf = (key: string): string => values.get(key) ?? '';
-  const system = valueOf('system');
-  if (!devdSystems.has(system)) return null;
-  const isDevice = system === 'DEVFS';
-  const words = isDevice
-    ? [system, valueOf('type'), valueOf('cdev')]
-    : [system, valueOf('subsystem'), valueOf('type')];
-  return {source: 'devd', words};
-}
+export const events: readonly EventSource[] = [
+  {argv: ['ip', '-o', 'monitor', 'link', 'address'], hintOf: hintOfIp},
+  {argv: ['udevadm', 'monitor', '--kernel', '--subsystem-match=block/disk'], hintOf: hintOfUdev},
+];
 
 /**
  * Parses a line from `ip -o monitor link address`: `Deleted 3: eth0    inet 192.0.2.9/32 scope

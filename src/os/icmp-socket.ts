@@ -3,27 +3,23 @@
  * called in the event loop.
  */
 
-import {closeOnExec, dontWait, loadSocketCalls} from './libc-socket.ts';
-import {system} from '../../os/system.ts';
+import {loadSocketCalls, type SocketCalls} from './libc-socket.ts';
+import type {IcmpSocket} from './parts/sockets.ts';
 
-export interface IcmpSocket {
-  /** Sends a packet. Returns null if it was sent, else the reason why not. */
-  send(address: string, bytes: Uint8Array): string | null;
-  /** The next packet that has arrived, with its IP header. Null if there is none. */
-  receive(): Uint8Array | null;
-  close(): void;
+/** What differs between the systems. */
+export interface IcmpDialect {
+  /** SOCK_CLOEXEC and MSG_DONTWAIT. */
+  readonly closeOnExec: number;
+  readonly dontWait: number;
+  /** The two bytes with which struct sockaddr_in begins. */
+  readonly addressHead: readonly [number, number];
+  /** Lets the kernel drop all but echo replies. */
+  readonly filter?: (calls: SocketCalls, fd: number) => void;
 }
 
 const afInet = 2;
 const sockRaw = 3;
 const protocolIcmp = 1;
-/**
- * The setsockopt(2) arguments for the ICMP filter of Linux (raw(7)): level, option and value. The
- * value blocks all ICMP types except echo replies (type 0).
- */
-const solRaw = 255;
-const icmpFilter = 1;
-const allButReplies = 0xfffffffe;
 const packetBytesMax = 256;
 
 /**
@@ -31,20 +27,17 @@ const packetBytesMax = 256;
  * Returns an error message if the system refuses the socket, for example because this process does
  * not run as root.
  */
-export async function openIcmp(): Promise<IcmpSocket | string | null> {
+export async function openIcmp(dialect: IcmpDialect): Promise<IcmpSocket | string | null> {
+  const {closeOnExec, dontWait} = dialect;
   const calls = await loadSocketCalls();
   if (calls === null) return null;
   const fd = calls.socket(afInet, sockRaw | closeOnExec, protocolIcmp);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
-  if (system.name === 'linux') {
-    const mask = Buffer.alloc(4);
-    mask.writeUInt32LE(allButReplies);
-    calls.setsockopt(fd, solRaw, icmpFilter, mask, mask.length);
-  }
+  dialect.filter?.(calls, fd);
   const buffer = Buffer.alloc(packetBytesMax);
   return {
     send: (address, bytes) => {
-      const to = socketAddress(address);
+      const to = socketAddress(address, dialect);
       const message = Buffer.from(bytes);
       const sent = calls.sendto(fd, message, message.length, dontWait, to, to.length);
       return sent === message.length ? null : `errno ${calls.errno()}`;
@@ -57,11 +50,10 @@ export async function openIcmp(): Promise<IcmpSocket | string | null> {
   };
 }
 
-/** struct sockaddr_in. On BSD it begins with its length, on Linux with the address family. */
-function socketAddress(address: string): Buffer {
+/** struct sockaddr_in. */
+function socketAddress(address: string, {addressHead}: IcmpDialect): Buffer {
   const bytes = Buffer.alloc(16);
-  if (system.name === 'freebsd') bytes.set([bytes.length, afInet]);
-  else bytes.writeUInt16LE(afInet);
+  bytes.set(addressHead);
   bytes.set(address.split('.').map(Number), 4);
   return bytes;
 }

@@ -3,16 +3,9 @@
  * watching IPv4 packets. Their functions never wait.
  */
 
-import {closeOnExec, dontWait, loadSocketCalls, type SocketCalls} from './libc-socket.ts';
-import {system} from '../../os/system.ts';
-
-export interface LinkSocket {
-  /** Sends a packet. Returns null if it was sent, else the reason why not. */
-  send(packet: Uint8Array): string | null;
-  /** The next packet that has arrived. Null if there is none. */
-  receive(): Uint8Array | null;
-  close(): void;
-}
+import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
+import {closeOnExec, dontWait} from './sockets.ts';
+import type {LinkSocket} from '../parts/sockets.ts';
 
 const afPacket = 17;
 const afInet6 = 10;
@@ -40,7 +33,7 @@ export async function openArp(
   interfaceIndex: number,
   everybody: readonly number[] = ethernetBroadcast,
 ): Promise<LinkSocket | string | null> {
-  const calls = await usable();
+  const calls = await loadSocketCalls();
   if (calls === null) return null;
   const protocol = ((ethernetArp & 0xff) << 8) | (ethernetArp >> 8);
   const fd = calls.socket(afPacket, sockDgram | closeOnExec, protocol);
@@ -62,7 +55,7 @@ export async function openIpv4Tap(
   device: string,
   {protocol, group}: {readonly protocol: number; readonly group: readonly number[]},
 ): Promise<LinkSocket | string | null> {
-  const calls = await usable();
+  const calls = await loadSocketCalls();
   if (calls === null) return null;
   const index = calls.indexOf(device);
   if (index === 0) return `there is no interface ${device}`;
@@ -90,7 +83,7 @@ export async function openIcmpv6(
   interfaceIndex: number,
   source: readonly number[],
 ): Promise<LinkSocket | string | null> {
-  const calls = await usable();
+  const calls = await loadSocketCalls();
   if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
@@ -106,10 +99,6 @@ export async function openIcmpv6(
     return fault;
   }
   return socketOn(calls, fd, ipv6Address(allNodes, interfaceIndex));
-}
-
-async function usable(): Promise<SocketCalls | null> {
-  return system.name === 'linux' ? loadSocketCalls() : null;
 }
 
 function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {

@@ -4,19 +4,9 @@
  * supported machines are little-endian.
  */
 
-import {closeOnExec, dontWait, loadSocketCalls, type SocketCalls} from './libc-socket.ts';
-import {system} from '../../os/system.ts';
-
-export interface KernelAddress {
-  /** The 4 or 16 bytes of the address, in hexadecimal. */
-  readonly hex: string;
-  /** The index of its interface. */
-  readonly index: number;
-  /** True for an IPv4 address that Linux removes together with the first one of its network. */
-  readonly isSecondary: boolean;
-  /** The kernel's own description, which also names the address in a request. */
-  readonly body: Buffer;
-}
+import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
+import {closeOnExec, dontWait} from './sockets.ts';
+import type {KernelAddress, KernelAddresses} from '../parts/sockets.ts';
 
 const afInet = 2;
 const afNetlink = 16;
@@ -34,13 +24,13 @@ const partBytes = 32_768;
 const listTries = 5;
 
 /** Null without koffi, or if the system refuses the socket. */
-export async function openAddressNetlink(): Promise<AddressNetlink | null> {
-  const calls = system.name === 'linux' ? await loadSocketCalls() : null;
+export async function openAddressNetlink(): Promise<KernelAddresses | null> {
+  const calls = await loadSocketCalls();
   const fd = calls?.socket(afNetlink, sockRaw | closeOnExec, 0) ?? -1;
   return calls === null || fd < 0 ? null : new AddressNetlink(calls, fd);
 }
 
-export class AddressNetlink {
+class AddressNetlink implements KernelAddresses {
   readonly #calls: SocketCalls;
   readonly #fd: number;
   readonly #part = Buffer.alloc(partBytes);

@@ -4,12 +4,7 @@
  */
 
 import {endianness} from 'node:os';
-
-/** The ids of the users and groups that have write access. */
-export interface ListedWriters {
-  readonly users: readonly number[];
-  readonly groups: readonly number[];
-}
+import type {ListedWriters} from '../parts/access-list.ts';
 
 const none: ListedWriters = {users: [], groups: []};
 const attribute = 'system.posix_acl_access';
@@ -64,7 +59,7 @@ export function writersIn(list: Buffer): ListedWriters {
 }
 
 async function loadGetAttribute(): Promise<GetAttribute | null> {
-  if (process.platform !== 'linux' || endianness() !== 'LE') return null;
+  if (endianness() !== 'LE') return null;
   try {
     const koffi = await import('koffi');
     const words = 'const char *, const char *, _Out_ void *, size_t';

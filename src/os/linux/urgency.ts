@@ -5,6 +5,7 @@
 
 import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {getPriority, setPriority} from 'node:os';
+import {grant, hurryProcess, quietly, takeTopPriority, urgentNice} from '../niceness.ts';
 
 interface Calls {
   schedule(thread: number, policy: number, priority: Int32Array): number;
@@ -12,8 +13,6 @@ interface Calls {
   trim(): void;
 }
 
-/** With this niceness a process gets about as much of a core as 28 ordinary ones (sched(7)). */
-const urgentNice = -15;
 /** SCHED_OTHER, SCHED_RR, and the flag that gives children the ordinary policy and niceness. */
 const policies = {ordinary: 0, realTime: 2, resetOnFork: 0x40000000};
 /** MLOCK_ONFAULT: a page is locked when it is first used, so the lock itself costs no memory. */
@@ -21,20 +20,11 @@ const onFault = 1;
 const scoreFile = '/proc/self/oom_score_adj';
 const neverKilled = -1_000;
 
-/** What `asOrdinary` switches off and on. */
-const privileges: {off(): void; on(): void}[] = [];
-
-/** The programs that this process starts inherit its priority, unless it prevents that. */
-export function hurryProcess(pid: number): void {
-  quietly(() => getPriority(pid) === 0 && setPriority(pid, urgentNice));
-}
-
 /**
  * Gives this process a higher priority while it loads, and keeps its code in memory afterwards.
  * `load` must start no program. A priority that the operator has set stays as it is.
  */
 export async function hurryDaemon<Loaded>(load: () => Promise<Loaded>): Promise<Loaded> {
-  if (process.platform !== 'linux') return load();
   // The shipped unit begins with this niceness.
   const isOurs = [0, urgentNice].includes(getPriority());
   if (isOurs) threads().forEach(hurryProcess);
@@ -58,10 +48,7 @@ export async function hardenGuard(score = neverKilled): Promise<void> {
       off: () => writeFileSync(scoreFile, before),
     });
   });
-  quietly(() => {
-    const before = Math.max(0, getPriority());
-    grant({on: () => setPriority(-20), off: () => setPriority(before)});
-  });
+  takeTopPriority();
   const calls = await loadCalls();
   if (calls === null) return;
   // A cgroup without a real-time budget refuses this. Then the niceness counts.
@@ -70,21 +57,6 @@ export async function hardenGuard(score = neverKilled): Promise<void> {
   // This frees 2 MB that only the start needed, and brings in the code of the collector.
   globalThis.gc?.({type: 'major', execution: 'sync', flavor: 'last-resort'});
   quietly(() => calls.trim());
-}
-
-/** Starts a program so that it inherits nothing of `hardenGuard`. */
-export function asOrdinary<Child>(start: () => Child): Child {
-  for (const one of privileges) quietly(() => one.off());
-  try {
-    return start();
-  } finally {
-    for (const one of privileges) quietly(() => one.on());
-  }
-}
-
-function grant(privilege: (typeof privileges)[number]): void {
-  privilege.on();
-  privileges.push(privilege);
 }
 
 /**
@@ -108,9 +80,8 @@ function threads(): readonly number[] {
   }
 }
 
-/** Null without koffi, and on other systems than Linux. */
+/** Null without koffi. */
 async function loadCalls(): Promise<Calls | null> {
-  if (process.platform !== 'linux') return null;
   try {
     const libc = (await import('koffi')).load(null);
     return {
@@ -120,13 +91,5 @@ async function loadCalls(): Promise<Calls | null> {
     };
   } catch {
     return null;
-  }
-}
-
-function quietly(work: () => unknown): void {
-  try {
-    work();
-  } catch {
-    // The system refuses it, for example without root or in a container.
   }
 }

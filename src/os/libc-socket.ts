@@ -4,8 +4,6 @@
  * they do not block the event loop.
  */
 
-import {system} from '../../os/system.ts';
-
 export interface SocketCalls {
   socket(family: number, type: number, protocol: number): number;
   bind(fd: number, address: Buffer, size: number): number;
@@ -21,10 +19,6 @@ export interface SocketCalls {
   close(fd: number): number;
   errno(): number;
 }
-
-/** SOCK_CLOEXEC and MSG_DONTWAIT. Their values on FreeBSD differ from those on Linux. */
-export const closeOnExec = system.name === 'freebsd' ? 0x10000000 : 0o2000000;
-export const dontWait = system.name === 'freebsd' ? 0x80 : 0x40;
 
 const solSocket = 1;
 const soAttachFilter = 26;

@@ -1,0 +1,7 @@
+import type {Hint} from '../../kernel/hint.ts';
+
+/** A local socket, or a program, that writes one line for each event of the system. */
+export type EventSource = ({readonly pipe: string} | {readonly argv: readonly string[]}) & {
+  /** Null if the event does not concern a service. */
+  readonly hintOf: (line: string) => Hint | null;
+};

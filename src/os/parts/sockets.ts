@@ -1,0 +1,54 @@
+/** Sockets that Node.js does not offer. Their functions never wait. */
+
+export interface IcmpSocket {
+  /** Sends a packet. Returns null if it was sent, else the reason why not. */
+  send(address: string, bytes: Uint8Array): string | null;
+  /** The next packet that has arrived, with its IP header. Null if there is none. */
+  receive(): Uint8Array | null;
+  close(): void;
+}
+
+export interface LinkSocket {
+  /** Sends a packet. Returns null if it was sent, else the reason why not. */
+  send(packet: Uint8Array): string | null;
+  /** The next packet that has arrived. Null if there is none. */
+  receive(): Uint8Array | null;
+  close(): void;
+}
+
+export interface KernelAddress {
+  /** The 4 or 16 bytes of the address, in hexadecimal. */
+  readonly hex: string;
+  /** The index of its interface. */
+  readonly index: number;
+  /** True for an IPv4 address that Linux removes together with the first one of its network. */
+  readonly isSecondary: boolean;
+  /** The kernel's own description, which also names the address in a request. */
+  readonly body: Buffer;
+}
+
+/** The addresses of all interfaces, reached without a program, a file or a wait. */
+export interface KernelAddresses {
+  /** Null if they are unknown. */
+  list(): readonly KernelAddress[] | null;
+  /** True if the kernel confirms it. */
+  remove(address: KernelAddress): boolean;
+  /** Afterwards no removal on this interface takes other addresses with it. */
+  keepSecondaries(index: number): void;
+}
+
+/** Each returns null without koffi, or a message if the system refuses the socket. */
+export interface Packets {
+  openArp(
+    interfaceIndex: number,
+    everybody?: readonly number[],
+  ): Promise<LinkSocket | string | null>;
+  openIpv4Tap(
+    device: string,
+    wanted: {readonly protocol: number; readonly group: readonly number[]},
+  ): Promise<LinkSocket | string | null>;
+  openIcmpv6(
+    interfaceIndex: number,
+    source: readonly number[],
+  ): Promise<LinkSocket | string | null>;
+}
