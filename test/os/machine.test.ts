@@ -72,18 +72,41 @@ test('the addresses of illumos belong to the interface below them', () => {
   expect(carrierIn(list, 'net1')).toContain('carrier');
 });
 
-test.each([
-  ['dev.amdsbwd.0.%driver: amdsbwd', 5_154, 'P3'],
-  ['dev.ichwd.0.%driver: ichwd', 8_590, 'P3'],
-  ['dev.ipmi.0.%driver: ipmi\nhw.ipmi.on: 1\nhw.ipmi.wd_timer_actions: 0', 5_154, 'P2'],
-])('the watchdog of FreeBSD with %j resets within %i ms', async (drivers, timeoutMs, proof) => {
+/** `power` is what the kernel shows after the first feed. */
+function fidoOf(drivers: string, power: string | null) {
   const sent: number[] = [];
   const fido = {
     call: async (_: number, value: number) => sent.push(value) > 0,
     close: async () => {},
   };
+  const ask = async (argv: readonly string[]) =>
+    argv.includes('hw.watchdog.wd_last_u') ? power : drivers;
+  return {sent, fido, ask};
+}
+
+test('a kernel that doubles the timeout of the watchdog is asked for half of it', async () => {
+  const {sent, fido, ask} = fidoOf('', '33\n');
+  const device = await arm(fido, 5_000, ask);
+  await device.feed();
+  await device.shorten();
+  expect(sent.slice(1).map((value) => value & 0xff)).toEqual([32, 31, 31, 29]);
+  expect(device.timeoutMs).toBe(5_154);
+});
+
+test.each([null, '0', '34'])('a watchdog whose timeout reads as %j is disarmed', async (power) => {
+  const {sent, fido, ask} = fidoOf('', power);
+  await expect(arm(fido, 5_000, ask)).rejects.toThrow('wd_last_u');
+  expect(sent.at(-1)).toBe(0);
+});
+
+test.each([
+  ['dev.amdsbwd.0.%driver: amdsbwd', 5_154, 'P3'],
+  ['dev.ichwd.0.%driver: ichwd', 8_590, 'P3'],
+  ['dev.ipmi.0.%driver: ipmi\nhw.ipmi.on: 1\nhw.ipmi.wd_timer_actions: 0', 5_154, 'P2'],
+])('the watchdog of FreeBSD with %j resets within %i ms', async (drivers, timeoutMs, proof) => {
+  const {sent, fido, ask} = fidoOf(drivers, '32');
   await expect(arm(fido, 5_000, async () => 'init\nwatchdogd\n')).rejects.toThrow('watchdogd');
-  const device = await arm(fido, 5_000, async () => drivers);
+  const device = await arm(fido, 5_000, ask);
   await device.release();
   expect(sent).toEqual([0, 0x8000000 + 32, 0]);
   expect(device.timeoutMs).toBe(timeoutMs);

@@ -30,7 +30,7 @@ export const watchdog: Watchdogs = {
     );
   },
   facts: async (_, ask) => ({...nature, identity: await identityOf(ask), limitsMs: [0, 0]}),
-  isCounting: async (_, ask) => Number(await ask(['sysctl', '-n', 'hw.watchdog.wd_last_u'])) > 0,
+  isCounting: async (_, ask) => (await powerOf(ask)) > 0,
   isVirtual: async (ask) => {
     const guest = await ask(['sysctl', '-n', 'kern.vm_guest']);
     return guest === null ? null : guest.trim() !== 'none';
@@ -62,6 +62,14 @@ export async function arm(
   // A soft timer would only write to the log.
   await send(setSoft, 0);
   await send(pat, active | power);
+  // Since FreeBSD 15 the drivers get the next higher power: wdog_kern_pat_sbt().
+  const added = (await powerOf(ask)) - power;
+  if (added !== 0 && added !== 1) {
+    await send(pat, 0);
+    throw new Error('hw.watchdog.wd_last_u does not show the timeout that was set');
+  }
+  const feed = (wanted: number): Promise<void> => send(pat, active | (wanted - added));
+  if (added > 0) await feed(power);
   const timeoutMs = Math.ceil(msOf(power) * late);
   return {
     ...nature,
@@ -69,8 +77,8 @@ export async function arm(
     isDriver: true,
     timeoutMs,
     earlyMs: Math.ceil(timeoutMs - msOf(power) * 0.8),
-    feed: () => send(pat, active | power),
-    shorten: () => send(pat, active | oneSecond),
+    feed: () => feed(power),
+    shorten: () => feed(oneSecond),
     async release() {
       try {
         await send(pat, 0);
@@ -80,6 +88,11 @@ export async function arm(
     },
     abandon: () => void close().catch(() => undefined),
   };
+}
+
+/** N of the timeout that the drivers last got. 0 if they are not armed. */
+async function powerOf(ask: Ask): Promise<number> {
+  return Number(await ask(['sysctl', '-n', 'hw.watchdog.wd_last_u']));
 }
 
 /** The driver that resets the machine. Without one the kernel uses a timer of its own. */
