@@ -6,6 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import {expect, onTestFinished, test} from 'vitest';
 import {makeFolder, until} from '../drivers/scripts.ts';
+import {naming} from '../naming.ts';
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
@@ -34,7 +35,7 @@ mkfifo never; echo $$ >run/daemon.pid; read -r _ <>never`,
   });
   await service('start');
   await until('the loop is known', async () => (await folder.read('run.pid')) !== '');
-  await service('stop');
+  await expect(service('stop')).rejects.toMatchObject({code: 1, stdout: naming('ha status')});
   await until('the loop has ended', () => !existsSync(`${path}/run.pid`));
   expect(await folder.read('lives')).toBe('life\nlife\n');
 }, 90_000);
