@@ -182,13 +182,13 @@ describe('where the Node of the machine is older', () => {
 
   test.each([
     ['v20.0.0', 'found 20.0.0'],
-    ['v24.20.9', 'found 24.20.9'],
+    ['v24.6.9', 'found 24.6.9'],
     ['nonsense', 'found nonsense'],
   ])('%s: it says which one is needed, and where it would be looked for', (version, found) => {
     const path = machine(version);
     const {status, stderr} = start(path);
     expect([status, start(path, ['status']).status]).toEqual([78, 1]);
-    expect(String(stderr)).toContain(`expected Node 24.21 or newer, ${found}. Install it, or`);
+    expect(String(stderr)).toContain(`expected Node 24.7 or newer, ${found}. Install it, or`);
     expect(String(stderr)).toContain(`npm install" in ${home}\n`);
   });
 
@@ -222,7 +222,7 @@ describe('where the Node of the machine is older', () => {
     expect(status).toBe(6);
   });
 
-  test.each(['v24.21.0', 'v24.100.1', 'v25.0.0', 'v100.1.0'])('%s is new enough', (version) => {
+  test.each(['v24.7.0', 'v24.100.1', 'v25.0.0', 'v100.1.0'])('%s is new enough', (version) => {
     // The program is none, so it ends without a word.
     expect(start(machine(version))).toMatchObject({status: 1, stderr: Buffer.from('')});
   });
