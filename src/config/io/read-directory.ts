@@ -320,7 +320,8 @@ async function readFacts(
   lost: readonly string[],
   {deadlineMs, coming = asItIs, ...wanted}: FactOptions,
 ): Promise<HostFacts> {
-  const paths = await inSlices(namedPathSteps(files));
+  // What a resource needs depends on the system.
+  const paths = await inSlices(namedPathSteps({...files, facts: {...files.facts, platform}}));
   const locate = (path: string): string => coming.locate(path);
   const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax, locate});
   // Do not query the agents if another user can change the configuration: that user could make us
