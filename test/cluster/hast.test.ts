@@ -1,7 +1,8 @@
 /**
- * Two nodes of FreeBSD's kind: a disk that HAST copies, a pool on it, and an address by CARP. What
- * CARP and devd tell starts nothing; the pool leaves before the role does; and whatever breaks in
- * between, one node writes at a time, and always to all of the data.
+ * Two nodes of Linux with a disk that the emulated HAST copies, a pool on it, and an address by
+ * ucarp. What the hooks tell starts nothing; the pool leaves before the role does; and whatever
+ * breaks in between, one node writes at a time, and always to all of the data. The same types run
+ * as FreeBSD in test/documents.
  */
 
 import {describe, expect} from 'vitest';

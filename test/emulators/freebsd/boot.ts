@@ -7,6 +7,7 @@
 import {join} from 'node:path';
 import {projectRoot} from '../../cluster/harness/node.ts';
 import {quickNode} from '../../quick-node.ts';
+import {ipProgram} from './links.ts';
 
 const emulators = join(projectRoot, 'test/emulators');
 const shims = '/usr/local/sbin';
@@ -21,6 +22,8 @@ export interface Hardware {
   readonly disks?: readonly string[];
   /** The name of the interfaces, without their number. */
   readonly driver?: string;
+  /** The driver of its watchdog. By default there is only the kernel's own timer. */
+  readonly watchdog?: string;
 }
 
 /** Installs a program of the emulated HAST. It needs the name of its node and hast.conf. */
@@ -62,8 +65,54 @@ function script(path: string, lines: readonly string[]): readonly string[] {
   return [`cat >${path} <<'END'`, '#!/bin/sh', ...lines, 'END', `chmod 755 ${path}`];
 }
 
+/** Shell scripts do not find these either. A call is noted as platform.mjs does it. */
+const hideLinux = [
+  'mkdir /run/linux',
+  `cp "$(command -v ip)" ${ipProgram}`,
+  ...script('/run/linux/absent', [
+    'echo "the program ${0##*/}" >>/run/logs/reached.log',
+    'echo "${0##*/}: not found" >&2',
+    'exit 127',
+  ]),
+  'for name in ip ss ucarp arping runuser; do',
+  '  path=$(command -v $name) || continue',
+  '  mount --bind /run/linux/absent $path',
+  'done',
+];
+
+/** What sysctl(8) shows. */
+const kernelValues = (watchdog: string | undefined): readonly string[] => [
+  'mkdir /run/kernel',
+  // sys/kern/kern_tc.c
+  'date +%s >/run/kernel/kern.boottime',
+  // sys/kern/kern_mib.c: sysctl_bootid()
+  'tr -d - </proc/sys/kernel/random/boot_id >/run/kernel/kern.boot_id',
+  // libexec/rc/rc.d/hostid
+  `od -An -tu4 /etc/hostid | tr -d ' ' >/run/kernel/kern.hostid`,
+  // sys/kern/init_main.c: INIT_SHUTDOWN_TIMEOUT
+  'echo 120 >/run/kernel/kern.init_shutdown_timeout',
+  // sys/kern/subr_param.c
+  'echo none >/run/kernel/kern.vm_guest',
+  // sys/dev/watchdog/watchdog.c: the device is always there. Here it has the numbers of /dev/null.
+  'echo 0 >/run/kernel/hw.watchdog.wd_last_u',
+  'mknod -m 600 /dev/fido c 1 3',
+  // sys/kern/subr_bus.c: device_sysctl_init()
+  ...(watchdog === undefined ? [] : [`echo ${watchdog} >/run/kernel/dev.${watchdog}.0.%driver`]),
+];
+
+/**
+ * A line of sh. sys/kern/kern_tc.c: tc_setclock() moves the time of the boot with the clock. The
+ * clock itself stays, because it is that of the machine that runs the tests.
+ */
+export const stepClock = (seconds: number): string =>
+  `cd /run/kernel; echo $(($(cat kern.boottime) + ${seconds})) >new; mv new kern.boottime`;
+
 /** Lines of sh at each boot. */
-export const freebsdBoot = ({disks = ['ada1'], driver = 'em'}: Hardware = {}): string[] => [
+export const freebsdBoot = ({
+  disks = ['ada1'],
+  driver = 'em',
+  watchdog,
+}: Hardware = {}): string[] => [
   '[ -e /etc/rc.subr ] || {',
   // The smallest size that ZFS accepts.
   ...disks.map((disk) => `fallocate -l 64M /run/vda/${disk}`),
@@ -72,7 +121,8 @@ export const freebsdBoot = ({disks = ['ada1'], driver = 'em'}: Hardware = {}): s
   ...disks.map((disk) => `ln -s /run/vda/${disk} /dev/${disk}`),
 
   `driver=${driver}`,
-  'for number in 0 1; do',
+  'for number in 0 1 2; do',
+  '  ip link show eth$number >/run/link 2>&1 || continue',
   '  ip link show $driver$number >/run/link 2>&1 && continue',
   '  ip link set eth$number down',
   '  ip link set eth$number name $driver$number',
@@ -80,6 +130,8 @@ export const freebsdBoot = ({disks = ['ada1'], driver = 'em'}: Hardware = {}): s
   '  ip link property add dev $driver$number altname eth$number',
   '  ip link set $driver$number up',
   'done',
+  ...hideLinux,
+  ...kernelValues(watchdog),
 
   `cp ${emulators}/freebsd/programs/* ${shims}`,
   hast('hastctl'),

@@ -30,6 +30,7 @@ export class Group {
   pass = '';
   address = '';
   prefix = 32;
+  /** carp_alloc(), with CARP_DFLTINTV of sys/netinet/ip_carp.h. */
   readonly member: Member = {
     state: 'INIT',
     advbase: 1,
@@ -71,6 +72,7 @@ export class Group {
     if (this.member.state !== 'INIT' && this.member.state !== state) this.#enter(state);
   }
 
+  /** carp_input_c() */
   hear({from, key, intervalMs}: Advertisement): void {
     if (from === this.id || key !== this.#key || this.member.state === 'INIT') return;
     const wasMaster = this.member.state === 'MASTER';

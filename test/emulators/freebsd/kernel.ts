@@ -10,7 +10,7 @@ import {createInterface} from 'node:readline';
 import type {State} from '../carp/segment.ts';
 import {Devd} from './devd.ts';
 import {carpPort, Group, type Advertisement} from './group.ts';
-import {hasLink, ip, networkOf, readLinks, type Link} from './links.ts';
+import {hasLink, ip, ipProgram, networkOf, readLinks, type Link} from './links.ts';
 
 const tickMs = 100;
 /** sys/netinet/ip_carp.c: the default of net.inet.carp.ifdown_demotion_factor. */
@@ -30,6 +30,7 @@ function changed({isOld, device, vhid, member: {state}}: Group): void {
   else devd.tell({system: 'CARP', subsystem: `${vhid}@${device}`, type: state});
 }
 
+/** sys/netinet/ip_carp.c: carp_sc_state() demotes the host for each group without link. */
 const demotion = (): number =>
   downDemotion * groups.filter(({member}) => member.state === 'INIT').length;
 
@@ -92,6 +93,7 @@ function show(device: string): string {
 const withValue = ['vhid', 'advskew', 'advbase', 'pass', 'state', 'netmask'];
 const alone = ['inet', 'alias', '-alias', 'up', 'down'];
 
+/** sbin/ifconfig/ifconfig.c: ifconfig() takes a word that it does not know for an address. */
 function ordersIn(words: string[]): ReadonlyMap<string, string> {
   const orders = new Map<string, string>();
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
@@ -103,6 +105,7 @@ function ordersIn(words: string[]): ReadonlyMap<string, string> {
   return orders;
 }
 
+/** sbin/ifconfig/af_inet.c: in_getaddr(). sys/netinet/in.c: without a mask it is /24. */
 function addressIn(orders: ReadonlyMap<string, string>): readonly [string, number] {
   const [address = '', prefix] = (orders.get('address') ?? '').split('/');
   const bits = (orders.get('netmask') ?? '255.255.255.0').split('.').map(Number);
@@ -147,6 +150,7 @@ function setAddress(device: string, orders: ReadonlyMap<string, string>): void {
   if (!isRemoval) ip('addr', 'replace', `${address}/${prefix}`, 'brd', '+', 'dev', device);
 }
 
+/** sbin/ifconfig/ifconfig.c: main(), and ifclone.c for `create`. */
 function ifconfig([device = '-a', ...words]: readonly string[]): string {
   const all = [
     ...new Set([...links.map(({ifname}) => ifname), ...groups.map((one) => one.device)]),
@@ -197,7 +201,7 @@ socket.on('message', (text) => {
 socket.bind(carpPort, () => socket.setBroadcast(true));
 // Advertisements that have arrived during a stall are read before the time is judged.
 setInterval(() => setImmediate(() => groups.forEach((group) => group.tick())), tickMs);
-spawn('ip', ['-o', 'monitor', 'link', 'address']).stdout.on('data', look);
+spawn(ipProgram, ['-o', 'monitor', 'link', 'address']).stdout.on('data', look);
 createServer((client) => {
   client.on('error', () => client.destroy());
   createInterface({input: client})

@@ -9,8 +9,11 @@ export interface Link {
   readonly addr_info: readonly {readonly local: string; readonly prefixlen: number}[];
 }
 
+/** boot.ts takes it from the PATH. */
+export const ipProgram = '/run/linux/ip';
+
 export function ip(...words: readonly string[]): string {
-  return execFileSync('ip', words, {encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe']});
+  return execFileSync(ipProgram, words, {encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe']});
 }
 
 /** With their addresses of IPv4. */

@@ -6,7 +6,7 @@
 
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
-import {syncBuiltinESMExports} from 'node:module';
+import {registerHooks, syncBuiltinESMExports} from 'node:module';
 import net from 'node:net';
 import os from 'node:os';
 import {promisify} from 'node:util';
@@ -19,7 +19,7 @@ const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 /** FreeBSD or its packages have these programs too. Debian's play their part. */
 const common = new Set(
   `sh bash cat env id kill sleep true false test uname hostname date ps pgrep nice renice ping ssh
-  ssh-keygen logger su zfs zpool ipmitool redis-cli redis-server rsync`.split(/\s+/),
+  ssh-keygen logger su umount zfs zpool ipmitool redis-cli redis-server rsync`.split(/\s+/),
 );
 
 const {existsSync, openSync, readSync, writeSync, closeSync} = fs;
@@ -139,6 +139,16 @@ os.networkInterfaces = () => {
   const all = Object.entries(Object.assign(known, now));
   return Object.fromEntries(all.filter(([name]) => name in now || isUp(name)));
 };
+
+// A machine with the file /etc/without-koffi lacks that optional package.
+const libc = new URL('libc.mjs', import.meta.url).href;
+registerHooks({
+  resolve(name, context, next) {
+    if (name !== 'koffi') return next(name, context);
+    if (existsSync('/etc/without-koffi')) throw new Error("Cannot find package 'koffi'");
+    return {url: libc, shortCircuit: true};
+  },
+});
 
 Object.defineProperty(process, 'platform', {value: 'freebsd'});
 // The emulators that are written for Node are no part of the machine's software.

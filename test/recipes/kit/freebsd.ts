@@ -3,6 +3,7 @@
 import {expect} from 'vitest';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
+import {Board} from '../../emulators/freebsd/board.ts';
 import {freebsdBoot, type Hardware} from '../../emulators/freebsd/boot.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import type {Traffic} from './client.ts';
@@ -18,29 +19,40 @@ export const redisTraffic: Traffic = {
   read: [...ask, 'lrange', 'numbers', '0', '-1'],
 };
 
-/** With `STRICT=1` it fails if the daemons, the guards or `ha` have reached for a part of Linux. */
+/** Fails if the daemons, the guards or `ha` have reached for a part of Linux. */
 export function expectNothingOfLinux({nodes}: Cluster): void {
   const logs = nodes.flatMap((node) => node.logs()).filter(({name}) => name === 'reached.log');
   const reached = new Set(logs.flatMap(({text}) => text.trimEnd().split('\n')));
-  if (process.env['STRICT'] === '1') expect([...reached], 'reached for on FreeBSD').toEqual([]);
+  expect([...reached], 'reached for on FreeBSD').toEqual([]);
 }
 
-interface Options extends Hardware, Pick<ClusterOptions, 'nodes'> {
+interface Options extends Hardware, Pick<ClusterOptions, 'nodes' | 'links'> {
   /** Disks that both machines see. */
   readonly shared?: Disks;
   /** Further lines of sh at the end of each boot. */
   readonly boot?: readonly string[];
 }
 
+const boards = new WeakMap<Machine, Board>();
+
+/** What resets a machine of a `freebsdTest`. */
+export const boardOf = (machine: Machine): Board => boards.get(machine)!;
+
 /** A test on two empty machines with management controllers. */
 export function freebsdTest(
   title: string,
-  {nodes, shared = {}, boot = [], ...hardware}: Options,
+  {nodes, links = 2, shared = {}, boot = [], ...hardware}: Options,
   body: (machines: readonly Machine[], cluster: Cluster) => Promise<void>,
 ): void {
-  clusterTest(title, {bmcs: true, disk: 'none', ...(nodes && {nodes})}, async (cluster) => {
+  clusterTest(title, {bmcs: true, disk: 'none', links, ...(nodes && {nodes})}, async (cluster) => {
     const setup = [...freebsdBoot(hardware), ...boot];
-    await body(await Machine.install(cluster, shared, {setup}), cluster);
+    const machines = await Machine.install(cluster, shared, {setup});
+    for (const machine of machines) boards.set(machine, new Board(machine));
+    try {
+      await body(machines, cluster);
+    } finally {
+      await Promise.all(machines.map((machine) => boardOf(machine).close()));
+    }
     expectNothingOfLinux(cluster);
   });
 }
