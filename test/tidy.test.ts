@@ -13,6 +13,7 @@ import {checkDependencies, checkOpenings} from './tidy/documents.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
 import {checkForbiddenText} from './tidy/forbidden-text.ts';
 import {checkImports} from './tidy/imports.ts';
+import {checkPort} from './tidy/port.ts';
 import {checkPinned, checkQuotes, findQuotes} from './tidy/prose.ts';
 import {checkPurity} from './tidy/purity.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
@@ -36,6 +37,7 @@ describe('the project', () => {
     ['imports only what the table of rooms allows', checkImports],
     ['has no files that import each other in a circle', checkCircles],
     ['keeps time, chance and the system out of the pure rooms', checkPurity],
+    ['keeps what only one system has behind the port', checkPort],
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
     ['has no work that was put off', checkUnfinished],
@@ -191,6 +193,41 @@ describe('text', () => {
     const manifest = sample('package.json', '{"dependencies": {"a": "1", "b": "1"}}');
     const page = sample('docs/dependencies.md', '| `b` | x |', '| `c` | x |', '| `b` | y |');
     expect(checkDependencies([manifest, page])).toHaveLength(3);
+  });
+});
+
+describe('what only one system has', () => {
+  test.each([
+    "read('/proc/meminfo');",
+    "readdir('/sys');",
+    'read(`${root}/proc/${pid}/stat`);',
+    'const script = `[ -d /proc/self ] # of Linux`;',
+    'const isOurs = /^\\/sys\\//.test(path);',
+    "if (process.platform === 'linux') go();",
+    'const {pid, platform} = process;',
+    "import {platform} from 'node:os';",
+    "run(['getent', 'ahosts', name]);",
+    "run(['mv',\n  '-T']);",
+    "run(['ping', '-c', '1', '-w', '1']);",
+    "run(['nsenter', '-t', pid]);",
+    "sh('stat -L -c %d x');",
+    "sh('cp --archive x y');",
+    'sh(`setsid ${program}`);',
+    "import {x} from '../os/linux/b.ts';",
+  ])('%j is refused outside of the port', (line) => {
+    const found = checkPort([sample('src/daemon/a.ts', '', line)]);
+    expect(found).toEqual([expect.stringMatching(/^src\/daemon\/a.ts:2: /)]);
+    expect(checkPort([sample('src/os/linux/a.ts', line)])).toEqual([]);
+  });
+
+  test.each([
+    '// It reads /proc.',
+    '/** As `mv -T` does, with process.platform. */',
+    "import {x} from '../process/b.ts';",
+    "run(['mv', '-f', '/etc/sysctl.conf', '/usr/sys']);",
+    "import {x} from '../os/linux/b.ts';",
+  ])('%j passes in a driver', (line) => {
+    expect(checkPort([sample('src/drivers/a.ts', line)])).toEqual([]);
   });
 });
 

@@ -115,7 +115,7 @@ export const safetyCodes = {
   ),
   HA_CONF_GUARD_NO_CGROUPS: warning(
     'Services get no cgroups on this host, so the guard may miss some of their processes.',
-    'On Linux, run the daemon as root with a writable /sys/fs/cgroup.',
+    'On Linux, run the daemon as root with a writable cgroup file system.',
   ),
   HA_CONF_GUARD_ONE_MACHINE: warning(
     'The nodes share one machine, so the guard resets none of them, and a service may run twice.',

@@ -9,7 +9,7 @@ const forms: readonly RegExp[] = [
   /^sysctl (?:-[nbx]+ )*[a-z][\w.]*$/,
   /^mount(?: -p)?$/,
   /^(?:ps|pgrep) /,
-  /^getent ahosts \S+$/,
+  /^getent \w+ \S+$/,
   /^zpool (?:list|get|status)(?!.* -c)(?: |$)/,
   /^zfs (?:list|get) /,
   /^blkid -c \/dev\/null -o export /,

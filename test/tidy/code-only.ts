@@ -41,6 +41,8 @@ interface Scan {
   readonly text: string;
   at: number;
   out: string;
+  /** What becomes of the text of a literal. */
+  readonly literal: (text: string) => string;
   /** Open braces inside each template expression that we are in. */
   readonly depths: number[];
 }
@@ -52,18 +54,18 @@ function blankTemplate(scan: Scan): void {
   while (at < scan.text.length && scan.text[at] !== '`') {
     if (scan.text.startsWith('${', at)) {
       scan.depths.push(0);
-      scan.out += `${blank(scan.text.slice(from, at))}\${`;
+      scan.out += `${scan.literal(scan.text.slice(from, at))}\${`;
       scan.at = at + 2;
       return;
     }
     at += scan.text[at] === '\\' ? 2 : 1;
   }
-  scan.out += `${blank(scan.text.slice(from, at))}\``;
+  scan.out += `${scan.literal(scan.text.slice(from, at))}\``;
   scan.at = at + 1;
 }
 
-function blankTo(scan: Scan, end: number): void {
-  scan.out += blank(scan.text.slice(scan.at, end));
+function blankTo(scan: Scan, end: number, change = scan.literal): void {
+  scan.out += change(scan.text.slice(scan.at, end));
   scan.at = end;
 }
 
@@ -85,12 +87,21 @@ function takeCharacter(scan: Scan): void {
 
 /** The same text, comments and literals blanked. */
 export function codeOnly(text: string): string {
-  const scan: Scan = {text, at: 0, out: '', depths: []};
+  return scanned(text, blank);
+}
+
+/** The same text, only comments blanked. */
+export function withoutComments(text: string): string {
+  return scanned(text, (literal) => literal);
+}
+
+function scanned(text: string, literal: Scan['literal']): string {
+  const scan: Scan = {text, at: 0, out: '', literal, depths: []};
   while (scan.at < text.length) {
     const char = text[scan.at];
     const next = text[scan.at + 1];
     if (char === '/' && (next === '/' || next === '*')) {
-      blankTo(scan, endOfComment(text, scan.at));
+      blankTo(scan, endOfComment(text, scan.at), blank);
     } else if (char === "'" || char === '"') {
       blankTo(scan, endOfString(text, scan.at));
     } else if (char === '`') {

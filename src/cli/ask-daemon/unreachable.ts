@@ -9,6 +9,7 @@ import {shellWord} from '../../kernel/shell-word.ts';
 import {printable} from '../../status/text.ts';
 import type {Paths} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 export interface Unreachable {
   readonly paths: Paths;
@@ -69,7 +70,7 @@ function wayBack({paths, world, error}: Unreachable): readonly string[] {
   const {platform} = world;
   const own = isInstalled(paths);
   if (error.code === 'HA_DAEMON_DENIED') return [asRoot(world, own ? null : paths.run)];
-  if (error.code !== 'HA_DAEMON_UNREACHABLE') return ['ha events', ...journalOf(platform)];
+  if (error.code !== 'HA_DAEMON_UNREACHABLE') return ['ha events', habitsOf(platform).log];
   if (isFirstTime({paths, error})) return [firstStep(paths)];
   return startCommands({paths, world});
 }
@@ -81,8 +82,9 @@ function isInstalled({run}: Paths): boolean {
 /** Commands that replace a daemon that listens but does not answer. They stop no service. */
 export function replaceHung({paths, world, error}: Unreachable): readonly string[] {
   if (error.code !== 'HA_DAEMON_SILENT') return [];
-  return isInstalled(paths) && world.platform === 'linux'
-    ? ['systemctl kill --kill-who=main --signal=KILL ha']
+  const {replace} = habitsOf(world.platform);
+  return isInstalled(paths) && replace !== null
+    ? [replace]
     : [
         printable(`kill -KILL $(head -n 1 ${shellWord(`${paths.run}/daemon.pid`)})`),
         ...startCommands({paths, world}),
@@ -90,11 +92,12 @@ export function replaceHung({paths, world, error}: Unreachable): readonly string
 }
 
 function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): readonly string[] {
-  if (!isInstalled(paths) || platform === 'sunos') {
+  const {start} = habitsOf(platform);
+  if (!isInstalled(paths) || start === null) {
     const name = paths.nodeName === null ? '' : ` --nodename ${paths.nodeName}`;
     return [`ha daemon --run ${paths.run} --state ${paths.state} --conf ${paths.conf}${name}`];
   }
-  return platform === 'freebsd' ? ['service ha start'] : ['systemctl start ha'];
+  return [start];
 }
 
 function firstStep({conf}: Paths): string {
@@ -110,8 +113,4 @@ export function asRoot({programName, args}: Unreachable['world'], run: string | 
   const isSaid = args.some((one) => one === '--run' || one.startsWith('--run='));
   const place = run === null || isSaid ? [] : ['--run', run];
   return printable(['sudo', programName, ...[...args, ...place].map(shellWord)].join(' '));
-}
-
-function journalOf(platform: string): readonly string[] {
-  return platform === 'freebsd' ? ['tail /var/log/messages'] : ['journalctl -u ha -n 50'];
 }

@@ -4,10 +4,10 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {program} from '../command-table/run-command.ts';
-import {enableDaemon} from '../first-steps/enable-daemon.ts';
 import {pathsOf} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
 import {svcmon} from './svcmon.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 /** For an action that ha lacks: prints what to type. */
 function instead(world: World, advice: string): number {
@@ -26,7 +26,7 @@ export async function nodeAction(
   if (verb === 'daemon') return nodeAction(world, verb, rest);
   if (verb === 'status') return svcmon(world);
   if (subject === 'daemon') {
-    const start = enableDaemon(world.platform);
+    const start = habitsOf(world.platform).enable;
     return instead(world, `To start the daemon: ${start}. To end it alone: ha daemon stop --keep`);
   }
   if (['freeze', 'thaw', 'unfreeze'].includes(verb)) {

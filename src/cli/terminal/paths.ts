@@ -4,6 +4,7 @@
  */
 
 import type {World} from './process-context.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 export interface Paths {
   /** Configuration: cluster.conf, secret.key, OpenHA's three files, service files. */
@@ -16,13 +17,8 @@ export interface Paths {
   readonly nodeName: string | null;
 }
 
-const linux = {conf: '/etc/ha', state: '/var/lib/ha', run: '/run/ha'};
-const illumos = {...linux, run: '/var/run/ha'};
-const freebsd = {conf: '/usr/local/etc/ha', state: '/var/db/ha', run: '/var/run/ha'};
-
 export function pathsOf(world: World, flags: Readonly<Record<string, unknown>>): Paths {
-  const defaults =
-    world.platform === 'freebsd' ? freebsd : world.platform === 'sunos' ? illumos : linux;
+  const defaults = habitsOf(world.platform).folders;
   const choose = (flag: string, variable: string, otherwise: string): string =>
     text(flags[flag]) ?? text(world.env[variable]) ?? otherwise;
   return {

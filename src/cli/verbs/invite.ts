@@ -16,8 +16,8 @@ import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {admit, guestLine, whyNoCluster, type Admitted, type Guest} from '../first-steps/admit.ts';
-import {enableDaemon} from '../first-steps/enable-daemon.ts';
 import {ownVersion} from './version.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 const lifeMs = 600_000;
 const loggerMs = 2_000;
@@ -166,7 +166,7 @@ async function tellDaemon(invocation: Invocation): Promise<void> {
   const answer = await ask(invocation, {op: 'reload', node: null});
   const next = answer.ok
     ? `The daemon on this machine was asked to reload. Its answer: ${printable(answer.value.text)}`
-    : `Start the daemon on both machines: ${enableDaemon(world.platform)}`;
+    : `Start the daemon on both machines: ${habitsOf(world.platform).enable}`;
   world.stderr.write(`${next}\n`);
 }
 

@@ -15,8 +15,8 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
-import {enableDaemon} from '../first-steps/enable-daemon.ts';
 import {ownVersion} from './version.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 /** How long to wait for the operator of the other node: ten minutes. */
 const patienceMs = 600_000;
@@ -128,7 +128,7 @@ async function fetch(invocation: Invocation, line: Line): Promise<number> {
   for (const text of told) world.stdout.write(`${printable(text)}\n`);
   world.stdout.write(warnings(self(), host));
   world.stdout.write(`This machine has joined ${printable(host.node)}'s cluster.\n`);
-  world.stdout.write(`Next: ha check, then ${enableDaemon(world.platform)}\n`);
+  world.stdout.write(`Next: ha check, then ${habitsOf(world.platform).enable}\n`);
   return exitCodes.done;
 }
 

@@ -7,6 +7,7 @@ import {err, ok} from '../../kernel/result.ts';
 import type {Result} from '../../kernel/result.ts';
 import {logLevels} from '../log/log.ts';
 import type {LogLevel} from '../../status/log-line.ts';
+import {habitsOf} from '../../os/habits.ts';
 
 export interface DaemonOptions {
   /** The absolute paths of the configuration, state and run directories. */
@@ -23,14 +24,6 @@ const variables: Readonly<Record<string, string>> = {
   '--run': 'HA_RUN',
   '--nodename': 'HA_NODE',
   '--log-level': 'HA_LOG',
-};
-
-const linux = {'--conf': '/etc/ha', '--state': '/var/lib/ha', '--run': '/run/ha'};
-const illumos = {...linux, '--run': '/var/run/ha'};
-const freebsd = {
-  '--conf': '/usr/local/etc/ha',
-  '--state': '/var/db/ha',
-  '--run': '/var/run/ha',
 };
 
 /**
@@ -56,8 +49,7 @@ export function parseOptions(
     }
     flags.set(name, value);
   }
-  const defaults: Readonly<Record<string, string>> =
-    host.platform === 'freebsd' ? freebsd : host.platform === 'sunos' ? illumos : linux;
+  const defaults = habitsOf(host.platform).folders;
   const choose = (name: string, otherwise: string): string =>
     flags.get(name) || host.env[variables[name]!] || otherwise;
   const nodeName = choose('--nodename', hostname());
@@ -69,9 +61,9 @@ export function parseOptions(
     return err(`--log-level must be one of ${logLevels.join(', ')}, but is "${wanted}"`);
   }
   return ok({
-    conf: resolve(choose('--conf', defaults['--conf']!)),
-    state: resolve(choose('--state', defaults['--state']!)),
-    run: resolve(choose('--run', defaults['--run']!)),
+    conf: resolve(choose('--conf', defaults.conf)),
+    state: resolve(choose('--state', defaults.state)),
+    run: resolve(choose('--run', defaults.run)),
     nodeName,
     logLevel,
   });

@@ -20,6 +20,7 @@ import {notReady, ready, unknown} from '../ready/answers.ts';
 import {pathReady} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';
+import {system} from '../../os/system.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -191,7 +192,7 @@ async function awaitPing(order: Order): Promise<string | null> {
   const {ping} = order.resource;
   if (ping === null) return null;
   order.context.log('wait for container ping');
-  const argv = ['ping', '-n', '-q', '-c', '1', '-w', '1', ping];
+  const argv = system.network.pingCommand({family: 4, text: ping}, 1);
   return awaitCall(order, argv, `${ping} does not answer ping`);
 }
 

@@ -12,6 +12,7 @@ import {outcomeOf, sentence, type Untimed} from '../outcome.ts';
 import type {DrbdReading} from './reading.ts';
 import {parseStatusJson} from './status-json.ts';
 import {parseStatus} from './status-text.ts';
+import {moduleFolder} from '../../os/linux/in-kernel.ts';
 
 export interface DrbdOrder {
   readonly host: DriverHost;
@@ -69,7 +70,7 @@ async function ask(
  * report it. Null if the module is not loaded.
  */
 async function versionOf({root = ''}: DriverHost): Promise<string | null> {
-  const module = `${root}/sys/module/drbd`;
+  const module = `${root}${moduleFolder('drbd')}`;
   try {
     await access(module);
     return await readFile(`${module}/version`, 'utf8');

@@ -10,6 +10,8 @@ import {writerSentence} from '../../kernel/foreign-writer.ts';
 import {fixedPath} from './fixed-path.ts';
 import {walk} from './foreign-writer.ts';
 import {oneAtATime} from './inspection-lanes.ts';
+import {habitsOf} from '../../os/habits.ts';
+import {platform} from '../../os/platform.ts';
 
 /**
  * The result of checking a program. On success, `path` is the absolute path to run. On failure,
@@ -112,8 +114,10 @@ export async function headFault(path: string, head: string): Promise<string | nu
     return isBinary ? null : `${path}: the script needs a first line such as "#!/bin/sh"`;
   }
   const line = head.slice(2).split('\n', 1)[0]!;
-  if (line.endsWith('\r'))
-    return `${path}: the file has Windows line ends. To correct this: sed -i 's/\\r$//' ${path}`;
+  if (line.endsWith('\r')) {
+    const remedy = habitsOf(platform).unixLines(path);
+    return `${path}: the file has Windows line ends. To correct this: ${remedy}`;
+  }
   const interpreter = line.trim().split(/[ \t]/, 1)[0]!;
   if (interpreter === '') return `${path}: its first line does not name an interpreter after "#!"`;
   if (await isExecutable(interpreter)) return null;

@@ -11,6 +11,7 @@ import {call, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {judgeShare, parseEtab, type Export, type ShareVerdict} from './etab.ts';
 import {isHostName, isSameClient} from './nfs-client.ts';
+import {hostLookup} from '../../os/linux/network-files.ts';
 
 export interface Order {
   readonly host: DriverHost;
@@ -77,7 +78,7 @@ async function entryPath({path}: NfsShare, exports: readonly Export[]): Promise<
 
 async function entryName(order: Order, name: string): Promise<readonly [string, string]> {
   const context = {...order.context, deadlineMs: Math.min(order.context.deadlineMs, resolveMs)};
-  const argv = ['getent', 'ahosts', name];
+  const argv = hostLookup(name);
   const {stdout} = await call({...order, context, action: 'status', argv});
   return [name, /^\S+\s+STREAM\s+(\S+)$/m.exec(stdout)?.[1] ?? name];
 }

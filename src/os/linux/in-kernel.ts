@@ -62,3 +62,8 @@ export async function devicesBeside(numbers: readonly string[]): Promise<readonl
 function namesIn(path: string): Promise<readonly string[]> {
   return readdir(path).catch((): string[] => []);
 }
+
+/** It exists while the module is loaded. */
+export function moduleFolder(name: string): string {
+  return `/sys/module/${name}`;
+}

@@ -13,3 +13,8 @@ export function enterNetwork(pid: number): readonly string[] {
 export function switchOf(device: string): string {
   return `/proc/sys/net/ipv4/conf/${device}/promote_secondaries`;
 }
+
+/** Prints the addresses of a host, and its full name after the first `STREAM`. */
+export function hostLookup(name: string): readonly string[] {
+  return ['getent', 'ahosts', name];
+}

@@ -21,3 +21,13 @@ export const propagation = {
   query: ['findmnt', '-n', '-o', 'PROPAGATION', '/'],
   remedy: 'mount --make-rshared /',
 } as const;
+
+/**
+ * A shell function that makes sure that rsync reads the snapshot and not live data. It fails if the
+ * source path $1 is not on the snapshot that is mounted at $2. This happens if the running service
+ * has replaced a source folder, or a symbolic link that leads to the folder. The check runs before
+ * and after the transfer.
+ */
+export const checkFunction =
+  'check() { [ "$(stat -L -c %d "$1" 2>&1)" = "$(stat -c %d "$2")" ] || ' +
+  '{ echo "$1 was replaced, and is not in the snapshot" >&2; exit 1; }; }';

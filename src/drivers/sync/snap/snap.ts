@@ -10,7 +10,7 @@
 import {err, ok, type Result} from '../../../kernel/result.ts';
 import {commandLine} from '../../../kernel/shell-word.ts';
 import type {PlaceJob} from '../place.ts';
-import {bindCommand, withOwnMounts} from '../../../os/linux/snapshot-commands.ts';
+import {checkFunction, bindCommand, withOwnMounts} from '../../../os/linux/snapshot-commands.ts';
 import {findSource, findSources, outermost, volumesOf, type Source} from './sources.ts';
 import {detached, output, type Volume} from './volume.ts';
 
@@ -115,16 +115,6 @@ function scriptOf(
   const checks = sources.map(({path, volume}) => ['check', path, placeOf(volume)]);
   return {mounts: mounts.map(commandLine), checks: checks.map(commandLine)};
 }
-
-/**
- * A shell function that makes sure that rsync reads the snapshot and not live data. It fails if the
- * source path $1 is not on the snapshot that is mounted at $2. This happens if the running service
- * has replaced a source folder, or a symbolic link that leads to the folder. The check runs before
- * and after the transfer.
- */
-const checkFunction =
-  'check() { [ "$(stat -L -c %d "$1" 2>&1)" = "$(stat -c %d "$2")" ] || ' +
-  '{ echo "$1 was replaced, and is not in the snapshot" >&2; exit 1; }; }';
 
 /** Returns the command that runs `argv` with the snapshots in place of the sources. */
 export function onSnapshots(
