@@ -109,7 +109,7 @@ export async function readConfigDirectory(options: ReadOptions): Promise<ConfigR
   const texts = await readTexts(reader);
   const folders = await readFolders(reader, texts);
   for (const [name, text] of folders.texts) texts.set(name, text);
-  const early = {texts, directory, facts: unknownHost(nodeName)};
+  const early = {texts, directory, facts: earlyFacts(nodeName)};
   await inSlices(readAhead(early));
   const asksAgents = options.asksAgents ?? false;
   const facts = await readFacts(early, folders.lost, {deadlineMs, asksAgents, coming});
@@ -125,7 +125,7 @@ export async function reparse(
   changed: ReadonlyMap<string, string>,
 ): Promise<ConfigOutcome> {
   const texts = new Map([...old, ...changed]);
-  const early = {texts, directory, facts: unknownHost(nodeName)};
+  const early = {texts, directory, facts: earlyFacts(nodeName)};
   const facts = await readFacts(early, [], {deadlineMs: deadlineMsDefault, asksAgents: false});
   return inSlices(parseSteps({texts, directory, facts}));
 }
@@ -163,7 +163,7 @@ export async function reparseBundle(
     if (kind === 'folder') scripts.set(target, '');
     if (kind === 'file' && (mode & 0o002) !== 0) writers.set(target, openToAll(target));
   }
-  const early = {texts, directory, facts: unknownHost(nodeName)};
+  const early = {texts, directory, facts: earlyFacts(nodeName)};
   const facts = await readFacts(early, lost, {deadlineMs: deadlineMsDefault, asksAgents: false});
   const judged = [...facts.scripts].map(
     ([path, fault]) => [path, scripts.get(path) ?? fault] as const,
@@ -307,6 +307,11 @@ async function readFolders(reader: Reader, files: ReadonlyMap<string, string>): 
 function launchersOf(names: readonly string[]): readonly string[] {
   const launchers = names.filter(isMeantAsLauncher);
   return launchers.sort().slice(0, launchersMax + 1);
+}
+
+/** What is known before the host is asked. The platform decides which programs to look for. */
+function earlyFacts(nodeName: string): HostFacts {
+  return {...unknownHost(nodeName), platform};
 }
 
 interface FactOptions {
