@@ -1,6 +1,6 @@
 /** Builds `zfs send` and `zfs receive` with the options of OpenZFS that both ends support. */
 
-import {finalProperty, markProperty, runProperty} from './copy-names.ts';
+import {finalProperty, markProperty, plainProperty, runProperty} from './copy-names.ts';
 import type {SendStep} from './plan-copy.ts';
 
 export interface Transfer {
@@ -16,7 +16,18 @@ export interface Transfer {
    * True if the receiver runs OpenZFS, whose `zfs receive` can exclude properties of the source.
    */
   readonly chooses: boolean;
-  readonly encrypted: boolean;
+  /**
+   * - `raw`: encrypted blocks, as they are stored.
+   * - `whole`: plain data with its properties.
+   * - `bare`: plain data alone. ZFS sends no properties with data that it decrypts.
+   */
+  readonly form: 'raw' | 'whole' | 'bare';
+  /**
+   * - `as-sent`: the replica is encrypted only if the stream is.
+   * - `encrypted`: the receiver encrypts the plain data with a key of its own.
+   * - `inherits`: the same, and the replica is new. It gets the encryption of its parent.
+   */
+  readonly target: 'as-sent' | 'encrypted' | 'inherits';
   /**
    * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null if the receiver runs an
    * older `ha` that does not allow the sender to set this property.
@@ -32,14 +43,17 @@ const told = ['-v', '-P'];
  * stay compressed, and encrypted blocks stay encrypted, so the receiver needs no key. Later
  * incremental transfers to the same replica must use the same stream format.
  */
-export function sendCommand({from, step, modern, encrypted}: Transfer): readonly string[] {
-  if (step.type === 'resume') return ['zfs', 'send', ...told, '-t', step.token];
-  const form = encrypted ? ['-w'] : ['-L', '-e', '-c'];
+export function sendCommand({from, step, modern, form, target}: Transfer): readonly string[] {
+  // The token comes from the receiver. Without `-w`, it could ask for decrypted data.
+  const raw = form === 'raw' ? ['-w'] : [];
+  if (step.type === 'resume') return ['zfs', 'send', ...told, ...raw, '-t', step.token];
+  // A dataset that encrypts what it receives can not take embedded blocks (`-e`).
+  const blocks = form === 'raw' ? raw : ['-L', ...(target === 'as-sent' ? ['-e'] : []), '-c'];
   // Leave out `-p` (send properties) for an incremental transfer from a bookmark, because OpenZFS
   // 0.8 rejects that combination. Changed properties are sent with the next transfer instead.
   const isMarked = step.type === 'increment' && step.from.startsWith('#');
-  const properties = isMarked ? [] : ['-p'];
-  const words = ['zfs', 'send', ...(modern ? [...told, ...properties, ...form] : [])];
+  const properties = isMarked || form === 'bare' ? [] : ['-p'];
+  const words = ['zfs', 'send', ...(modern ? [...told, ...properties, ...blocks] : [])];
   if (step.type === 'full') return [...words, `${from}@${step.to}`];
   return [...words, step.all ? '-I' : '-i', `${from}${step.from}`, `${from}@${step.to}`];
 }
@@ -69,11 +83,17 @@ function marks(mark: string): readonly string[] {
 }
 
 /**
+ * The `zfs receive` options that encrypt a new replica like its parent. A stream with properties
+ * turns the encryption off unless it is excluded (lib/libzfs/libzfs_sendrecv.c).
+ */
+export const inheriting: readonly string[] = ['-x', 'encryption', '-o', `${plainProperty}=on`];
+
+/**
  * Builds the `zfs receive` command. It never uses `-F`, which would delete data that exists only on
  * the replica. If both ends support it, `-s` makes an interrupted transfer resumable.
  */
-export function receiveCommand({to, modern, chooses, mark}: Transfer): readonly string[] {
+export function receiveCommand({to, modern, chooses, mark, target}: Transfer): readonly string[] {
   const chosen = [...chosenProperties, ...(mark === null ? [] : marks(mark))];
   const own = [...(modern ? ['-s'] : []), ...(chooses ? chosen : [])];
-  return ['zfs', 'receive', '-u', ...own, to];
+  return ['zfs', 'receive', '-u', ...own, ...(target === 'inherits' ? inheriting : []), to];
 }

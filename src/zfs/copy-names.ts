@@ -30,6 +30,12 @@ export const runProperty = 'ha:run';
  */
 export const finalProperty = 'ha:final';
 
+/**
+ * The ZFS user property that marks a replica of plain data which is encrypted only because its
+ * parent is. With the value `on`, set on this host, the dataset may be sent decrypted.
+ */
+export const plainProperty = 'ha:plain';
+
 export const markOf = ({service, rid}: CopyName): string => `${service}/${rid}`;
 
 const stem = ({service, rid}: CopyName): string => `ha.${service}.${rid.replace('#', '.')}`;

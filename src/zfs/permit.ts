@@ -4,7 +4,8 @@
  * the replicas that this peer sends.
  */
 
-import {chosenProperties} from './commands.ts';
+import {chosenProperties, inheriting} from './commands.ts';
+import {plainProperty} from './copy-names.ts';
 
 /**
  * Splits a command line into words. The line must be in the format of `commandLine`. Returns null
@@ -68,8 +69,8 @@ const verbs: Readonly<Record<string, Verb>> = {
       '-u': null,
       '-s': null,
       '-A': null,
-      '-o': /^(?:readonly=on|ha:copy=.+)$/,
-      '-x': /^(?:mountpoint|sharenfs|sharesmb|ha:run|ha:final)$/,
+      '-o': /^(?:readonly=on|ha:copy=.+|ha:plain=on)$/,
+      '-x': /^(?:mountpoint|sharenfs|sharesmb|encryption|ha:run|ha:final)$/,
     },
     middle: [],
     target: 'dataset',
@@ -85,8 +86,14 @@ export function refusalOf(words: readonly string[], roots: readonly string[]): s
   if (program !== 'zfs' || verb === undefined)
     return 'this command is not allowed, because replication does not need it';
   const target = rest.pop() ?? '';
-  const astray = strayOf(target, verb.target, roots);
+  // The only thing that a sender learns about the parents of a replica.
+  const isOfEncryption = name === 'get' && rest.join(' ') === '-H -o value encryption';
+  const astray = strayOf(target, isOfEncryption ? 'above' : verb.target, roots);
   if (astray !== null) return astray;
+  // ZFS refuses `-x encryption` for a raw stream. So only data that came in clear gets the mark.
+  if (marksAsPlain(words) && !words.join('\n').includes(inheriting.join('\n'))) {
+    return `${plainProperty} is allowed only with -x encryption`;
+  }
   if (name === 'receive' && !rest.includes('-A') && !rest.includes('-u')) {
     return 'receive without -u is not allowed, because it would mount the dataset';
   }
@@ -100,6 +107,14 @@ export function refusalOf(words: readonly string[], roots: readonly string[]): s
   const fits =
     rest.length === verb.middle.length && verb.middle.every((one, at) => one.test(rest[at]!));
   return fits ? null : `${name} ${rest.join(' ')} is not allowed`;
+}
+
+/**
+ * True if the command would let this host send a dataset decrypted. The caller allows that only for
+ * a dataset that does not exist yet.
+ */
+export function marksAsPlain(words: readonly string[]): boolean {
+  return words.includes(`${plainProperty}=on`);
 }
 
 function strayOf(target: string, meant: Verb['target'], roots: readonly string[]): string | null {

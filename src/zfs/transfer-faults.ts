@@ -72,8 +72,13 @@ const rules: readonly Rule[] = [
     pattern: /inherited key must be loaded/,
     kind: 'form',
     remedy:
-      'the replica\'s parent dataset is encrypted on NODE: run "zfs load-key" there, or set ' +
+      'DST is encrypted like its parent on NODE: run "zfs load-key -a" there, or set ' +
       '"dst" in the service file to another dataset',
+  },
+  {
+    pattern: /(?:source|dataset) key must be loaded/,
+    kind: 'form',
+    remedy: 'the source is sent decrypted, which needs its key: run "zfs load-key -a" on this node',
   },
   {
     pattern: /encryption key does not match/,

@@ -15,7 +15,13 @@ const ours = 'ha.web.sync.1.2026-11-20T22:47:07.123Z';
 
 describe('the commands of a copy', () => {
   const transfer = {from: 't/a', to: "dr/a/it's b", step: {type: 'full', to: 's'}} as const;
-  const about = {...transfer, last: null, encrypted: false, mark: 'web/sync#1'};
+  const about = {
+    ...transfer,
+    last: null,
+    mark: 'web/sync#1',
+    form: 'whole',
+    target: 'inherits',
+  } as const;
   const question = {dataset: 'dr/a', recursive: true};
   test.each([
     [treeCommand({...question, modern: true})],
@@ -24,6 +30,7 @@ describe('the commands of a copy', () => {
     [receiveCommand({...about, modern: false, chooses: false})],
     [receiveCommand({...about, modern: true, chooses: true, mark: null})],
     [['zfs', 'receive', '-A', 'dr/a']],
+    [['zfs', 'get', '-H', '-o', 'value', 'encryption', 'dr/site']],
     [['zfs', 'create', '-p', '-o', 'canmount=off', 'dr/site']],
     [['zfs', 'set', 'ha:copy=web/sync#1', 'dr/a']],
     [['zfs', 'hold', '-r', 'ha.web.sync.1', `dr/a@${ours}`]],
@@ -48,6 +55,9 @@ describe('the commands of a copy', () => {
     ['zfs receive dr/a', 'receive without -u is not allowed'],
     ['zfs receive -u -o mountpoint=/etc dr/a', 'receive -o is not allowed with this value'],
     ['zfs receive -u -x readonly dr/a', 'receive -x is not allowed with this value'],
+    ['zfs receive -u -o ha:plain=on dr/a', '-x encryption'],
+    ['zfs set ha:plain=on dr/a', 'allowed only'],
+    ['zfs get -H -o value keylocation dr/site', 'only dr/a'],
     ['zfs receive -u -d dr/a', 'receive -d is not allowed'],
     ['zfs list -H dr/ab', 'only dr/a or dr/site/b is allowed'],
     ['zfs list -r dr', 'only dr/a or dr/site/b is allowed'],

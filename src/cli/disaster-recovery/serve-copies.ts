@@ -10,7 +10,7 @@ import {checkProgram} from '../../drivers/host/check-program.ts';
 import {run} from '../../drivers/host/run.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
-import {parseWords, refusalOf, takesAllProperties} from '../../zfs/permit.ts';
+import {marksAsPlain, parseWords, refusalOf, takesAllProperties} from '../../zfs/permit.ts';
 import {accountFaults, checkLine, type Ask} from './account-faults.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {World} from '../terminal/process-context.ts';
@@ -33,7 +33,9 @@ export async function serve({world}: Invocation, names: string): Promise<number>
   const refusal =
     words === null
       ? 'only a single command without shell syntax is allowed'
-      : (refusalOf(words, datasets) ?? (await strayProperties(words, ask)));
+      : (refusalOf(words, datasets) ??
+        (await strayProperties(words, ask)) ??
+        (await strayMark(words, ask)));
   if (words === null || refusal !== null) {
     world.stderr.write(`ha: refused: ${refusal}: ${printable(line)}\n`);
     return exitCodes.notPermitted;
@@ -73,4 +75,11 @@ async function strayProperties(words: readonly string[], ask: Ask): Promise<stri
   const asked = ['zfs', 'get', '-H', '-o', 'value', 'receive_resume_token', pool];
   const {kind, code} = await ask(asked);
   return kind === 'exited' && code === 2 ? null : 'zfs receive is allowed only with -x mountpoint';
+}
+
+/** Data that is here already must not become sendable in clear by the word of a sender. */
+async function strayMark(words: readonly string[], ask: Ask): Promise<string | null> {
+  if (!marksAsPlain(words)) return null;
+  const {stderr} = await ask(['zfs', 'list', '-H', '-o', 'name', words.at(-1)!]);
+  return /dataset does not exist/.test(stderr) ? null : 'only a new dataset can be marked as plain';
 }

@@ -40,6 +40,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     rig.source().data += ' four';
     expect(await rig.copy()).toMatchObject({kind: 'done'});
     expect(sent().filter((line) => line.includes('zfs send'))).toEqual([
+      expect.stringMatching(/^node1: zfs send -n -v -P -t 1-/),
       expect.stringMatching(/^node1: zfs send -v -P -t 1-/),
       expect.stringContaining(`zfs send -v -P -p -L -e -c -I tank/a@${name} tank/a@ha.web.sync.1.`),
     ]);

@@ -13,6 +13,10 @@ export interface Snap {
 export interface Dataset {
   data: string;
   encrypted: boolean;
+  /** Of an encrypted one: its master key, which only a raw stream carries. */
+  key: string;
+  /** Encrypted with the wrapping key of its parent. */
+  inheritsKey: boolean;
   snapshots: Snap[];
   bookmarks: Snap[];
   /** What a broken transfer left. */
@@ -53,7 +57,15 @@ export interface Order {
 export function emptyDataset(changes: Partial<Dataset> = {}): Dataset {
   const empty = {snapshots: [], bookmarks: [], partial: null, origin: null};
   const own = {properties: {readonly: 'off'}, received: {}};
-  return {data: '', encrypted: false, ...empty, ...own, ...changes};
+  return {
+    data: '',
+    encrypted: false,
+    key: 'first',
+    inheritsKey: false,
+    ...empty,
+    ...own,
+    ...changes,
+  };
 }
 
 /** What streams need of the host that they leave or come to. */
@@ -65,6 +77,8 @@ export interface Pools {
   breakAt: number | null;
   /** OpenZFS 0.8: sends no properties from a bookmark. */
   readonly isOld: boolean;
+  /** False: no key is loaded. */
+  readonly hasKeys: boolean;
   find(name: string): Dataset;
   need(user: string, name: string, ...rights: readonly string[]): void;
   has(user: string, name: string, right: string): boolean;

@@ -19,6 +19,7 @@ export class OpenZfsHost implements Pools {
   /** The next stream from here ends after so many characters of its data; null: none does. */
   breakAt: number | null = null;
   isOld = false;
+  hasKeys = true;
   #txg = 1;
 
   run(words: readonly string[], {user = 'root', input = ''} = {}): Said {
@@ -88,7 +89,11 @@ let lastGuid = 17_000_000_000_000_000_000n;
 
 const verbs: Readonly<Record<string, Verb>> = {
   list,
-  get: (host, {rest, last}) => {
+  get: (host, order) => {
+    const {rest, last} = order;
+    if (rest.includes('name,property,value,source')) return getAll(host, order);
+    if (rest.includes('encryption'))
+      return {out: host.find(last).encrypted ? 'aes-256-gcm\n' : 'off\n'};
     const [, ...written] = rest.slice(rest.indexOf('written'));
     if (rest.includes('written')) {
       const sizes = written.map((name) => {
@@ -115,7 +120,9 @@ const verbs: Readonly<Record<string, Verb>> = {
       throw new Refusal(`cannot create '${last}': dataset already exists`);
     }
     host.need(user, last.slice(0, last.lastIndexOf('/')), 'create', 'mount');
-    host.datasets.set(last, emptyDataset());
+    // module/zfs/dsl_crypt.c, dmu_objset_create_crypt_check.
+    const encrypted = host.datasets.get(parentOf(last))?.encrypted === true;
+    host.datasets.set(last, emptyDataset({encrypted, inheritsKey: encrypted}));
     return done;
   },
   allow: (host, {rest, last}) => {
@@ -156,6 +163,28 @@ const verbs: Readonly<Record<string, Verb>> = {
   send: (host, order) => send(host, order),
   receive: (host, order, user) => receive(host, order, user),
 };
+
+const parentOf = (name: string): string => name.slice(0, Math.max(0, name.lastIndexOf('/')));
+
+/** User properties and `encryptionroot`, with the sources of cmd/zfs/zfs_main.c. */
+function getAll(host: OpenZfsHost, order: Order): {out: string} {
+  const rootOf = (name: string): string =>
+    host.find(name).inheritsKey ? rootOf(parentOf(name)) : name;
+  const cellsOf = (name: string, property: string, at = name): string => {
+    const dataset = host.datasets.get(at);
+    if (dataset === undefined) return '-\t-';
+    if (property === 'encryptionroot') return `${dataset.encrypted ? rootOf(name) : '-'}\t-`;
+    const value = dataset.properties[property] ?? dataset.received[property];
+    if (value === undefined) return cellsOf(name, property, parentOf(at));
+    const source = property in dataset.properties ? 'local' : 'received';
+    return `${value}\t${at === name ? source : `inherited from ${at}`}`;
+  };
+  const asked = order.rest.at(-2)!.split(',');
+  const rows = host
+    .meant(order)
+    .flatMap(([, , name]) => asked.map((one) => `${name}\t${one}\t${cellsOf(name, one)}\n`));
+  return {out: rows.join('')};
+}
 
 function list(host: OpenZfsHost, order: Order): {out: string} {
   const asked = (order.rest[order.rest.indexOf('-o') + 1] ?? 'name').split(',').slice(1);

@@ -46,6 +46,8 @@ export class OpenZfsPair {
   user = 'root';
   /** Its `ha dr serve` is of a version that knows no marks in a receive. */
   knowsMarks = true;
+  /** False: it is of release 0.2, which allows no word about encryption. */
+  knowsEncryption = true;
   /** Datasets that its key opens there. */
   readonly served: string[] = [];
   /** `node1: zfs ...` in order. */
@@ -132,6 +134,10 @@ export class OpenZfsPair {
   #serve(line: string, input: string): Said {
     const words = parseWords(line);
     const isNews = !this.knowsMarks && words?.some((word) => word.startsWith('ha:copy=')) === true;
+    if (!this.knowsEncryption && words?.includes('encryption') === true) {
+      const why = words[1] === 'get' ? 'only a copy is allowed' : 'receive -x is not allowed';
+      return {code: 77, out: '', err: `ha: refused: ${why}: ${line}\n`};
+    }
     const refusal =
       words === null
         ? 'no words'

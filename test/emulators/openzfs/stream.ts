@@ -1,5 +1,6 @@
 /** `zfs send` and `zfs receive` of the emulator: one snapshot or the way to it, as a text. */
 
+import {randomUUID} from 'node:crypto';
 import {emptyDataset, Refusal} from './dataset.ts';
 import type {Dataset, Order, Pools, Said, Snap} from './dataset.ts';
 
@@ -10,22 +11,28 @@ interface Stream {
   readonly name: string;
   readonly created: number;
   readonly raw: boolean;
+  readonly key: string;
+  readonly embeds: boolean;
   readonly length: number;
   /** Of a transfer that goes on: what the receiver has already; null: it begins. */
   readonly offset: number | null;
   /** With `-p`: all that was set on the dataset, user properties too. */
-  readonly properties: Readonly<Record<string, string>>;
+  readonly properties: Readonly<Record<string, string>> | null;
 }
 
 export function send(host: Pools, order: Order): Said {
-  const {rest, last} = order;
-  const stream = rest.includes('-t') ? resumed(last) : begun(host, order);
+  const {rest} = order;
+  const stream = rest.includes('-t') ? resumed(order) : begun(host, order);
   const known = [...host.datasets.values()].flatMap(({snapshots}) => snapshots);
   const source = known.find(({guid}) => guid === stream.guid);
   if (source === undefined) {
     const why = `'${stream.name}' used in the initial send no longer exists`;
     throw new Refusal(`cannot resume send: ${why}`);
   }
+  // lib/libzfs/libzfs_sendrecv.c: the snapshot of a token is found by its guid, in any dataset.
+  const [owner] = [...host.datasets].find(([, {snapshots}]) => snapshots.includes(source))!;
+  const base = stream.from === null ? 'full' : `incremental\t${owner}@${stream.from}`;
+  if (rest.includes('-n')) return {code: 0, err: '', out: `${base}\t${owner}@${source.name}\t1\n`};
   const offset = stream.offset ?? 0;
   const rows = source.data.slice(offset, host.breakAt ?? undefined);
   host.breakAt = null;
@@ -37,13 +44,16 @@ export function send(host: Pools, order: Order): Said {
   return {code: 0, err: isTold ? err : '', out: `${JSON.stringify(stream)}\n${rows}`};
 }
 
-const resumed = (token: string): Stream =>
-  JSON.parse(Buffer.from(token.slice(2), 'hex').toString()) as Stream;
+/** lib/libzfs/libzfs_sendrecv.c: it is raw if the token or the command says so. */
+function resumed({rest, last}: Order): Stream {
+  const stream = JSON.parse(Buffer.from(last.slice(2), 'hex').toString()) as Stream;
+  return {...stream, raw: stream.raw || rest.includes('-w')};
+}
 
 function begun(host: Pools, {rest, last}: Order): Stream {
   const raw = rest.includes('-w');
   const [name = '', short] = last.split('@');
-  const {snapshots, bookmarks, encrypted, properties} = host.find(name);
+  const {snapshots, bookmarks, encrypted, key, properties} = host.find(name);
   const to = snapshots.find((one) => one.name === short);
   if (to === undefined) throw new Refusal(`WARNING: could not send ${last}: does not exist`);
   const base = rest.at(-2)!;
@@ -57,10 +67,17 @@ function begun(host: Pools, {rest, last}: Order): Stream {
   if (isStep && from === undefined) {
     throw new Refusal(`WARNING: could not send ${last}:\nincremental source (${base}) is missing`);
   }
-  if (encrypted && !raw) throw new Refusal(`cannot send ${last}: raw send is required`);
+  // lib/libzfs/libzfs_sendrecv.c, send_iterate_fs.
+  if (encrypted && !raw && rest.includes('-p')) {
+    throw new Refusal(
+      `encrypted dataset ${name} may not be sent with properties without the raw flag`,
+    );
+  }
+  // module/zfs/dmu_send.c, setup_featureflags.
+  const embeds = rest.includes('-e') && !encrypted;
   const {guid, created, data} = to;
-  const about = {name: to.name, guid, created, raw, length: data.length, offset: null};
-  const sent = rest.includes('-p') ? properties : {};
+  const about = {name: to.name, guid, created, raw, key, embeds, length: data.length, offset: null};
+  const sent = rest.includes('-p') ? properties : null;
   return {...about, from: isStep ? from!.guid : null, properties: sent};
 }
 
@@ -75,7 +92,8 @@ export function receive(host: Pools, order: Order, user: string): Said {
   const head = input.slice(0, input.indexOf('\n'));
   const stream = JSON.parse(head) as Stream;
   check(host, last, stream);
-  const dataset = old ?? emptyDataset({encrypted: stream.raw});
+  const dataset = old ?? newFor(host, order, stream);
+  checkKeys(host, dataset, stream);
   if (old === undefined) {
     host.need(user, parent, 'create');
     host.datasets.set(last, dataset);
@@ -98,6 +116,31 @@ export function receive(host: Pools, order: Order, user: string): Said {
   return {code: 0, out: '', err: ''};
 }
 
+/** lib/libzfs/libzfs_sendrecv.c: properties turn the encryption off, unless it is excluded. */
+function newFor(host: Pools, {rest, last}: Order, {raw, key, properties}: Stream): Dataset {
+  const excludes = rest.includes('encryption');
+  if (raw && excludes) throw new Refusal("'encryption' cannot be set or excluded for raw streams.");
+  if (raw) return emptyDataset({encrypted: true, key});
+  const parent = host.datasets.get(last.slice(0, last.lastIndexOf('/')));
+  const encrypted = parent?.encrypted === true && (excludes || properties === null);
+  return emptyDataset({encrypted, inheritsKey: encrypted, key: randomUUID()});
+}
+
+/** module/zfs/dmu_recv.c and dsl_crypt.c, in the words of lib/libzfs/libzfs_sendrecv.c. */
+function checkKeys(host: Pools, {encrypted, key}: Dataset, stream: Stream): void {
+  const faults = [
+    [stream.raw && !encrypted, 'cannot perform raw receive on top of existing unencrypted dataset'],
+    [stream.raw && stream.key !== key, 'encryption key does not match existing key'],
+    [
+      encrypted && stream.embeds,
+      'incompatible embedded data stream feature with encrypted receive.',
+    ],
+    [encrypted && !stream.raw && !host.hasKeys, 'inherited key must be loaded'],
+  ] as const;
+  const fault = faults.find(([holds]) => holds);
+  if (fault !== undefined) throw new Refusal(`cannot receive: ${fault[1]}`);
+}
+
 /** Before the data: what the stream brings, then what `-x` takes out again and `-o` sets. */
 function takeProperties(
   host: Pools,
@@ -118,7 +161,7 @@ function takeProperties(
 }
 
 /** What the real one checks before it takes anything. */
-function check(host: Pools, name: string, {offset, from, guid, raw}: Stream): void {
+function check(host: Pools, name: string, {offset, from, guid}: Stream): void {
   const dataset = host.datasets.get(name);
   const before = dataset?.partial ?? null;
   if (before !== null && (offset === null || (JSON.parse(before.stream) as Stream).guid !== guid)) {
@@ -136,7 +179,6 @@ function check(host: Pools, name: string, {offset, from, guid, raw}: Stream): vo
     const why = `most recent snapshot of ${name} does not\nmatch incremental source`;
     throw new Refusal(`cannot receive: ${why}`);
   }
-  if (dataset.encrypted !== raw) throw new Refusal('cannot receive: IV set guid mismatch');
   if (dataset.data !== last.data) {
     const why = `destination ${name} has been modified\nsince most recent snapshot`;
     throw new Refusal(`cannot receive incremental stream: ${why}`);

@@ -2,6 +2,7 @@
  * Runs ZFS commands on this host, or on another host over ssh. Also reads the state of a dataset.
  */
 
+import {err, ok, type Result} from '../../../kernel/result.ts';
 import {treeCommand, treeReader, type TreeQuestion} from '../../../zfs/read-tree.ts';
 import {faultOfTransfer} from '../../../zfs/transfer-faults.ts';
 import type {Tree} from '../../../zfs/types.ts';
@@ -37,6 +38,17 @@ export async function quietly(
 ): Promise<boolean> {
   const {kind, code} = await callAt(job, place, {argv, action: 'status'});
   return kind === 'exited' && code === 0;
+}
+
+/** Runs a query. Returns its output, or the reason why it failed. */
+export async function answerOf(
+  job: CopyJob,
+  place: Place,
+  argv: readonly string[],
+): Promise<Result<string, string>> {
+  const result = await callAt(job, place, {argv, action: 'status', outputBytesMax: listBytesMax});
+  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
+  return err(wordOf(job, place, {argv, result}));
 }
 
 function wordOf(

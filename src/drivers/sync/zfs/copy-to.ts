@@ -12,6 +12,7 @@ import {refused, timed, type Untimed} from '../../outcome.ts';
 import type {CopyOutcome, DatasetTime} from '../copier.ts';
 import {type Place, nameOf, withConnection} from '../place.ts';
 import {isOld, lookAt, order} from './ask.ts';
+import {formOf, sealedIn, warningsOf, type Route} from './encryption.ts';
 import {copyNameOf, ownOf, type CopyJob} from './job.ts';
 import {holdGoal, keepCommon, keepSnapshots, markCommon} from './keep.ts';
 import {transfer} from './transfer.ts';
@@ -50,6 +51,8 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
     goal ??= ownOf(job, ends.source.datasets[0]!).at(-1) ?? null;
     if (goal === null)
       return refused(`${ends.src} has no snapshot to send, because no sync has created one yet`);
+    const sealed = await sealedIn(job, null, {dataset: ends.src, tree: ends.source});
+    if (typeof sealed === 'string') return refused(sealed);
     const {intermediary} = job.resource;
     const plans = planCopy(ends, {snapshot: goal.name, intermediary});
     const due = plans.filter(({path, steps}) => steps.length > 0 && !faults.has(path));
@@ -64,13 +67,13 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
           : `${fault}; --force tried to roll back the replica, but that failed: ${back[index]}`,
       );
     }
-    if (due.length === 0) return settle({job, place, goal, ends, faults, sentCount});
+    if (due.length === 0) return settle({job, place, goal, ends, sealed, faults, sentCount});
     await holdGoal(job, place, goal);
     const unready = await prepare(job, place, ends);
     if (unready !== null) return {kind: 'failed', detail: unready};
     for (const [index, plan] of due.entries()) {
       const counted = due.length === 1 ? job : countedIn(job, `${index + 1} of ${due.length}`);
-      const fault = await send({job: counted, place, ends}, plan);
+      const fault = await send({job: counted, place, ends, sealed}, plan);
       if (fault === null) sentCount += 1;
       else faults.set(plan.path, fault);
     }
@@ -102,27 +105,27 @@ async function prepare(job: CopyJob, place: Place, ends: Ends): Promise<string |
   return order(job, place, ['zfs', 'create', '-p', '-o', 'canmount=off', parent]);
 }
 
-async function send(
-  {job, place, ends}: {readonly job: CopyJob; readonly place: Place; readonly ends: Ends},
-  {path, steps, common}: DatasetPlan,
-): Promise<string | null> {
-  const {encrypted} = ends.source.datasets.find((one) => one.path === path)!;
+async function send(route: Route, plan: DatasetPlan): Promise<string | null> {
+  const {job, place, ends} = route;
+  const {path, steps, common} = plan;
+  const form = await formOf(route, plan);
+  if (typeof form === 'string') return form;
   const chooses = !isOld(place);
   const modern = ends.source.modern && chooses;
   const [from, to] = [`${ends.src}${path}`, `${ends.dst}${path}`];
-  if (encrypted && !modern)
-    return (
-      `${from} is encrypted, but ZFS on the sender or on the receiver is too old ` +
-      'to replicate it in encrypted form'
-    );
   const target = ends.target?.datasets.find((one) => one.path === path);
   const last = target?.points.findLast(({kind}) => kind === 'snapshot')?.name ?? null;
   // Only the top dataset gets the property that marks a replica. Its children inherit it.
   const mark = path === '' ? markOf(copyNameOf(job)) : null;
-  const about = {from, to, last, modern, chooses, encrypted, mark};
+  const about = {from, to, last, modern, chooses, mark, ...form};
   for (const step of steps) {
     const sinceMs = performance.now();
-    const fault = await transfer(job, place, {...about, step});
+    const isMade = form.target === 'inherits' && step.type !== 'full';
+    const fault = await transfer(job, place, {
+      ...about,
+      step,
+      ...(isMade && {target: 'encrypted'}),
+    });
     if (fault === null) {
       job.context.log(`the transfer to ${to} took ${formatDuration(performance.now() - sinceMs)}`);
       continue;
@@ -158,11 +161,8 @@ async function rollBack(
   return (await order(job, place, ['zfs', 'rollback', '-r', name])) ?? 'done';
 }
 
-interface Settled {
-  readonly job: CopyJob;
-  readonly place: Place;
+interface Settled extends Route {
   readonly goal: Point;
-  readonly ends: Ends;
   readonly faults: ReadonlyMap<string, string>;
   readonly sentCount: number;
 }
@@ -192,7 +192,10 @@ async function settle(settled: Settled): Promise<Outcome> {
   const count = ends.source.datasets.length;
   const many = count === 1 ? '' : `, child datasets: ${count - 1}`;
   const was = sentCount === 0 ? 'was already' : 'is';
-  const detail = `${ends.dst} ${was} up to date as of ${new Date(asOfMs!).toISOString()}${many}`;
+  const warnings = await warningsOf(settled, ends.target!);
+  for (const warning of warnings) job.context.log(warning);
+  const state = `${ends.dst} ${was} up to date as of ${new Date(asOfMs!).toISOString()}${many}`;
+  const detail = [state, ...warnings].join('; ');
   if (lacks.length === 0) return {kind: 'done', detail, asOfMs, datasets};
   const but = `${detail}, but ${lacks.join('; ')}`;
   return {kind: 'failed', detail: but, asOfMs, datasets, hasArrived: true};

@@ -9,7 +9,7 @@ import {faultOfTransfer, type TransferFault} from '../../../zfs/transfer-faults.
 import type {RunResult} from '../../host/run.ts';
 import {sentence} from '../../outcome.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
-import {nameOf, type Place} from '../place.ts';
+import {callAt, nameOf, type Place} from '../place.ts';
 import type {CopyJob} from './job.ts';
 
 /** Sends one dataset. Returns null if the receiver has everything. */
@@ -18,6 +18,8 @@ export async function transfer(
   place: Place,
   what: Transfer,
 ): Promise<TransferFault | null> {
+  const astray = await strayToken(job, place, what);
+  if (astray !== null) return astray;
   const stages: readonly Stage[] = [
     {name: 'zfs receive', place, argv: receiveCommand(what)},
     ...slowStage(job.resource.bandwidth),
@@ -37,14 +39,45 @@ export async function transfer(
     return {kind: 'broken', text: sentence({program, result, deadlineMs})};
   }
   const [receiver = '', ...others] = results.map(({stderr}) => complaintsOf(stderr));
+  const isRefused = /^ha: refused: receive -[ox] /m.test(receiver);
+  // Release 0.2 refuses `-x encryption`. A stream without properties inherits the encryption too.
+  // The properties follow with the next transfer.
+  if (isRefused && what.target === 'inherits') {
+    return transfer(job, place, {...what, form: 'bare', target: 'encrypted'});
+  }
   // Normally, `zfs receive -o` sets the property that marks the dataset as a replica. An older
   // version of `ha dr serve` on the receiver refuses the options -o and -x. In that case, repeat
   // the transfer without these options. The property is then set after the transfer.
-  if (what.mark !== null && /^ha: refused: receive -[ox] /m.test(receiver)) {
+  if (isRefused && what.mark !== null) {
     return transfer(job, place, {...what, mark: null});
   }
   const sender = others.at(-1) ?? '';
   return faultOfTransfer({...what, node: nameOf(job.host, place), receiver, sender});
+}
+
+/**
+ * A token comes from the receiver, and could name any snapshot of this host, also an encrypted one.
+ * A dry run shows what ZFS would send for it.
+ */
+async function strayToken(
+  job: CopyJob,
+  place: Place,
+  what: Transfer,
+): Promise<TransferFault | null> {
+  if (what.step.type !== 'resume') return null;
+  const argv = ['zfs', 'send', '-n', ...sendCommand(what).slice(2)];
+  const result = await callAt(job, null, {argv, action: 'status'});
+  const node = nameOf(job.host, place);
+  if (!isDone(result)) return faultOfTransfer({...what, node, receiver: '', sender: result.stderr});
+  // The token's own content is printed first, and could imitate such a line.
+  const lines = result.stdout.matchAll(/^(?:full|incremental\t[^\t\n]+)\t([^\t\n@]+)@/gm);
+  if ([...lines].at(-1)?.[1] === what.from) return null;
+  return {
+    kind: 'strangers',
+    text:
+      `the interrupted transfer is not one of ${what.from}; to discard it, run ` +
+      `"zfs receive -A ${what.to}" on ${node}`,
+  };
 }
 
 const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code === 0;
