@@ -49,6 +49,11 @@ export const agentCodes = {
     sentence: 'hast.conf is invalid, or does not define the HAST resource for this host.',
     remedy: 'Correct hast.conf on both nodes, then type "service hastd onereload".',
   },
+  HA_CONF_MOUNTD: {
+    severity: 'warning',
+    sentence: 'On FreeBSD an NFS share needs a mountd that runs, and reads the exports file of ha.',
+    remedy: 'Add /var/run/ha.exports to mountd_flags in rc.conf, and restart mountd.',
+  },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',
     sentence: 'A HAST resource is asynchronous, so a takeover might lose the last writes.',

@@ -9,6 +9,7 @@ import type {Steps} from '../kernel/steps.ts';
 import {checkArrayHost} from './array-host.ts';
 import {checkArbiterHost} from './arbitrator.ts';
 import {refuseLacking} from './check-lacks.ts';
+import {checkNfsHost} from './check-nfs.ts';
 import {checkStored} from './check-stored.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
@@ -220,6 +221,7 @@ function* checkNeeds(
   const resources = services.flat();
   checkOcfHost(resources, files.facts, report);
   checkHastHost(resources, files.facts, report);
+  checkNfsHost(resources, files.facts, report);
   checkDrbdHost(resources, files.facts, report);
   checkUnits(resources, files.facts, report);
 }

@@ -124,6 +124,8 @@ export interface HostFacts {
    * reason why the file can not be read. Absent if this was not checked.
    */
   readonly texts?: ReadonlyMap<string, string | {readonly failure: string}>;
+  /** Why the mountd of FreeBSD can not export for us. Absent if it can, or was not asked. */
+  readonly mountd?: {readonly fault: string; readonly hint: string};
   /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */
   readonly drbd?: ReadonlyMap<string, string>;
   /** The state of each systemd unit, by name. Absent if systemd was not queried. */

@@ -5,6 +5,7 @@ import type {ArrayCopy, DataCopyResource, ResourceOf} from '../config/resources/
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
 import type {ServiceProcesses} from '../kernel/process-view.ts';
+import {system} from '../os/system.ts';
 import {createAppDriver} from './app.ts';
 import {createSimpleAppDriver} from './app-simple.ts';
 import {guardedDriver} from './guarded-driver.ts';
@@ -36,6 +37,7 @@ import {ResourceGroups, type Subject} from './resource-groups.ts';
 import {createScriptDriver} from './script.ts';
 import {createScsiReservationDriver} from './scsi-reservation.ts';
 import {createIscsiShareDriver} from './share/iscsi.ts';
+import {createMountdDriver} from './share/mountd.ts';
 import {createNfsShareDriver} from './share/nfs.ts';
 import {createSystemdDriver} from './systemd.ts';
 import {serviceProcesses} from './service-processes.ts';
@@ -180,7 +182,7 @@ function registryOf(
     'fs.origin': createOriginDriver(host),
     'fs.subvolume': createSubvolumeOriginDriver(host),
     'fs.handover': createHandOverDriver(host),
-    'share.nfs': createNfsShareDriver(host),
+    'share.nfs': (system.storage.hasMountd ? createMountdDriver : createNfsShareDriver)(host),
     'share.iscsi': createIscsiShareDriver(host),
     'container.lxc': createLxcDriver(host),
     'container.image': createImageDriver(host),

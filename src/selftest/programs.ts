@@ -9,6 +9,7 @@ import {servers} from '../drivers/share/servers.ts';
 import {statusCommand} from '../drivers/zfs/look-pool.ts';
 import {parsePoolDisks, poolDisksCommand} from '../drivers/zfs/pool-disks.ts';
 import {parseStatus, saysAbsent} from '../drivers/zfs/pool-text.ts';
+import {isExportedByKernel, listCommand, parseExportList} from '../os/freebsd/mountd.ts';
 import type {SystemName} from '../os/port.ts';
 import {treeCommand, treeReader} from '../zfs/read-tree.ts';
 import {ask, output, verdict, type Trial, type Verdict} from './trial.ts';
@@ -91,6 +92,21 @@ const carp: Trial = {
   },
 };
 
+const nfs: Trial = {
+  name: 'showmount',
+  expected: 'the exports of mountd, each on a file system that mount calls "NFS exported"',
+  async attempt() {
+    const {code, stdout, stderr} = await ask(listCommand);
+    if (code === 1 && stderr.includes('RPC: ')) return ['not-tried', 'mountd does not run'];
+    const list = code === 0 ? parseExportList(stdout) : null;
+    if (list === null) return verdict(false, 'the list is not understood');
+    const mounts = await output(['mount']);
+    if (isExportedByKernel(mounts, '/') === null) return verdict(false, 'mount does not list /');
+    const odd = [...list.keys()].find((path) => isExportedByKernel(mounts, path) !== true);
+    return verdict(odd === undefined, odd === undefined ? `${list.size} exports` : `not ${odd}`);
+  },
+};
+
 const lvm: Trial = {
   name: 'vgs',
   expected: 'JSON with the tags of each volume group, and the number of its volumes',
@@ -132,6 +148,6 @@ const target = (server: 'ctld' | 'comstar', name: string): Trial => ({
 
 export const programTrials: Readonly<Record<SystemName, readonly Trial[]>> = {
   linux: [...zfs, lvm, md],
-  freebsd: [...zfs, hast, carp, target('ctld', 'ctladm')],
+  freebsd: [...zfs, hast, carp, nfs, target('ctld', 'ctladm')],
   illumos: [...zfs, target('comstar', 'itadm, stmfadm')],
 };

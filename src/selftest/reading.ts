@@ -10,6 +10,7 @@ const forms: readonly RegExp[] = [
   /^mount(?: -p)?$/,
   /^(?:ps|pgrep) /,
   /^getent \w+ \S+$/,
+  /^showmount -e 127\.0\.0\.1$/,
   /^zpool (?:list|get|status)(?!.* -c)(?: |$)/,
   /^zfs (?:list|get) /,
   /^blkid -c \/dev\/null -o export /,

@@ -67,6 +67,12 @@ export const agentRows = [
     ...drbd(`${fenced}  net {\n    allow-two-primaries yes;\n  }\n}\n`),
     code: 'HA_CONF_DRBD_ROLES' as const,
   },
+  {
+    code: 'HA_CONF_MOUNTD',
+    texts: service('[share#1]\npath = /srv\nopts = *(ro)\n'),
+    facts: {platform: 'freebsd', mountd: {fault: 'mountd does not run', hint: 'Start it.'}},
+    at,
+  },
   {...hast({failure: 'missing'}), at: '/etc/hast.conf:0'},
   {...hast(hastText.replace('local', 'locale')), at: '/etc/hast.conf:2'},
   {...hast(hastText.replace('node1', 'node3')), at: '/etc/hast.conf:1'},

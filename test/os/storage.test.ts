@@ -91,14 +91,16 @@ test.each([
   ['[disk#1]\ntype = scsireserv\ndevs = /dev/da1', all],
   ['[disk#1]\ntype = vg\nname = data', onlyLinux],
   ['[disk#1]\ntype = zpool\nname = tank', all],
-  ['[share#1]\ntype = nfs\npath = /srv\nopts = *(ro)', onlyLinux],
+  ['[share#1]\ntype = nfs\npath = /srv\nopts = *(ro)', ['linux', 'freebsd']],
+  ['[share#1]\ntype = nfs\npath = /srv\nopts = *(rw,async)', onlyLinux],
+  ['[sync#1]\nsrc = /srv/a/\ndst = /srv/a\ntarget = nodes\nsnap = yes', onlyLinux],
 ])('%j is accepted on %j', (section, platforms) => {
   const texts = {
     'cluster.conf': twoLinks,
     'web.conf': `[DEFAULT]\nnodes = node1 node2\n${section}`,
   };
   for (const platform of all) {
-    const {findings} = parse(texts, {system: systemOf(platform)});
+    const {findings} = parse(texts, {platform, system: systemOf(platform)});
     const errors = findings.filter(({severity}) => severity === 'error').map(({code}) => code);
     expect(errors, platform).toEqual(platforms.includes(platform) ? [] : ['HA_CONF_SYSTEM_LACKS']);
   }

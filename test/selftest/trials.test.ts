@@ -19,6 +19,8 @@ const answers = Object.entries({
   'zfs list': 'tank\tfilesystem\t1\t1\t1\t-\toff\t-\t-\toff\t-\n',
   'hastctl list': 'disk1:\n  role: primary\n  status: complete\n  dirty: 0 (0B)\n',
   'ifconfig -a': 'em0: flags=8943<UP>\n\tcarp: MASTER vhid 1 advbase 1 advskew 0\n',
+  'showmount': 'Exports list on 127.0.0.1:\n/srv   Everyone\n',
+  'mount': '/dev/da0 on / (ufs, NFS exported, local)\n',
   'ctladm devlist': '<ctllunlist>\n</ctllunlist>\n',
   'cat /etc/ctl.conf': 'chap "user" "s3cretword"\n',
   'itadm list-target': 'TARGET NAME STATE SESSIONS\n',
@@ -55,6 +57,7 @@ const changes: Record<string, string> = {
   'mdadm': 'mdadm',
   'hastctl': 'hastctl',
   'ifconfig, CARP': 'ifconfig',
+  'showmount': 'mount',
   'ctladm': 'ctladm',
   'itadm, stmfadm': 'itadm',
 };

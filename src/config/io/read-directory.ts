@@ -26,6 +26,7 @@ import {credentialFact, deviceFact, scriptFact, secretFact, watchdogFact} from '
 import {folderSum} from './folder-sum.ts';
 import {inSlices} from './in-slices.ts';
 import {launchFacts} from './launch-facts.ts';
+import {mountdFact} from './mountd-fact.ts';
 import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
@@ -389,7 +390,7 @@ async function readFacts(
 async function readAgentFacts(
   paths: NamedPaths,
   {deadlineMs, asksAgents}: {readonly deadlineMs: number; readonly asksAgents: boolean},
-): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches'>> {
+): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches' | 'mountd'>> {
   const agents = new Map<string, AgentFact>();
   await mapBounded(paths.agents, askedMax, async (name) => {
     const fact = await within(2 * deadlineMs, agentFact(name, {ask: asksAgents, deadlineMs}));
@@ -402,9 +403,12 @@ async function readAgentFacts(
     const text = await within(2 * deadlineMs, drbdFact(name, deadlineMs));
     if (text !== undefined) drbd.set(name, text);
   });
-  if (paths.units.length === 0) return {agents, drbd, launches};
+  const hasShares = paths.programs.includes('showmount');
+  const mountd = hasShares ? await within(2 * deadlineMs, mountdFact()) : undefined;
+  const found = {agents, drbd, launches, ...(mountd === undefined ? {} : {mountd})};
+  if (paths.units.length === 0) return found;
   const units = await within(2 * deadlineMs, unitFacts(paths.units, {deadlineMs}));
-  return {agents, drbd, launches, ...(units === undefined ? {} : {units})};
+  return {...found, ...(units === undefined ? {} : {units})};
 }
 
 async function readFenceFacts(

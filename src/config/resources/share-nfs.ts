@@ -39,7 +39,7 @@ export const nfsShareKind = defineKind<NfsShare, typeof nfsKeys>({
   holdsData: false,
   keys: nfsKeys,
   read: readNfs,
-  needs: () => ({programs: ['exportfs']}),
+  needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'showmount' : 'exportfs']}),
   digest: ({path, clients}) => [
     path,
     ...clients.map(({client, options}) => `${client}(${options.join(',')})`),

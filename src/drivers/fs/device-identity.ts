@@ -8,6 +8,7 @@ import {drbdOfPath} from '../../kernel/drbd-path.ts';
 import {loopsOver} from '../../os/linux/disk-facts.ts';
 import {devicePath} from '../drbd/device-path.ts';
 import {inTime} from '../host/in-time.ts';
+import {system} from '../../os/system.ts';
 
 export interface Identity {
   readonly kind: 'block' | 'character' | 'file' | 'folder' | 'other';
@@ -84,7 +85,7 @@ async function look(path: string): Promise<IdentityRead> {
     if (found.isCharacterDevice()) return {kind: 'character', path: real, numbers: [], loops: []};
     if (found.isDirectory()) return {kind: 'folder', path: real, numbers: [], loops: []};
     if (!found.isFile()) return {kind: 'other', path: real, numbers: [], loops: []};
-    const loops = await loopsOver(real);
+    const loops = system.storage.mountsImages ? await loopsOver(real) : [];
     const numbers = loops.map((one) => one.numbers);
     return {kind: 'file', path: real, numbers, loops: loops.map((one) => one.name)};
   } catch (error) {

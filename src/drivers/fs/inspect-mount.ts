@@ -19,6 +19,7 @@ import {
 import {mountAt, type Mount} from './mount-table.ts';
 import {placeOf, type MountPlace} from './place.ts';
 import {keptElsewhere} from '../../os/linux/mounts.ts';
+import {system} from '../../os/system.ts';
 
 export interface Order {
   readonly host: DriverHost;
@@ -92,7 +93,7 @@ async function recall(
   const there = mountAt(mounts, mountPoint);
   if (there !== null && isKnown(there)) return {kind: 'mounted', mount: there};
   if (judged.kind === 'elsewhere' || !isExclusive(resource)) return judged;
-  const how = await heldHow(resource, found, isKnown);
+  const how = system.storage.keepsUnmounted ? await heldHow(resource, found, isKnown) : null;
   if (how !== null) return {kind: 'kept', how};
   known.set(key, 'free');
   return judged;

@@ -1,5 +1,5 @@
 /**
- * The driver that exports a folder through the kernel's NFS server. A probe reads the export table
+ * The driver that exports a folder through the NFS server of Linux. A probe reads the export table
  * that exportfs keeps. This driver does not start the NFS server. The server belongs to the host,
  * or to another resource.
  */
@@ -69,8 +69,13 @@ async function probe(order: Order): Promise<ProbeOutcome> {
       'mismatch',
     );
   }
-  const up = answer('up', `${path} is exported to ${given.join(', ')}`);
-  if (await serves(order.host)) return up;
+  return upWith(path, given, await serves(order.host));
+}
+
+/** The answer of a probe that has found the export. */
+export function upWith(path: string, clients: readonly string[], isServed: boolean): ProbeOutcome {
+  const up = answer('up', `${path} is exported to ${clients.join(', ')}`);
+  if (isServed) return up;
   return {
     ...up,
     impaired: true,
@@ -80,14 +85,17 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 }
 
 function shareReady(order: Order): Promise<Readiness> {
-  return withTools(order, ['exportfs'], () =>
-    allOf(pathReady(order, order.resource.path, 'folder'), serverReady(order)),
+  return withTools(order, ['exportfs'], async () =>
+    allOf(
+      pathReady(order, order.resource.path, 'folder'),
+      serverReady(order, await serves(order.host)),
+    ),
   );
 }
 
 /** A start succeeds without a server, but no client gets the folder. */
-async function serverReady(order: Order): Promise<Readiness> {
-  if (await serves(order.host)) return ready('an NFS server runs');
+export async function serverReady(order: Order, isServed: boolean): Promise<Readiness> {
+  if (isServed) return ready('an NFS server runs');
   const app = order.context.service.resources.find(
     ({type, disabled}) => !disabled && familyOf(type) === 'app',
   );

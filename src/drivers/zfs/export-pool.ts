@@ -15,6 +15,7 @@ import {keptElsewhere} from '../../os/linux/mounts.ts';
 import {readMounts} from '../fs/read-mounts.ts';
 import {unmount} from '../fs/unmount.ts';
 import {outcomeOf, sentence, type Untimed} from '../outcome.ts';
+import {system} from '../../os/system.ts';
 import {within, type ImportOrder} from './import-pool.ts';
 import {lookPool} from './look-pool.ts';
 
@@ -82,6 +83,7 @@ async function heldBy(mounts: readonly Mount[]): Promise<string> {
     for (const holder of holders) seen.set(holder.pid, holdersText([holder]));
   }
   if (seen.size > 0) return `, held by ${[...seen.values()].slice(0, 8).join(', ')}`;
+  if (!system.storage.keepsUnmounted) return '';
   const kept = await keptElsewhere((one) => mounts.some(({numbers}) => numbers === one.numbers));
   return kept === null ? '' : `, still mounted in the mount namespace of process ${kept}`;
 }

@@ -46,6 +46,8 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['nfsv4'] : [],
   }),
   mountHelper: () => null,
+  hasMountd: true,
+  keepsUnmounted: false,
   iscsiServers: targetPrograms('freebsd'),
   async hostId(_, query) {
     const text = (await query(['sysctl', '-n', 'kern.hostid'])).stdout.trim();

@@ -5,5 +5,10 @@ import {onlyOnLinux} from '../parts/lacks.ts';
 
 export const lacks: readonly Lack[] = [
   ...onlyOnLinux,
+  {
+    types: ['share.nfs'],
+    reason: 'ha exports folders only on Linux and FreeBSD',
+    hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
+  },
   {types: ['ip.carp'], reason: 'it has no CARP', hint: 'Use a plain [ip#N] section.'},
 ];

@@ -35,6 +35,8 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['vers=4'] : [],
   }),
   mountHelper: () => null,
+  hasMountd: false,
+  keepsUnmounted: false,
   iscsiServers: targetPrograms('sunos'),
   async hostId(_, query) {
     const text = (await query(['hostid'])).stdout.trim();

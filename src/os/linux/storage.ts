@@ -23,6 +23,8 @@ export const storage: Storage = {
   checkPassed,
   mountType: (fsType) => ({words: fsType === 'bind' ? ['--bind'] : ['-t', fsType], options: []}),
   mountHelper: (fsType) => `mount.${fsType}`,
+  hasMountd: false,
+  keepsUnmounted: true,
   iscsiServers: targetPrograms('linux'),
   hostId: hostIdOfLinux,
 };

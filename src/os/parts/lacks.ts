@@ -33,11 +33,6 @@ export const onlyOnLinux: readonly Lack[] = [
     hint: 'Remove the key, or replicate with type = zfs.',
   },
   {
-    types: ['share.nfs'],
-    reason: 'ha exports folders only with exportfs of Linux',
-    hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
-  },
-  {
     types: ['container.lxc', 'container.image', 'task.container', 'ip.netns'],
     reason: 'containers need the namespaces of Linux',
   },

@@ -33,6 +33,10 @@ export interface Storage {
   mountType(fsType: string): {readonly words: Argv; readonly options: Argv};
   /** The program that mount(8) calls for a network share. Null if it is part of the system. */
   mountHelper(fsType: string): string | null;
+  /** True if NFS exports go through the files of mountd(8), not through exportfs(8). */
+  readonly hasMountd: boolean;
+  /** True if a file system can stay in use after its unmount: in a container, or lazily. */
+  readonly keepsUnmounted: boolean;
   /** In the order in which they are looked for. */
   readonly iscsiServers: readonly TargetProgram[];
   /** The host id as ZFS uses it. Tests set `root`, a prefix for paths. */
