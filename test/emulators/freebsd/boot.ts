@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {projectRoot} from '../../cluster/harness/node.ts';
 import {quickNode} from '../../quick-node.ts';
 import {ipProgram} from './links.ts';
+import {installStorage} from './storage/install.ts';
 
 const emulators = join(projectRoot, 'test/emulators');
 const shims = '/usr/local/sbin';
@@ -134,6 +135,7 @@ export const freebsdBoot = ({
   ...kernelValues(watchdog),
 
   `cp ${emulators}/freebsd/programs/* ${shims}`,
+  ...installStorage(shims),
   hast('hastctl'),
   hast('hastd', '/run/hast'),
   `chmod 755 ${shims}/*`,

@@ -71,6 +71,13 @@ function coverFiles(call) {
     return found;
   };
   fs.promises[call] = async (path, ...rest) => disguise(await later(place(path), ...rest), path);
+  if (call === 'realpath') {
+    // A disk is a link to a file here, but a device on FreeBSD.
+    fs.promises.realpath = async (path, ...rest) => {
+      const real = await later(place(path), ...rest);
+      return String(path).startsWith('/dev/') && real.startsWith('/run/vda/') ? path : real;
+    };
+  }
   const covered = (path, ...rest) => disguise(now(place(path), ...rest), path);
   fs[`${call}Sync`] = Object.assign(covered, now);
 }

@@ -1,5 +1,6 @@
 /** The programs for UFS. The first word is the name of one. Only the paths at its end count. */
 
+import {appendFileSync} from 'node:fs';
 import {fsck, mount, newfs, Refusal, umount} from './ufs.ts';
 
 const [name = '', ...words] = process.argv.slice(2);
@@ -17,7 +18,9 @@ const programs: Record<string, () => Promise<string>> = {
 };
 
 try {
-  process.stdout.write(await programs[name]!());
+  const said = await programs[name]!();
+  appendFileSync('/run/logs/ufs.log', said);
+  process.stdout.write(said);
 } catch (error) {
   if (!(error instanceof Refusal)) throw error;
   console.error(`${name}: ${error.message}`);

@@ -49,7 +49,7 @@ async function write(device: string, at: number, data: Buffer): Promise<void> {
   );
 }
 
-/** `clean` or `dirty` (fs_clean in sys/ufs/ffs/fs.h). A test may write `damaged`. */
+/** `clean` or `dirty` (fs_clean in sys/ufs/ffs/fs.h). */
 const stateOf = (device: string): string | undefined =>
   /^UFS2 (\w+)/.exec(read(device, 0, blockBytes).toString())?.[1];
 
@@ -73,15 +73,12 @@ export async function newfs(device: string): Promise<string> {
   return `${device}: block size 32768, fragment size 4096\n`;
 }
 
-/** checkfilesys() in sbin/fsck_ffs/main.c with -p, and pfatal() in fsutil.c. */
+/** checkfilesys() in sbin/fsck_ffs/main.c with -p. */
 export async function fsck(device: string): Promise<string> {
   const state = existsSync(device) ? stateOf(device) : undefined;
   if (state === undefined) throw new Refusal(3, 'Cannot find file system superblock');
   if (isMounted(device)) throw new Refusal(8, `${device}: NO WRITE ACCESS`);
   if (state === 'clean') return `${device}: FILE SYSTEM CLEAN; SKIPPING CHECKS\n`;
-  if (state !== 'dirty') {
-    throw new Refusal(8, `${device}: UNEXPECTED INCONSISTENCY; RUN fsck MANUALLY.`);
-  }
   await setState(device, 'clean');
   return `${device}: files checked\n`;
 }
