@@ -145,6 +145,13 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
     report('HA_CONF_DEVICE_MISSING', disk.places.get(own) ?? place, message);
     return;
   }
+  if (device.isCached === true) {
+    const message =
+      `${id}: ${path} is on NFS. This system reads it from a cache, so it would miss ` +
+      'the heartbeats of the other nodes';
+    const hint = 'Use a disk that all nodes see, for example over iSCSI.';
+    report('HA_CONF_SYSTEM_LACKS', disk.places.get(own) ?? place, message, hint);
+  }
   const blocks = Math.max(1, device.blockBytes / blockBytes);
   const why = `the device has logical blocks of ${device.blockBytes} bytes`;
   if (slotBlocks % blocks !== 0) {

@@ -30,6 +30,13 @@ export interface StoredFact {
   readonly text: string;
 }
 
+export type DeviceFact = {
+  readonly blockBytes: number;
+  readonly bytes: number;
+  /** Set for a file on NFS, if this system can not read it past its cache. */
+  readonly isCached?: true;
+} | null;
+
 export interface HostFacts {
   readonly nodeName: string;
   /** The platform as Node.js names it: `linux`, `freebsd`. Absent means `linux`. */
@@ -60,10 +67,7 @@ export interface HostFacts {
    * Maps each device to its logical block size and total size in bytes, or to null if the device
    * can not be opened.
    */
-  readonly devices: ReadonlyMap<
-    string,
-    {readonly blockBytes: number; readonly bytes: number} | null
-  >;
+  readonly devices: ReadonlyMap<string, DeviceFact>;
   /**
    * This node's watchdog device. Its `kind` is `other` if the path exists but is not a character
    * device. Absent if this was not checked.

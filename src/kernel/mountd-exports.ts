@@ -22,12 +22,9 @@ interface Client {
 export const everyone = 'Everyone';
 const nobody = '65534';
 
-/**
- * The first ones are translated, or are the default. `fsid=` is needless, because UFS and ZFS have
- * their id on the disk. But 0 means the root of NFSv4, which only /etc/exports may set.
- */
-const understood =
-  /^(?:r[ow]|sync|no_subtree_check|(?:no_)?(?:root|all)_squash|anon[ug]id=\d+|fsid=(?!0$|root$).+)$/;
+const translated = /^(?:r[ow]|(?:no_)?(?:root|all)_squash|anon[ug]id=\d+)$/;
+/** UFS and ZFS have their id on the disk. But 0 is the root of NFSv4, which /etc/exports sets. */
+const needless = /^(?:sync|no_subtree_check|fsid=(?!0$|root$).+)$/;
 const passedOn = /^(?:alldirs|map(?:root|all)=[\w:.-]+|sec=(?:(?:sys|krb5[ip]?)(?::(?!$)|$))+)$/;
 
 /** One line for each client, or why the share can not be exported. */
@@ -60,7 +57,9 @@ function whoOf(client: string): {words: readonly string[]; listed: string} | nul
 }
 
 function howOf(options: readonly string[]): Result<readonly string[], string> {
-  const odd = options.find((word) => !understood.test(word) && !passedOn.test(word));
+  const odd = options.find(
+    (word) => ![translated, needless, passedOn].some((one) => one.test(word)),
+  );
   if (odd !== undefined) return err(`mountd has nothing like the option ${odd}`);
   const last = (pattern: RegExp): string => options.findLast((word) => pattern.test(word)) ?? '';
   const [uid, gid] = [/^anonuid=/, /^anongid=/].map((key) => last(key).split('=')[1]);

@@ -70,7 +70,10 @@ export const agentRows = [
   {
     code: 'HA_CONF_MOUNTD',
     texts: service('[share#1]\npath = /srv\nopts = *(ro)\n'),
-    facts: {platform: 'freebsd', mountd: {fault: 'mountd does not run', hint: 'Start it.'}},
+    facts: {
+      platform: 'freebsd',
+      mountd: {fault: 'mountd does not run', hint: 'Type: service mountd start'},
+    },
     at,
   },
   {...hast({failure: 'missing'}), at: '/etc/hast.conf:0'},

@@ -1,4 +1,4 @@
-/** The pair of the recipe for HAST and CARP, with UFS instead of a pool, and NFS for its clients. */
+/** The pair of the recipe for HAST and CARP, with UFS instead of a pool, and an NFS share. */
 
 import {expect} from 'vitest';
 import {pageBlocks} from '../recipes/kit/blocks.ts';

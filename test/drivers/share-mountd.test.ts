@@ -94,7 +94,7 @@ describe.runIf(process.platform === 'linux')('a share', {timeout: 120_000}, () =
     // Other tests must not decide whether an nfsd runs.
     programs['ps'] = await folder.script(
       'ps',
-      `cd ${folder.path}; cat nfsd; ps -ww -o pid= -o command= -p "$(cat var/run/mountd.pid)"; true`,
+      `cd ${folder.path}; cat nfsd; ps -ww -o pid= -o command= -p "$(cat var/run/mountd.pid)"; :`,
     );
     // It asks the test for a new mountd.
     programs['service'] = await folder.script(

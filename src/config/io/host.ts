@@ -4,17 +4,16 @@
  */
 
 import {constants} from 'node:fs';
-import {access, lstat, stat} from 'node:fs/promises';
+import {access, lstat, realpath, stat} from 'node:fs/promises';
 import {isKeyText, isSampleKey, keyFileBytesMax} from '../key-text.ts';
 import {executionFault} from '../../drivers/host/check-program.ts';
 import {ask, query} from '../../drivers/host/query.ts';
+import {mountAround} from '../../os/parts/storage.ts';
 import {system} from '../../os/system.ts';
-import type {HostFacts} from '../host-facts.ts';
+import type {DeviceFact, HostFacts} from '../host-facts.ts';
 import {codeOf, isMissing, readBounded} from './bounded.ts';
 
 const sectorBytes = 512;
-
-type DeviceFact = {readonly blockBytes: number; readonly bytes: number} | null;
 
 export async function secretFact(path: string): Promise<HostFacts['secret']> {
   try {
@@ -62,7 +61,10 @@ export async function deviceFact(path: string): Promise<DeviceFact | undefined> 
   try {
     const found = await stat(path, {bigint: true});
     await access(path, constants.R_OK | constants.W_OK);
-    if (found.isFile()) return {blockBytes: sectorBytes, bytes: Number(found.size)};
+    if (found.isFile()) {
+      const size = {blockBytes: sectorBytes, bytes: Number(found.size)};
+      return (await isCachedShare(path)) ? {...size, isCached: true} : size;
+    }
     const {storage} = system;
     const isRaw = storage.directFlag === null ? found.isCharacterDevice() : found.isBlockDevice();
     return isRaw ? await storage.diskSize(path, found.rdev, query) : undefined;
@@ -70,6 +72,12 @@ export async function deviceFact(path: string): Promise<DeviceFact | undefined> 
     if (isMissing(error)) return null;
     return ['EACCES', 'EPERM'].includes(codeOf(error)) ? null : undefined;
   }
+}
+
+async function isCachedShare(path: string): Promise<boolean> {
+  if (system.storage.directFlag !== null) return false;
+  const [real, mounts] = await Promise.all([realpath(path), system.storage.mounts(query)]);
+  return typeof mounts !== 'string' && mountAround(mounts, real)?.fsType === 'nfs';
 }
 
 /** Inspects the watchdog without opening it, because opening would arm it. */

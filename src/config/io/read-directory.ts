@@ -10,7 +10,7 @@ import {rootNames, type Bundle} from '../bundle.ts';
 import {clusterFile} from '../cluster-file.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {collectFindings, type Report} from '../findings.ts';
-import {unknownHost, type HostFacts, type AgentFact} from '../host-facts.ts';
+import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../host-facts.ts';
 import {directoryEntriesMax, fileBytesMax, launchersMax} from '../limits.ts';
 import {namedPathSteps, parseSteps, type NamedPaths} from '../parse.ts';
 import {readAhead} from '../read-ahead.ts';
@@ -333,7 +333,7 @@ async function readFacts(
   // Do not query the agents if another user can change the configuration: that user could make us
   // run any program.
   const asksAgents = wanted.asksAgents && writers.size === 0;
-  const devices = new Map<string, {blockBytes: number; bytes: number} | null>();
+  const devices = new Map<string, DeviceFact>();
   const scripts = new Map<string, string>();
   await mapBounded(paths.devices, parallelMax, async (path) => {
     const fact = await within(deadlineMs, deviceFact(path));

@@ -1,8 +1,8 @@
 /** Finds mounts in a mount table. This never accesses a file system, so it can not hang. */
 
-import {isWithin, type Mount} from '../../os/parts/storage.ts';
+import {isWithin, mountAround, type Mount} from '../../os/parts/storage.ts';
 
-export {isWithin, type Mount};
+export {isWithin, mountAround, type Mount};
 
 /**
  * Returns the mount that is visible at a path. If several mounts have this path, the last one in
@@ -10,16 +10,6 @@ export {isWithin, type Mount};
  */
 export function mountAt(mounts: readonly Mount[], path: string): Mount | null {
   return mounts.findLast((mount) => mount.mountPoint === path) ?? null;
-}
-
-/** The mount that contains a path: the one with the longest matching mount point. */
-export function mountAround(mounts: readonly Mount[], path: string): Mount | null {
-  let around: Mount | null = null;
-  for (const mount of mounts) {
-    if (!isWithin(path, mount.mountPoint)) continue;
-    if (around === null || mount.mountPoint.length >= around.mountPoint.length) around = mount;
-  }
-  return around;
 }
 
 /**

@@ -268,7 +268,7 @@ class Share {
 }
 
 function foreign(path: string): string {
-  return `mountd exports ${path} without a line of ha. Look at /etc/exports, and at sharenfs of ZFS`;
+  return `mountd exports ${path} without a line of ha. See /etc/exports, and sharenfs of ZFS`;
 }
 
 function lacking(

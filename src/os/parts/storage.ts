@@ -74,3 +74,13 @@ export interface Mount {
 export function isWithin(path: string, folder: string): boolean {
   return folder === '/' || path === folder || path.startsWith(`${folder}/`);
 }
+
+/** The mount that contains a path: the one with the longest matching mount point. */
+export function mountAround(mounts: readonly Mount[], path: string): Mount | null {
+  let around: Mount | null = null;
+  for (const mount of mounts) {
+    if (!isWithin(path, mount.mountPoint)) continue;
+    if (around === null || mount.mountPoint.length >= around.mountPoint.length) around = mount;
+  }
+  return around;
+}

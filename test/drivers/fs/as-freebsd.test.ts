@@ -5,6 +5,7 @@ import {deviceFact} from '../../../src/config/io/host.ts';
 import type {FsResource} from '../../../src/config/resources/fs.ts';
 import {createFsDriver} from '../../../src/drivers/fs/fs.ts';
 import {nodeName} from '../../../src/kernel/ids.ts';
+import {parse, twoLinks} from '../../config/support.ts';
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, type Folder} from '../scripts.ts';
 
@@ -86,4 +87,21 @@ test('the size of a heartbeat disk comes from diskinfo, or is not known', async 
   expect(await deviceFact('/dev/null')).toBeUndefined();
   await folder.file('diskinfo', '/dev/null\t4096\t1048576\t256\t0\t0\n');
   expect(await deviceFact('/dev/null')).toEqual({blockBytes: 4_096, bytes: 1_048_576});
+});
+
+test('ha check refuses a heartbeat file on NFS, but not one on a local disk', async () => {
+  const path = await folder.file('beats', ' '.repeat(65_536));
+  const slots = `[hb#3]\ntype = disk\ndev = ${path}\n`;
+  const codesOn = async (type: string): Promise<readonly string[]> => {
+    await folder.file(
+      'mount',
+      `zroot\t/\tzfs\trw\t0 0\nnas:/a\t${folder.path}\t${type}\trw\t0 0\n`,
+    );
+    const devices = new Map([[path, (await deviceFact(path)) ?? null]]);
+    return parse({'cluster.conf': `${twoLinks}\n${slots}`}, {devices}).findings.map(
+      ({code}) => code,
+    );
+  };
+  expect(await codesOn('nfs')).toContain('HA_CONF_SYSTEM_LACKS');
+  expect(await codesOn('ufs')).not.toContain('HA_CONF_SYSTEM_LACKS');
 });
