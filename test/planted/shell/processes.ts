@@ -52,8 +52,8 @@ export const processes: readonly Defect[] = [
   {
     name: 'whom an access list lets write to a script is not seen',
     file: 'drivers/host/foreign-writer.ts',
-    find: 'const {users, groups} = await listedWriters(at);',
-    replace: 'const {users, groups} = await listedWriters(`${at}.none`);',
+    find: 'const {users, groups} = await system.listedWriters(at);',
+    replace: 'const {users, groups} = await system.listedWriters(`${at}.none`);',
     by: {test: 'test/config/io/writers.test.ts', title: 'lets a user of its access list write'},
     fast: true,
   },
