@@ -3,6 +3,7 @@
  * array.
  */
 
+import {commandLine} from '../kernel/shell-word.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
@@ -24,6 +25,18 @@ function arrayCertificate({access}: ArrayConfig): readonly string[] {
 /** Returns the array's credential and certificate files, which are checked on this host. */
 export function arrayFiles(array: ArrayConfig): readonly string[] {
   return [...arraySecret(array), ...arrayCertificate(array)];
+}
+
+/**
+ * Says how to give root its own copy of the array's secret, in the configuration directory. Null if
+ * `path` is not that secret, or is in this directory already.
+ */
+export function copyAdvice(array: ArrayConfig, path: string, directory: string): string | null {
+  if (!arraySecret(array).includes(path) || path.startsWith(`${directory}/`)) return null;
+  const key = array.access.method === 'ssh' ? 'key' : 'pwf';
+  const copy = `${directory}/array-${array.name}.${key}`;
+  const command = commandLine(['install', '-m', '600', path, copy]);
+  return `Type "${command}" on each node, and write ${key} = ${copy}.`;
 }
 
 /** The programs that this host needs to access the array. */

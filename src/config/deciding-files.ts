@@ -8,7 +8,7 @@ import type {NodeName} from '../kernel/ids.ts';
 import type {Steps} from '../kernel/steps.ts';
 import {remedyOf, writerMessage} from '../kernel/foreign-writer.ts';
 import {alertScripts, alertSecrets} from './alert.ts';
-import {arrayFiles} from './array-host.ts';
+import {arrayFiles, copyAdvice} from './array-host.ts';
 import {credentialPaths} from './arbitrator.ts';
 import {judgedPath} from './check-stored.ts';
 import {clusterFile} from './cluster-file.ts';
@@ -88,6 +88,8 @@ export interface DecidingFile {
   readonly kind: KindName;
   /** The section or line that a finding about the file refers to. */
   readonly place: Place;
+  /** What to do if a folder above the file is unsafe. That folder may be the home of a user. */
+  readonly instead?: string | null;
 }
 
 /**
@@ -157,7 +159,12 @@ function* namedFiles(
         : [],
     ),
     ...webFiles(config, own).flatMap(({place, paths}) => as('secret', place, paths)),
-    ...config.arrays.flatMap((array) => as('secret', array.place, arrayFiles(array))),
+    ...config.arrays.flatMap((array) =>
+      as('secret', array.place, arrayFiles(array)).map((file) => ({
+        ...file,
+        instead: copyAdvice(array, file.path, files.directory),
+      })),
+    ),
     ...(config.alerts ?? []).flatMap((alert) => [
       ...as('script', alert.place, alertScripts(alert)),
       ...as('secret', alert.place, alertSecrets(alert)),
@@ -184,9 +191,14 @@ export function checkWriters(
   report: Report,
 ): void {
   const told = new Set<string>();
-  for (const {path, kind, place} of deciding) {
+  for (const {path, kind, place, instead = null} of deciding) {
     const writer = writers?.get(path);
-    if (writer === undefined || told.has(writer.at)) continue;
+    if (writer === undefined) continue;
+    if (instead !== null && writer.at !== path) {
+      report(decidingKinds[kind].code, place, writerMessage(path, writer), instead);
+      continue;
+    }
+    if (told.has(writer.at)) continue;
     told.add(writer.at);
     const move =
       writer.at === path ? '' : `, or move ${path} to a folder that only root can write to`;

@@ -31,8 +31,8 @@ export function onlyChecks(section: IniSection, document: IniDocument): boolean 
 
 /**
  * Reports an rsync section that has no `target`, and returns true for it. As in OpenSVC 3, such a
- * section copies nothing. Returns false for a file of OpenSVC 1.x (`NAME.env`), because in that
- * version a missing `target` is an error.
+ * section copies nothing. In a file of OpenSVC 1.x (`NAME.env`) a missing `target` is an error,
+ * which the reader of the section reports. If no key suggests rsync, the error is the missing type.
  */
 export function copiesNothing(section: IniSection, document: IniDocument, report: Report): boolean {
   const keys = section.entries.map(({key}) => key);
@@ -41,9 +41,11 @@ export function copiesNothing(section: IniSection, document: IniDocument, report
   if (!keys.includes('type') && lacks(['src', 'dst', 'target'], section, document)) {
     const end = isOld ? '' : ', so it is ignored';
     const message = `[${section.name}] has no key "type" and nothing for rsync${end}`;
-    const hint = `Write type = ${isClone ? 'symclone' : 'TYPE'}, without ";" or "#" before it.`;
-    report('HA_CONF_IDLE_SECTION', section, message, hint);
-    if (!isOld) return true;
+    const hint = isClone
+      ? 'Write type = symclone, without ";" or "#" before it.'
+      : 'Remove the ";" or "#" before "type", or write the key.';
+    report(isOld ? 'HA_CONF_MISSING_KEY' : 'HA_CONF_IDLE_SECTION', section, message, hint);
+    return true;
   }
   if (isOld || !lacks(['target'], section, document)) return false;
   const message = `[${section.name}] has no key "target", so its files are not copied to any node`;

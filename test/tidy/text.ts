@@ -71,10 +71,12 @@ export const checkFocus: Check = (files) =>
     );
   });
 
+/** The home of the user opensvc is printed in OpenSVC's guide to 3PAR. */
 const traces = new RegExp(
-  [String.raw`/home/\w+/|file:///\w+/\w+`, String.raw`registry\.(?:npm|yarn)|artifactory`].join(
-    '|',
-  ),
+  [
+    String.raw`/home/(?!opensvc/)\w+/|file:///\w+/\w+`,
+    String.raw`registry\.(?:npm|yarn)|artifactory`,
+  ].join('|'),
   'g',
 );
 

@@ -49,8 +49,14 @@ export interface FsResource extends ResourceBase {
   readonly owner?: Owner;
 }
 
+const instead = {
+  vxfs:
+    'ha does not mount vxfs, and does not run on HP-UX. On Linux, copy the data to ext4 and ' +
+    'write type = ext4. Or keep vxfs, and mount it with the commands of an [app#N].',
+};
+
 export const fsKeys = {
-  type: {type: 'choice', choices: [...fsTypes, 'none'], fallback: '`auto`'},
+  type: {type: 'choice', choices: [...fsTypes, 'none'], instead, fallback: '`auto`'},
   dev: {type: 'word', fallback: '-', scoped: true},
   mnt: {type: 'path', fallback: '-', scoped: true},
   mnt_opt: {type: 'word', fallback: '-', scoped: true},

@@ -4,6 +4,7 @@ import {expect, test} from 'vitest';
 import {nameFault} from '../../../src/kernel/stored-values.ts';
 import {systemOf} from '../../../src/os/system.ts';
 import {naming} from '../../naming.ts';
+import {parse, twoLinks} from '../support.ts';
 import {accepted, readService} from './read.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
@@ -37,9 +38,29 @@ test('a copy whose type is commented out is named, and is not taken for rsync', 
   expect(findings).toMatchObject([{...warning, message: naming('"type"', 'ignored')}]);
   expect(service?.resources.map(({rid}) => rid)).toEqual(['app#1']);
   const old = readService(text, {name: 'web.env'});
-  const told = old.findings.find(({code}) => code === warning.code);
-  expect([old.service, told]).toMatchObject([null, warning]);
-  expect(told?.message).not.toContain('ignored');
+  const error = {...warning, code: 'HA_CONF_MISSING_KEY', message: naming('"type"')};
+  expect([old.service, old.findings]).toMatchObject([null, [error]]);
+  expect(old.findings[0]?.message).not.toContain('ignored');
+});
+
+test('vxfs is refused with the ways on, and is not taken for a misspelt xfs', () => {
+  const {service, findings} = readService(`${head}[fs#1]\ntype = vxfs\ndev = /dev/a\nmnt = /a\n`);
+  const hint = naming('HP-UX', 'type = ext4', '[app#N]');
+  expect([service, findings]).toMatchObject([null, [{code: 'HA_CONF_BAD_VALUE', hint}]]);
+});
+
+test('a key of an array in the home of a user is to be copied, for each array', () => {
+  const key = '/home/opensvc/.ssh/id_dsa';
+  const array = (name: string): string =>
+    `[array#${name}]\ntype = hp3par\nusername = opensvc\nkey = ${key}\n`;
+  const writers = new Map([[key, {at: '/home/opensvc', why: '', command: 'chown root'}]]);
+  const {findings} = parse({'cluster.conf': twoLinks + array('a1') + array('a2')}, {writers});
+  const told = findings.filter(({code}) => code === 'HA_CONF_FILE_WRITABLE');
+  expect(told.map(({hint}) => hint)).toEqual(
+    ['a1', 'a2'].map((name) =>
+      naming(`"install -m 600 ${key} /etc/ha/array-${name}.key"`, `= /etc/ha/array-${name}.key`),
+    ),
+  );
 });
 
 test('rsync needs no type', () => {
