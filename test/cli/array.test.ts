@@ -170,7 +170,7 @@ describe('ha proxy', () => {
     const {directory} = place;
     mkdirSync(join(directory, 'conf'));
     const check = async (certificate: string, key = certificate): Promise<Outcome> => {
-      const rest = 'access_log = /tmp/a\nerror_log = /tmp/e\nuser = nobody\n';
+      const rest = 'access_log = /dev/null\nerror_log = /dev/null\nuser = nobody\n';
       const text = `[proxy]\ncertificate = ${certificate}.crt\nkey = ${key}.key\n${rest}`;
       writeFileSync(join(directory, 'conf', 'array-proxy.ini'), text);
       return place.ha(['proxy', 'check']);

@@ -85,6 +85,14 @@ describe('the cluster', () => {
     expect(imported.cluster).toContain(`nodes = node1 node2\ndns = 192.0.2.53\n${id}`);
   });
 
+  it('has the uuid of this node for an array behind a proxy, and asks for the others', async () => {
+    const array = '[array#a1]\ntype = hp3par\nmethod = proxy\nmanager = proxy\n';
+    const files = {'web.conf': web, 'node.conf': `[node]\nuuid = 3b2c-1\n${array}`};
+    const imported = await read(folderOf(files));
+    expect(imported.cluster).toContain(`${array}uuid@node1 = 3b2c-1\n`);
+    expect(textsOf(imported)).toEqual(naming('uuid@NODE', 'ca_file'));
+  });
+
   it('has the nodes of the services, and the arrays, where 1.x had no such file', async () => {
     const env = web.replace('node1 node2\n', 'node1\ndrpnodes = node9\n');
     const auth = '[a1]\ntype = hp3par\nusername = ha\nkey = /root/a1\n[other]\ntype = ilo\n';

@@ -8,6 +8,7 @@ import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
 import {becomeUser, groupsOf, numberOf} from '../../drivers/host/become-user.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
+import {shellWord} from '../../kernel/shell-word.ts';
 import {LogFile} from './log-file.ts';
 import {datesFault, identityOf} from '../../drivers/host/tls-identity.ts';
 import {ProxyServer} from './proxy-server.ts';
@@ -86,7 +87,10 @@ export async function groupsFor({user}: ProxyConfig): Promise<Result<readonly nu
     );
   }
   const groups = await groupsOf(user);
-  if (typeof groups === 'string') return err(`user = ${user}: ${groups}`);
+  if (typeof groups === 'string') {
+    const create = `Create this user, on Linux with: useradd --system ${shellWord(user)}`;
+    return err(`user = ${user}: ${groups}. ${create}`);
+  }
   return (await numberOf(user)) === 0 ? err(`user = ${user}: its user id is 0`) : ok(groups);
 }
 

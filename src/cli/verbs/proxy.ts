@@ -5,6 +5,7 @@
  */
 
 import {resolve} from 'node:path';
+import {arrayFiles} from '../../config/array-host.ts';
 import {readBounded, within} from '../../config/io/bounded.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../config/limits.ts';
@@ -56,25 +57,15 @@ async function check(invocation: Invocation): Promise<number> {
     return exitCodes.configuration;
   }
   const {config, findings} = outcome.value;
-  printLines(world, findingLines(paths.conf, findings));
+  if (findings.length > 0) printLines(world, findingLines(paths.conf, findings));
   if (config === null) return exitCodes.configuration;
-  const {datesFault, identityOf} = await import('../../drivers/host/tls-identity.ts');
-  const identity = await identityOf(config);
-  const {groupsFor} = await import('../../arrays/io/proxy-process.ts');
-  const groups = await groupsFor(config);
-  const tlsFault = identity.ok ? datesFault(identity.value, Date.now()) : identity.error;
-  if (tlsFault !== null) {
-    world.stderr.write(`ha: ${printable(tlsFault)}\n`);
-    return exitCodes.configuration;
-  }
-  if (groups.ok) return exitCodes.done;
-  if (config.user !== null) {
-    world.stderr.write(`ha: ${printable(groups.error)}\n`);
-    return exitCodes.configuration;
-  }
-  // Not an error: the unit of systemd starts the proxy as another user, and needs no such key.
-  world.stderr.write('ha: warning: root can not start this proxy without "user" in [proxy]\n');
-  return exitCodes.done;
+  const {checkProxy} = await import('../../arrays/io/proxy-check.ts');
+  const {errors, warnings} = await checkProxy(config, config.arrays.flatMap(arrayFiles));
+  const lines = [...errors, ...warnings.map((text) => `warning: ${text}`)];
+  // The line "0 errors" must not stand above an error.
+  if (findings.length + lines.length === 0) printLines(world, findingLines(paths.conf, []));
+  world.stderr.write(lines.map((line) => `ha: ${printable(line)}\n`).join(''));
+  return errors.length > 0 ? exitCodes.configuration : exitCodes.done;
 }
 
 async function convert({world}: Invocation, file: string): Promise<number> {

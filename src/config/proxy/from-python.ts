@@ -50,7 +50,7 @@ function topLines(values: Values, file: string, faults: string[]): readonly stri
     ...lines,
     '# After it starts, the proxy runs as the user below. That user must be able to read the ' +
       'files named in this configuration.',
-    '#user = arrayproxy',
+    'user = arrayproxy',
     '',
   ];
 }

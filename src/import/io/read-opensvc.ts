@@ -70,7 +70,7 @@ export async function readOpensvc(
   const nodes = [...new Set([...listed, ...members, ownNode])].filter(isName);
   const addresses = await addressesOf(nodes);
   const around = {nodes, addresses};
-  const converted = convertCluster({cluster: cluster!, node: node!, auth: auth!, around});
+  const converted = convertCluster({cluster: cluster!, node: node!, auth: auth!, around, ownNode});
   return {cluster: converted.text, services, notes: [...converted.notes, ...notes]};
 }
 

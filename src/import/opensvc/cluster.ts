@@ -16,6 +16,8 @@ export interface ClusterSource {
   /** auth.conf of OpenSVC 1.x, which contains the storage arrays. */
   readonly auth: IniView;
   readonly around: Surroundings;
+  /** The node that node.conf describes. */
+  readonly ownNode: string;
 }
 
 export function convertCluster(source: ClusterSource): {
@@ -67,7 +69,7 @@ function quorumOf(cluster: IniView, {nodes}: Surroundings): Part {
 
 const arrayKeys = ['method', 'manager', 'username', 'key', 'cli', 'pwf'] as const;
 
-function arraysOf({cluster, node, auth, around}: ClusterSource): readonly Part[] {
+function arraysOf({cluster, node, auth, around, ownNode}: ClusterSource): readonly Part[] {
   const isArray = (section: IniSection): boolean => valueOn(section, 'type', null) === 'hp3par';
   const written = [...cluster.family('array'), ...node.family('array')];
   const old = auth.sections.map((section) => ({name: section.name, section}));
@@ -79,13 +81,17 @@ function arraysOf({cluster, node, auth, around}: ClusterSource): readonly Part[]
       keyLines(key, around.nodes, (one) => valueOn(section, key, one)),
     );
     const text = `[array#${name}] needs the array's SSH host key. Type: ha array check ${name}`;
-    const isSsh = (valueOn(section, 'method', null) ?? 'ssh') === 'ssh';
-    return {
-      lines: [`[array#${name}]`, 'type = hp3par', ...keys, ''],
-      notes: isSsh ? [changed(text)] : [],
-    };
+    const method = valueOn(section, 'method', null) ?? 'ssh';
+    const uuid = method === 'proxy' ? node.get('node', 'uuid') : null;
+    const own = uuid === null ? [] : [`uuid@${ownNode} = ${uuid}`];
+    const notes = {ssh: [changed(text)], proxy: [changed(proxyText(name))]}[method] ?? [];
+    return {lines: [`[array#${name}]`, 'type = hp3par', ...keys, ...own, ''], notes};
   });
 }
+
+const proxyText = (name: string): string =>
+  `[array#${name}] needs uuid@NODE for each node, from its node.conf. If no public authority ` +
+  "has signed the proxy's certificate, copy it here and write ca_file = FILE";
 
 /**
  * Converts the `[stonith#NODE]` sections. They are written commented out, because a fence command
