@@ -111,7 +111,11 @@ function commandOf(
 }
 
 /** Reads the state of all pairs. Returns an error message if the array does not report them all. */
-async function look({host, resource, context}: Order): Promise<readonly CloneSession[] | string> {
+export async function look({
+  host,
+  resource,
+  context,
+}: Order): Promise<readonly CloneSession[] | string> {
   const {symid, pairs, group} = resource;
   const devices = pairs.map(({target}) => target).join(',');
   const words =

@@ -69,7 +69,7 @@ function commandOf(
 }
 
 /** Reads the group's state. Returns an error message if the array does not report it. */
-async function look({host, resource, context}: Order): Promise<SrdfSight | string> {
+export async function look({host, resource, context}: Order): Promise<SrdfSight | string> {
   const {group, rdfGroup} = resource;
   const form = ['-output', 'xml_e'];
   const questions = [
