@@ -34,7 +34,7 @@ export function decidePromotion(sight: CopySight, order: CopyOrder, known: Known
  * promotion is needed. The start can still be refused if the volumes on the other array are
  * writable too, because they might have newer data.
  */
-function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecision {
+function primary({remote, link}: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const {here, service} = order;
   const {group, role, status} = known;
   const done = decide('done', 'primary', `role of ${here.group} is already ${role}. skip`);
@@ -79,7 +79,12 @@ function primary({remote}: CopySight, order: CopyOrder, known: Known): CopyDecis
   const ways =
     `${there}. To use the data on ${here.array} and lose what was written on ` +
     `${group.target}, type: ${forcedStart(order)}`;
-  return decide('refused', reason, `${text}. ${ways}`);
+  const other = order.others.find(({array}) => array === group.target);
+  const back =
+    wasPromoted && link === 'joined' && other !== undefined
+      ? `. To overwrite ${here.array} with the other side's data: ${recoverLine(service, other)}`
+      : '';
+  return decide('refused', reason, `${text}. ${ways}${back}`);
 }
 
 const forcedStart = ({service}: CopyOrder): string => `ha start ${service} --force`;
