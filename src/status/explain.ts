@@ -282,7 +282,11 @@ function remedies(
   }
   const context = {service: service.name, node: instance.node, peer};
   const self = `ha explain ${service.name}`;
-  return remediesFor(cause.reason, context).filter((command) => command !== self);
+  // The start that only an operator can order would be refused as long as a proof is missing.
+  const first = (cause.reason === 'not-orchestrated' ? local.verdicts : [])
+    .filter(({verdict}) => verdict.decision === 'refuse')
+    .flatMap(({node, verdict}) => remediesFor(verdict.cause.reason, {...context, peer: node}));
+  return [...first, ...remediesFor(cause.reason, context)].filter((command) => command !== self);
 }
 
 function withCondition(command: string): readonly string[] {

@@ -122,6 +122,19 @@ describe('explain', () => {
     expect(text(view)).toContain(wanted);
   });
 
+  test('of a manual service names the missing proof before the start', () => {
+    const [entry] = takeoverWaiting().services[0]!.instances[0]!.local!.verdicts;
+    const silent = cause('peer-not-proven-dead', '');
+    const commands = (decision: 'refuse' | 'wait'): unknown => {
+      const verdicts = [{...entry!, verdict: {...entry!.verdict, decision, cause: silent}}];
+      const waits = local({waiting: cause('not-orchestrated', ''), verdicts});
+      const web = service('web', {instances: [own('STOPPED', {local: waits})]});
+      return text(healthy({services: [web]})).match(/(?<= {5})ha \S+ \S+/g);
+    };
+    expect(commands('refuse')).toEqual(['ha confirm-dead node2', 'ha start web']);
+    expect(commands('wait')).toEqual(['ha start web']);
+  });
+
   test('of a dead daemon begins with what brings it back', () => {
     expect(text(healthy(), {stale}).split('\n').slice(0, 4)).toMatchSnapshot();
   });
