@@ -1,129 +1,57 @@
 /**
- * The session of OpenSVC's guide to Symmetrix clones: a test system runs on clones of the disks of
- * production, which are made anew while it is stopped and show the moment of its start.
+ * OpenSVC's guide to Symmetrix clones, with its template and its commands: a test system runs on
+ * clones of the disks of production, which are made anew while it is stopped. The guide plays on
+ * HP-UX. Here the interface is eth0, the mount point is below /srv, and LVM is emulated.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect} from 'vitest';
+import type {Cluster} from '../cluster/harness/cluster.ts';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import {must} from '../cluster/harness/command.ts';
+import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {Lvm} from '../cluster/kit/lvm.ts';
+import {lockState, readState, writeState} from '../emulators/state-file.ts';
 import type {Box} from '../emulators/symcli.ts';
 import {naming} from '../naming.ts';
 import {quickNode} from '../quick-node.ts';
-import {must, type CommandResult} from '../cluster/harness/command.ts';
-import {projectRoot, type ClusterNode} from '../cluster/harness/node.ts';
-import {waitFor} from '../cluster/harness/wait-for.ts';
-import {logLines} from '../cluster/kit/log-lines.ts';
-import {Lvm} from '../cluster/kit/lvm.ts';
-import {pairTest, type Pair} from '../cluster/kit/pair.ts';
+import {cloneTemplate} from './arrays/printed.ts';
+import {done, read, readAll, screenOf, type, untilStates, write} from './arrays/screen.ts';
 
 const service = 'aastmphpux';
+const svcmgr = `svcmgr -s ${service}`;
 const emulator = fileURLToPath(new URL('../emulators/symcli.ts', import.meta.url));
 const mountPoint = '/srv/aaststcvi';
+const symid = '000190300001';
 
+/** The guide prints only the template. The other sections follow its log. */
 const serviceFile = `[DEFAULT]
-nodes = node1 node2
-orchestrate = no
+nodes = node1
 monitor = 2s
-start_timeout = 10m
+
 [ip#1]
-ipname = 10.50.0.41
+ipname = 192.168.32.41
 ipdev = eth0
+netmask = 255.255.252.0
+
 [sync#2]
 type = symclone
-symid = 000190300001
-pairs = 01234:04321
+symdg = DGCVI
+symdevs = ${symid}:4321
+consistent = False
+
 [vg#1]
 vgname = vgCVI
+
 [fs#1]
-type = ext4
-dev = /dev/mapper/vgCVI-lv_CVI
+type = vxfs
+dev = /dev/vgCVI/lv_CVI
 mnt = ${mountPoint}
-`;
 
-class Clones {
-  readonly pair: Pair;
-  readonly #box: string;
-  readonly #production: string;
-
-  private constructor(pair: Pair) {
-    this.pair = pair;
-    this.#box = join(pair.cluster.shared, 'symmetrix.json');
-    this.#production = join(pair.cluster.shared, 'production.img');
-  }
-
-  /** The first copy is complete, and nobody has used it. */
-  static async build(pair: Pair): Promise<Clones> {
-    const own = new Clones(pair);
-    const clone = join(pair.cluster.shared, 'clone.img');
-    await must(['truncate', '-s', '8M', own.#production, clone]);
-    const session = {source: '01234', target: '04321', device: '/dev/sdq'} as const;
-    const images = [own.#production, clone] as const;
-    const sessions = [{...session, state: 'Copied', changed: 'Thu Feb 25 10:20:56 2010', images}];
-    writeFileSync(own.#box, JSON.stringify({symid: '000190300001', sessions, log: []}));
-    for (const node of pair.cluster.nodes) {
-      await node.must(['sh', '-c', ownUsr]);
-      await own.#installSymcli(node);
-    }
-    const lvm = await Lvm.install(pair.cluster, 'vgCVI');
-    lvm.set({tags: [], volumes: ['lv_CVI']});
-    for (const node of pair.cluster.nodes) {
-      const device = await must(['losetup', '--find', '--show', '--direct-io=on', clone]);
-      await own.#plug(node, device.trim().replace('/dev/loop', ''));
-      node.configure({[`${service}.conf`]: serviceFile});
-    }
-    return own;
-  }
-
-  async #installSymcli(node: ClusterNode): Promise<void> {
-    for (const program of ['symclone', 'symdev']) {
-      const words = quickNode(emulator, this.#box, program, '"$@"');
-      const path = `/usr/symcli/bin/${program}`;
-      const input = `#!/bin/sh\nexec ${words.join(' ')}\n`;
-      await node.must(['sh', '-c', `cat >${path} && chmod 755 ${path}`], {input});
-    }
-  }
-
-  async #plug(node: ClusterNode, minor: string): Promise<void> {
-    const lines = [
-      'set -e',
-      `mknod /dev/sdq b 7 ${minor}`,
-      `mknod /dev/mapper/vgCVI-lv_CVI b 7 ${minor}`,
-      // A loop device knows no SCSI.
-      String.raw`printf '#!/bin/sh\n[ -b "$1" ]\n' >/usr/local/sbin/sg_turs`,
-      'chmod 755 /usr/local/sbin/sg_turs',
-      'mount -t tmpfs none /srv',
-      'mkdir /run/bin',
-      `ln -s ${join(projectRoot, 'bin/ha')} /run/bin/svcmgr`,
-    ];
-    await node.must(['sh', '-c', lines.join('\n')]);
-  }
-
-  /** Production has these data from now on. */
-  async produce(text: string): Promise<void> {
-    const folder = join(this.pair.cluster.shared, 'data');
-    await must(['mkdir', '-p', folder]);
-    writeFileSync(join(folder, 'orders'), text);
-    await must(['mkfs.ext4', '-qF', '-d', folder, this.#production]);
-  }
-
-  produced(): Promise<string> {
-    return must(['debugfs', '-R', 'cat orders', this.#production]);
-  }
-
-  svcmgr(...words: readonly string[]): Promise<CommandResult> {
-    const argv = ['/run/bin/svcmgr', '-s', service, ...words];
-    return this.pair.node('node1').exec(argv, {deadlineMs: 60_000});
-  }
-
-  orders(): Promise<string> {
-    return this.pair.node('node1').must(['cat', `${mountPoint}/orders`]);
-  }
-
-  log(): Box['log'] {
-    return (JSON.parse(readFileSync(this.#box, 'utf8')) as Box).log;
-  }
-}
+${cloneTemplate}`;
 
 /** The node's own /usr, with the parts of the host's, and a place for Solutions Enabler. */
 const ownUsr = `set -e
@@ -137,84 +65,182 @@ done
 mkdir -p /run/usr/symcli/bin
 mount --move /run/usr /usr`;
 
-describe('a service on clones', () => {
-  pairTest('shows production as it was at its start', {disk: 'none', links: 1}, async (pair) => {
-    const clones = await Clones.build(pair);
-    await clones.produce('monday');
-    await pair.start();
-    await waitFor('node1 knows it to be stopped on both', async () => {
-      const status = await pair.status('node1');
-      return ['node1', 'node2'].every((node) => status.stateOf(service, node) === 'STOPPED');
-    });
-    const resync = await clones.svcmgr('sync', 'resync');
-    expect([resync.code, logLines(resync)]).toMatchInlineSnapshot(`
-      [
-        0,
-        "sync#2: spawn: /usr/symcli/bin/symclone -sid 000190300001 -f /run/ha/clones/aastmphpux.sync.2 -noprompt recreate -i 20 -c 30 -precopy
-      sync#2: output: 'recreate' operation successfully executed.
-      sync#2: run done in TIME - ret 0
-      ",
-      ]
-    `);
-    await clones.produce('tuesday');
-    const started = await clones.svcmgr('start');
-    expect([started.code, logLines(started)]).toMatchInlineSnapshot(`
-      [
-        0,
-        "INFO    AASTMPHPUX.IP#1    checking 10.50.0.41 availability
-      INFO    AASTMPHPUX.IP#1    ip addr add 10.50.0.41/24 brd + dev eth0
-      INFO    AASTMPHPUX.IP#1    gratuitous ARP for 10.50.0.41 on eth0, 5 times
-      INFO    AASTMPHPUX.SYNC#2  spawn: /usr/symcli/bin/symclone -sid 000190300001 -f /run/ha/clones/aastmphpux.sync.2 -noprompt activate -i 20 -c 30 -consistent
-      INFO    AASTMPHPUX.SYNC#2  output: 'activate' operation successfully executed.
-      INFO    AASTMPHPUX.SYNC#2  start done in TIME - ret 0
-      INFO    AASTMPHPUX.SYNC#2  waiting for copied state (max 300 secs)
-      INFO    AASTMPHPUX.VG#1    vgchange --addtag @node1 vgCVI
-      INFO    AASTMPHPUX.VG#1    output: Volume group "vgCVI" successfully changed
-      INFO    AASTMPHPUX.VG#1    vgchange -a y vgCVI
-      INFO    AASTMPHPUX.VG#1    output: 1 logical volume(s) in volume group "vgCVI" now active
-      INFO    AASTMPHPUX.FS#1    create missing mountpoint /srv/aaststcvi
-      INFO    AASTMPHPUX.FS#1    e2fsck -p /dev/mapper/vgCVI-lv_CVI
-      INFO    AASTMPHPUX.FS#1    output: /dev/mapper/vgCVI-lv_CVI: clean, ...
-      INFO    AASTMPHPUX.FS#1    mount -t ext4 /dev/mapper/vgCVI-lv_CVI /srv/aaststcvi
-      ",
-      ]
-    `);
-    expect(await clones.orders()).toBe('tuesday');
+class Symmetrix {
+  readonly #shared: string;
+  readonly #box: string;
+  readonly #production: string;
 
-    // A file system would lose its disk.
-    await clones.produce('wednesday');
-    const refused = await clones.svcmgr('sync', 'resync');
-    expect([refused.code, refused.stderr]).toEqual([
-      107,
-      naming('node1', 'resync', 'ha stop aastmphpux'),
-    ]);
-    expect(await clones.orders()).toBe('tuesday');
+  constructor({shared}: Cluster) {
+    this.#shared = shared;
+    this.#box = join(shared, 'symmetrix.json');
+    this.#production = join(shared, 'production.img');
+  }
 
-    for (const words of [['stop'], ['sync', 'resync'], ['start']]) {
-      expect(await clones.svcmgr(...words), words.join(' ')).toMatchObject({code: 0});
+  /** The pairs of the template are clones already. The devices 1234 and 4321 are not. */
+  async plug(cluster: Cluster, node: ClusterNode): Promise<void> {
+    const clone = join(this.#shared, 'clone.img');
+    await must(['truncate', '-s', '8M', this.#production, clone]);
+    const changed = 'Thu Feb 25 10:20:56 2010';
+    const sessions = [
+      {source: '1234', target: '4321', state: '', changed, images: [this.#production, clone]},
+      {source: '00B60', target: '00B61', state: 'Copied', changed},
+      {source: '00B62', target: '00B63', state: 'Copied', changed},
+    ];
+    writeFileSync(this.#box, JSON.stringify({symid, sessions, log: []}));
+    await done(node, ownUsr);
+    for (const program of ['symclone', 'symdev', 'symdg', 'symld']) {
+      const words = quickNode(emulator, this.#box, program, '"$@"');
+      await write(node, `/usr/symcli/bin/${program}`, `#!/bin/sh\nexec ${words.join(' ')}\n`);
     }
-    expect(await clones.orders()).toBe('wednesday');
+    (await Lvm.install(cluster, 'vgCVI')).set({tags: [], volumes: ['lv_CVI']});
+    // A loop device knows no SCSI.
+    await write(node, '/usr/local/sbin/sg_turs', '#!/bin/sh\n[ -b "$1" ]\n');
+    await write(node, '/usr/local/sbin/multipath', '#!/bin/sh\n');
+    const device = await must(['losetup', '--find', '--show', '--direct-io=on', clone]);
+    const minor = device.trim().replace('/dev/loop', '');
+    const lines = [
+      'set -e',
+      `mkdir /dev/vgCVI && mknod /dev/vgCVI/lv_CVI b 7 ${minor} && mknod /dev/sdq b 7 ${minor}`,
+      'mount -t tmpfs none /srv',
+      `mkdir /run/bin && ln -s ${join(projectRoot, 'bin/ha')} /run/bin/svcmgr`,
+      'ln -s /usr/symcli/bin/* /run/bin',
+    ];
+    await done(node, lines.join('\n'));
+  }
 
-    // Production is lost, and its owner wants what the clones have.
-    await clones.produce('ruined');
-    expect(await clones.svcmgr('stop')).toMatchObject({code: 0});
-    const careless = await clones.svcmgr('sync', 'restore');
-    expect([careless.code, careless.stderr]).toEqual([
-      107,
-      expect.stringContaining('(01234 on array 000190300001)') as string,
-    ]);
-    expect(await clones.produced()).toBe('ruined');
-    expect(await clones.svcmgr('sync', 'restore', '--force')).toMatchObject({code: 0});
-    expect(await clones.produced()).toBe('wednesday');
-    expect(clones.log()).toMatchInlineSnapshot(`
-      [
-        "recreate 01234 04321",
-        "activate 01234 04321 -consistent",
-        "recreate 01234 04321",
-        "activate 01234 04321 -consistent",
-        "restore 01234 04321",
-        "terminate 01234 04321",
-      ]
-    `);
+  /** Production has these data from now on. */
+  async produce(text: string): Promise<void> {
+    const folder = join(this.#shared, 'data');
+    await must(['mkdir', '-p', folder]);
+    writeFileSync(join(folder, 'orders'), text);
+    await must(['mkfs.ext4', '-qF', '-d', folder, this.#production]);
+  }
+
+  produced(): Promise<string> {
+    return must(['debugfs', '-R', 'cat orders', this.#production]);
+  }
+
+  states(): readonly string[] {
+    return (JSON.parse(readFileSync(this.#box, 'utf8')) as Box).sessions.map(({state}) => state);
+  }
+
+  /** Somebody has ended the session of the device group. */
+  endSession(): void {
+    const release = lockState(this.#box);
+    const box = readState(this.#box) as Box;
+    box.sessions[0]!.state = '';
+    writeState(this.#box, box);
+    release();
+  }
+}
+
+/** Imports the file, and does what `ha check` says until it has no error. */
+async function moveIn(node: ClusterNode): Promise<void> {
+  const file = `/etc/ha/${service}.env`;
+  await write(node, `/etc/opensvc/${service}.env`, serviceFile);
+  const first = screenOf(await type(node, `${svcmgr} print status`));
+  await type(node, `${read(first, /ha import opensvc/)}; ha init`);
+
+  const printed = screenOf(await type(node, 'ha check'));
+  const errors = readAll(printed, /error: .*/);
+  expect(errors).toEqual([naming('vxfs', 'HP-UX'), naming('[sync#0]', '";"', '"type"')]);
+  const ext4 = read(errors[0]!, /type = \w+/);
+  await done(node, `sed -i 's/^type = vxfs/${ext4}/; s/^;type/type/' ${file}`);
+  const typed = screenOf(await type(node, 'ha check'));
+  const keys = readAll(typed, /(?<=Write )(?:symid|pairs) = [^.]+/);
+  expect(keys).toEqual([`symid = ${symid}`, 'pairs = 00B60:00B61 00B62:00B63']);
+  await done(node, `cat >>${file}`, `${keys.join('\n')}\n`);
+  await done(node, 'ha check');
+
+  // With all lines of the template, no key is unknown.
+  await done(
+    node,
+    `cp -a /etc/ha /tmp/whole && sed -i '/^;symid/d; /^;pairs/d; s/^;//' /tmp/whole/*.env`,
+  );
+  const whole = await type(node, 'ha check --conf /tmp/whole');
+  expect(whole.stdout).not.toContain('HA_CONF_UNKNOWN_KEY');
+  expect(readAll(whole.stdout, /\w+(?= is not used)/)).toEqual(
+    Array.from({length: 16}, () => expect.stringMatching(/provision$|_sync_(?:nodes|drp)$/)),
+  );
+  await node.start(['ha', 'daemon'], 'daemon');
+  await untilStates(node, service, {node1: 'STARTED'});
+}
+
+async function untilShows(node: ClusterNode, rid: string, word: string): Promise<void> {
+  await waitFor(`${rid} is ${word}`, async () => {
+    const {stdout} = await type(node, `${svcmgr} print status`);
+    if (!new RegExp(` ${rid} +\\S{4} ${word} `).test(stdout)) throw new Error(stdout);
+    return true;
   });
+}
+
+async function session(cluster: Cluster): Promise<void> {
+  const node = cluster.node('node1');
+  const array = new Symmetrix(cluster);
+  const orders = (): Promise<string> => done(node, `cat ${mountPoint}/orders`);
+  const stop = async (): Promise<void> => {
+    await done(node, `${svcmgr} stop`);
+    await waitFor('all is copied', () => array.states().every((state) => state === 'Copied'));
+  };
+  await array.plug(cluster, node);
+  await array.produce('monday');
+  await done(node, 'symdg create -type REGULAR DGCVI');
+  await done(node, 'symld -g DGCVI add dev 1234 DEV001');
+  await done(node, 'symld -g DGCVI add dev 4321 CLONE001');
+  await done(node, 'symclone -g DGCVI create -diff -precopy DEV001 sym ld CLONE001');
+  await moveIn(node);
+  expect(await orders()).toBe('monday');
+  await untilShows(node, 'sync#2', 'up');
+  await untilShows(node, 'sync#0', 'warn');
+
+  // A file system would lose its disk.
+  await array.produce('tuesday');
+  for (const verb of ['resync', 'update']) {
+    const refused = await type(node, `${svcmgr} sync ${verb}`);
+    expect([refused.code, refused.stderr]).toEqual([107, naming(`ha stop ${service}`)]);
+  }
+  expect(await orders()).toBe('monday');
+  await stop();
+  const symclone = '/usr/symcli/bin/symclone -g DGCVI -noprompt';
+  const pair = '-i 20 -c 30 DEV001 sym ld CLONE001';
+  const resynced = await done(node, `${svcmgr} sync resync`);
+  expect(resynced).toContain(`${symclone} recreate -precopy ${pair}\n`);
+  await array.produce('wednesday');
+  const started = await done(node, `${svcmgr} start`);
+  expect(readAll(started, /(?:ip addr|\S+symclone -g|vgchange -a|e2fsck|mount -t) .*/)).toEqual([
+    'ip addr add 192.168.32.41/22 brd + dev eth0',
+    `${symclone} activate ${pair}`,
+    'vgchange -a y vgCVI',
+    'e2fsck -p /dev/vgCVI/lv_CVI',
+    `mount -t ext4 /dev/vgCVI/lv_CVI ${mountPoint}`,
+  ]);
+  expect(await orders()).toBe('wednesday');
+  await untilShows(node, 'sync#0', 'up');
+
+  // The clones have the moment of the break, not that of the start.
+  await stop();
+  await array.produce('thursday');
+  for (const verb of ['update', 'break']) await done(node, `${svcmgr} sync ${verb}`);
+  await array.produce('ruined');
+  await done(node, `${svcmgr} start`);
+  expect(await orders()).toBe('thursday');
+
+  // The owner of production wants what the clones have.
+  await stop();
+  const restore = `${svcmgr} sync restore --rid 'sync#2'`;
+  const careless = await type(node, restore);
+  expect([careless.code, await array.produced()]).toEqual([107, 'ruined']);
+  await done(node, `${restore} ${read(careless.stderr, /--force/)}`);
+  expect(await array.produced()).toBe('thursday');
+
+  array.endSession();
+  await untilShows(node, 'sync#2', 'down');
+  const lost = await type(node, `${svcmgr} start`);
+  expect([lost.code, lost.stderr]).toEqual([1, naming('sync#2', 'CLONE001')]);
+  expect((await type(node, `mountpoint -q ${mountPoint}`)).code).not.toBe(0);
+}
+
+describe('a service on clones', () => {
+  const options = {nodes: ['node1'], disk: 'none', links: 1} as const;
+  clusterTest('shows production as it was at its start', options, session);
 });

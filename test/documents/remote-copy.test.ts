@@ -1,331 +1,249 @@
 /**
- * The session of OpenSVC's guide to remote copy of HP 3PAR, with its commands and its lines: a
- * service is relocated between two sites and back, goes on at the second one when the first is
- * gone, and is relocated from a DMZ, where a proxy says what may be sent.
+ * OpenSVC's guide to remote copy of HP 3PAR, with its files and its commands: a service is
+ * relocated between two sites and back, and goes on at the second one when the first is gone. Where
+ * ha differs on purpose, the command is read from the screen. array-proxy.test.ts has the guide's
+ * proxy.
  */
 
 import {describe, expect} from 'vitest';
-import {naming} from '../naming.ts';
-import type {CommandResult} from '../cluster/harness/command.ts';
+import type {Cluster} from '../cluster/harness/cluster.ts';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import type {ClusterNode} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
-import {logLines} from '../cluster/kit/log-lines.ts';
-import {pairTest, type Pair} from '../cluster/kit/pair.ts';
-import {arrays, service, Sites, uuidOf} from '../cluster/kit/sites.ts';
+import {askStatus} from '../cluster/kit/status.ts';
+import {Terminal} from '../cluster/kit/terminal.ts';
+import type {Group} from '../emulators/threepar/state.ts';
+import {naming} from '../naming.ts';
+import {arrays, Geocluster, mountPoint, service} from './arrays/geocluster.ts';
+import {arraySections} from './arrays/printed.ts';
+import {done, read, readAll, screenOf, type, untilStates} from './arrays/screen.ts';
 
 const options = {disk: 'none', links: 1} as const;
+const clusterFile = `[cluster]
+nodes = node1 node2
 
-/** Commands that changed something at an array, in order. */
-const sent = (sites: Sites): readonly string[] =>
-  sites.bench.read().log.filter((line) => !line.includes(': show'));
+[hb#1]
+type = multicast
+intf = eth0
+timeout = 10
 
-/** Without the moment of the last update. */
-const undated = (result: CommandResult): string =>
-  logLines(result).replaceAll(/after \d{4}-.*? ago\)/g, 'after DATE');
+`;
 
-async function relocation(pair: Pair): Promise<void> {
-  const sites = await Sites.build(pair);
-  await sites.openBySsh();
-  await pair.start();
-  await sites.untilState('node1', 'STARTED');
+/** Types a command at a terminal, agrees to its question, and returns the screen. */
+async function agreed(node: ClusterNode, line: string): Promise<string> {
+  const terminal = await Terminal.type(node, line);
+  await terminal.answers('continue: ', 'yes');
+  const {code, screen} = await terminal.ends();
+  expect(code, screen).toBe(0);
+  return screen;
+}
 
-  const stopped = await sites.run('node1', 'stop');
-  expect([stopped.code, logLines(stopped)]).toMatchInlineSnapshot(`
-    [
-      0,
-      "INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 stop
-    INFO    SVC1.OPENSVC.COM.APP#1   stop done in TIME - ret 0
-    INFO    SVC1.OPENSVC.COM.FS#1    umount /srv/svc1.opensvc.com
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a n vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: 0 logical volume(s) in volume group "vg_svc1" now active
-    INFO    SVC1.OPENSVC.COM.VG#1    vgchange --deltag @node1 vg_svc1
-    INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed
-    ",
-    ]
-  `);
-  const updated = await sites.run('node1', 'sync', 'update');
-  expect([updated.code, ...updated.stderr.split('\n')]).toEqual([
-    0,
-    naming('svc1.opensvc.com', 'offered', 'node2'),
-    naming('sync#1: updating', 'MYRCG'),
-    'sync#1: syncrcopy -w MYRCG',
-    naming('Completed', 'MYRCG'),
-    '',
-  ]);
-  const started = await sites.run('node2', 'start');
-  expect([started.code, ...logLines(started).split('\n')]).toEqual([
-    0,
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'updating', 'MYRCG.r12345'),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)',
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Completed', 'MYRCG'),
-    naming(
-      'INFO    SVC1.OPENSVC.COM.SYNC#1',
-      'hp3par2.opensvc.com',
-      'hp3par1.opensvc.com',
-      'reverse',
-    ),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  stoprcopygroup -f MYRCG (on hp3par1.opensvc.com)',
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  MYRCG.r12345 is Stopped',
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup reverse -f -waittask MYRCG.r12345',
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'reverse started', 2572),
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Waiting'),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done',
-    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1',
-    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
-    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1',
-    naming('INFO    SVC1.OPENSVC.COM.VG#1', 'output: 1', '"vg_svc1" now active'),
-    naming('INFO    SVC1.OPENSVC.COM.FS#1', 'mountpoint', '/srv/svc1.opensvc.com'),
-    'INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk',
-    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...',
-    'INFO    SVC1.OPENSVC.COM.FS#1    ' +
-      'mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com',
-    'INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start',
-    naming('INFO    SVC1.OPENSVC.COM.APP#1', 'start done', 'ret 0'),
-    '',
-  ]);
-  expect(await sites.started('node2')).toBe('node1 node2');
-  // Replication is not restarted: what is tested there does no harm here.
-  await waitFor('the status says so', async () => (await sites.tree('node2')).includes('Stopped'));
-  const resumed = await sites.run('node2', 'sync', 'resume');
-  expect([resumed.code, resumed.stderr]).toMatchInlineSnapshot(`
-    [
-      0,
-      "sync#1: MYRCG.r12345 is Primary
-    sync#1: startrcopygroup MYRCG.r12345
-    ",
-    ]
-  `);
-  for (const name of ['node2', 'node1']) {
-    await waitFor(`${name} shows it in step`, async () =>
-      / sync#1 +\S{4} up /.test(await sites.tree(name)),
-    );
+/** From the files of OpenSVC to a service that runs on node1. */
+async function moveIn(cluster: Cluster): Promise<void> {
+  const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
+  const first = await type(node1, `${service} print status`);
+  const imported = screenOf(await type(node1, read(screenOf(first), /ha import opensvc/)));
+  await type(node1, 'ha init');
+
+  // The user opensvc could exchange the key.
+  const checked = await type(node1, 'ha check');
+  expect([checked.code, screenOf(checked)]).toEqual([78, naming('HA_CONF_FILE_WRITABLE')]);
+  for (const line of readAll(screenOf(checked), /install [^"]+/)) {
+    for (const node of cluster.nodes) await done(node, line);
   }
-  expect((await sites.tree('node2')).split('\n')).toEqual([
-    'svc1.opensvc.com',
-    'overall                   up',
-    '|- avail                  up',
-    '|  |- vg#1           .... up       vg_svc1',
-    '|  |- fs#1           .... up       /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com',
-    "|  '- app#1          .... up       /etc/ha/svc1.opensvc.com.d/svc1",
-    '|- sync                   up',
-    naming('|  |- sync#i0        .... up       rsync', 'drpnodes, nodes'),
-    "|  '- sync#1         .... up       hp3par async MYRCG.r12345",
-    "'- hb                     up",
-    "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+  for (const line of readAll(screenOf(checked), /key = \S+\.key/)) {
+    await done(node1, `sed -i '0,\\|^key = /home.*|s||${line}|' /etc/ha/cluster.conf`);
+  }
+  const checks = readAll(imported, /ha array check [\w.]+\w/);
+  expect(checks).toEqual(arrays.map((name) => `ha array check ${name}`));
+  for (const line of checks) {
+    expect(await agreed(node1, line)).toEqual(naming('SHA256', 'super', 'MYRCG'));
+  }
+  for (const name of ['cluster.conf', `${service}.env`, 'secret.key']) {
+    node2.configure({[name]: await done(node1, `cat /etc/ha/${name}`)});
+  }
+  for (const node of cluster.nodes) await node.start(['ha', 'daemon'], 'daemon');
+  for (const node of cluster.nodes) {
+    await untilStates(node, service, {node1: 'STOPPED', node2: 'STOPPED'});
+  }
+  await done(node1, `${service} start`);
+  await untilStates(node2, service, {node1: 'STARTED'});
+}
+
+/** Waits until `print status` has these resources, in this order. */
+async function untilTree(node: ClusterNode, word: 'up' | 'down', group: string): Promise<void> {
+  const disk = node.name === 'node1' ? '/dev/sdgq' : '/dev/sdfi';
+  const rows = [
+    `avail ${word}`,
+    `container#0 .... ${word} ${service}`,
+    ...(word === 'up' ? [`ip#1 ...E up ${service}@eth0`] : []),
+    `vg#1pr .... ${word} ${disk}`,
+    `vg#1 .... ${word} vg_svc1`,
+    `fs#1 .... ${word} /dev/mapper/vg_svc1-rootdisk@${mountPoint}`,
+    'sync up',
+    `sync#1 .... up hp3par async ${group}`,
+  ];
+  await waitFor(`the service is ${word} on ${node.name}`, async () => {
+    const {stdout} = await type(node, `${service} print status`);
+    const lines = stdout.split('\n').map((line) => line.replace(/^[-|' ]+/, '').split(/ +/));
+    const seen = lines.map((line) => line.join(' ')).filter((line) => rows.includes(line));
+    if (seen.join() !== rows.join()) throw new Error(stdout);
+    return true;
+  });
+}
+
+/** The commands in a log, of the programs that the guide shows. */
+const commandsOf = (screen: string): readonly string[] =>
+  readAll(
+    screen,
+    /(?<=#\w+ +)(?:lxc-\w+|(?:u?mount|vgchange|kpartx|e2fsck|blockdev|\w+rcopy\w*) .*)/,
+  );
+
+const note = (node: ClusterNode, text: string): Promise<string> =>
+  done(node, `echo ${text} >>${mountPoint}/notes && sync -f ${mountPoint}/notes`);
+const notes = (node: ClusterNode): Promise<string> => done(node, `xargs <${mountPoint}/notes`);
+
+async function relocation(cluster: Cluster): Promise<void> {
+  const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
+  const sites = await Geocluster.build(cluster, {'cluster.conf': clusterFile + arraySections});
+  await moveIn(cluster);
+  await untilTree(node1, 'up', 'MYRCG');
+  await untilTree(node2, 'down', 'MYRCG.r12345');
+  expect((await type(node2, 'ha report --platform')).stdout).toMatch(/^as expected .* sync#1: /m);
+  await note(node1, 'one');
+  await sites.mapPartition(node1);
+
+  const stopped = await done(node1, `${service} stop`);
+  expect(commandsOf(stopped)).toEqual([
+    'lxc-stop',
+    `umount ${mountPoint}`,
+    'kpartx -d /dev/vg_svc1/rootdisk',
+    'vgchange -a n vg_svc1',
+    'vgchange --deltag @node1 vg_svc1',
   ]);
-  expect((await sites.tree('node1')).split('\n')).toEqual([
-    'svc1.opensvc.com',
-    'overall                   down',
-    '|- avail                  down',
-    '|  |- vg#1           .... down     vg_svc1',
-    '|  |- fs#1           .... down     /dev/mapper/vg_svc1-rootdisk@/srv/svc1.opensvc.com',
-    "|  '- app#1          .... n/a      /etc/ha/svc1.opensvc.com.d/svc1",
-    '|- sync                   up',
-    naming('|  |- sync#i0        .... up       rsync', 'drpnodes, nodes'),
-    "|  '- sync#1         .... up       hp3par async MYRCG",
-    "'- hb                     up",
-    "   '- hb#1           .... up       eth0:239.192.71.1:10000",
+  expect(stopped).toMatch(/VG#1PR +sg_persist .*--out /);
+  await untilTree(node1, 'down', 'MYRCG');
+  await done(node1, `${service} sync update`);
+  expect(sites.sent()).toEqual([`${arrays[0]}: syncrcopy -w MYRCG`]);
+
+  // The second node has seen its disk write-protected, and e2fsck would fail on it.
+  await untilStates(node2, service, {node1: 'FROZEN_STOP'});
+  const started = await done(node2, `${service} start`);
+  expect(commandsOf(started)).toEqual([
+    `syncrcopy -w MYRCG (on ${arrays[0]})`,
+    `stoprcopygroup -f MYRCG (on ${arrays[0]})`,
+    'setrcopygroup reverse -f -waittask MYRCG.r12345',
+    'blockdev --setrw /dev/sdfi',
+    'vgchange --addtag @node2 vg_svc1',
+    'vgchange -a y vg_svc1',
+    'e2fsck -p /dev/mapper/vg_svc1-rootdisk',
+    `mount -t ext4 -o defaults,discard /dev/mapper/vg_svc1-rootdisk ${mountPoint}`,
+    'lxc-start',
   ]);
+  expect(started).toMatch(/VG#1PR +sg_persist .*--reserve .*\/dev\/sdfi/);
+  await done(node1, `busybox ping -q -c 1 -w 30 ${service}`);
+  await note(node2, 'two');
+  // Replication is not restarted: what is tested here does no harm there.
+  await waitFor('the status says so', async () =>
+    / sync#1 .* warn [^]*Stopped/.test((await type(node2, `${service} print status`)).stdout),
+  );
+  expect(sites.sent()).toHaveLength(3);
+  for (const verb of ['resume', 'break', 'resume']) await done(node2, `${service} sync ${verb}`);
+  expect(sites.sent()).toEqual(
+    ['startrcopygroup', 'stoprcopygroup -f', 'startrcopygroup'].map(
+      (command) => `${arrays[1]}: ${command} MYRCG.r12345`,
+    ),
+  );
+  await untilTree(node2, 'up', 'MYRCG.r12345');
 
   // Back by the same commands.
-  for (const [node, ...words] of [
-    ['node2', 'stop'],
-    ['node2', 'sync', 'update'],
-    ['node1', 'start'],
-    ['node1', 'sync', 'resume'],
-  ] as const) {
-    expect(await sites.run(node, ...words), `${node} ${words.join(' ')}`).toMatchObject({code: 0});
-  }
-  expect(await sites.started('node1')).toBe('node1 node2 node1');
+  await sites.protect(node1);
+  for (const verb of ['stop', 'sync update']) await done(node2, `${service} ${verb}`);
+  await untilStates(node1, service, {node2: 'FROZEN_STOP'});
+  for (const verb of ['start', 'sync resume']) await done(node1, `${service} ${verb}`);
+  expect(await notes(node1)).toBe('one two\n');
+
+  // A swap is for the secondary, and only while the service is stopped.
+  await untilStates(node2, service, {node1: 'STARTED'});
+  const early = await type(node2, `${service} sync swap`);
+  await done(node1, read(screenOf(early), /ha stop \S+/));
+  await untilStates(node2, service, {node1: 'FROZEN_STOP', node2: 'FROZEN_STOP'});
+  expect((await type(node1, `${service} sync swap`)).stderr).toContain('(wrong-role)');
+  await done(node2, `${service} sync swap`);
+  const group = sites.bench.read().arrays[arrays[1]]!.groups['MYRCG.r12345'];
+  expect(group).toMatchObject({current: 'primary', status: 'Started'});
 }
 
-async function disaster(pair: Pair): Promise<void> {
-  const sites = await Sites.build(pair);
-  await sites.openBySsh();
-  await pair.start();
-  await sites.untilState('node1', 'STARTED');
-  expect(await sites.run('node1', 'sync', 'update')).toMatchObject({code: 0});
+async function disaster(cluster: Cluster): Promise<void> {
+  const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
+  // Where OpenSVC 1.x has the arrays.
+  const auth = arraySections.replaceAll('array#', '');
+  const sites = await Geocluster.build(cluster, {'cluster.conf': clusterFile, 'auth.conf': auth});
+  await moveIn(cluster);
+  await note(node1, 'one');
+  await done(node1, `${service} sync update`);
   // Written after the last update: it is lost, and nothing else.
-  const log = `/srv/${service}/log`;
-  await pair.node('node1').must(['sh', '-c', `echo late >>${log} && sync -f ${log}`]);
+  await note(node1, 'late');
   await sites.loseFirst();
-
+  sites.sent();
   await waitFor('node1 is silent', async () => {
-    return (await pair.status('node2')).nodes['node1']?.state === 'silent';
+    return (await askStatus(node2)).nodes['node1']?.state === 'silent';
   });
-  const unproved = await sites.run('node2', 'start');
-  expect(await pair.must('node2', 'explain', service)).toContain(
-    'ha confirm-dead node1 --i-have-checked',
-  );
-  expect([unproved.code, unproved.stderr]).toEqual([
-    106,
-    naming('node1', 'silent', 'class data', 'P3', 'P1', `ha explain ${service}`),
-  ]);
-  await pair.must('node2', 'confirm-dead', 'node1', '--i-have-checked');
-  await sites.untilState('node2', 'START_FAILED');
-  const unordered = await sites.run('node2', 'start');
-  expect([unordered.code, ...undated(unordered).split('\n')]).toEqual([
-    1,
-    naming(
-      'ERROR   SVC1.OPENSVC.COM',
-      'sync#1',
-      'hp3par2.opensvc.com',
-      'hp3par1.opensvc.com',
-      'DATE',
-      'ha start svc1.opensvc.com --force',
-      '(no-order)',
-    ),
-    naming('INFO    SVC1.OPENSVC.COM', 'skip rollback'),
-    naming(
-      'START_FAILED on node2',
-      'sync#1',
-      'DATE',
-      'ha start svc1.opensvc.com --force',
-      '(no-order)',
-    ),
-    '',
-  ]);
-  const forced = await sites.run('node2', 'start', '--force', '--yes');
-  expect([forced.code, ...undated(forced).split('\n')]).toEqual([
-    0,
-    naming(
-      'setrcopygroup failover -f -waittask MYRCG.r12345',
-      'hp3par2.opensvc.com',
-      'hp3par1.opensvc.com',
-      'DATE',
-    ),
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'hp3par2.opensvc.com', 'hp3par1.opensvc.com', 'DATE'),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  setrcopygroup failover -f -waittask MYRCG.r12345',
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'failover started', 2572),
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'Waiting'),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  Task 2572 done',
-    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --deltag @node1 vg_svc1',
-    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
-    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange --addtag @node2 vg_svc1',
-    'INFO    SVC1.OPENSVC.COM.VG#1    output: Volume group "vg_svc1" successfully changed',
-    'INFO    SVC1.OPENSVC.COM.VG#1    vgchange -a y vg_svc1',
-    naming('INFO    SVC1.OPENSVC.COM.VG#1', 'output: 1', '"vg_svc1" now active'),
-    naming('INFO    SVC1.OPENSVC.COM.FS#1', 'mountpoint', '/srv/svc1.opensvc.com'),
-    'INFO    SVC1.OPENSVC.COM.FS#1    e2fsck -p /dev/mapper/vg_svc1-rootdisk',
-    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: recovering journal',
-    'INFO    SVC1.OPENSVC.COM.FS#1    output: /dev/mapper/vg_svc1-rootdisk: clean, ...',
-    'INFO    SVC1.OPENSVC.COM.FS#1    ' +
-      'mount -t ext4 /dev/mapper/vg_svc1-rootdisk /srv/svc1.opensvc.com',
-    'INFO    SVC1.OPENSVC.COM.APP#1   spawn: /etc/ha/svc1.opensvc.com.d/svc1 start',
-    naming('INFO    SVC1.OPENSVC.COM.APP#1', 'start done', 'ret 0'),
-    '',
-  ]);
-  expect(await sites.started('node2')).toBe('node1 node2');
 
-  // The first site is back with what it had, and does not go on with it.
+  // The guide types `start` alone. But nothing proves that node1 is off, and data will be lost.
+  const unproved = await type(node2, `${service} start`);
+  expect(unproved.code).toBe(106);
+  const explained = screenOf(await type(node2, read(screenOf(unproved), /ha explain \S+/)));
+  await done(node2, read(explained, /ha confirm-dead node1 --i-have-checked/));
+  const unordered = await type(node2, `${service} start`);
+  expect([unordered.code, unordered.stderr]).toEqual([1, naming('(no-order)')]);
+  expect(sites.sent()).toEqual([]);
+  const forced = await agreed(node2, read(screenOf(unordered), /ha start \S+ --force/));
+  const failover = 'setrcopygroup failover -f -waittask MYRCG.r12345';
+  expect(forced.split('continue: ')[0]).toEqual(naming(failover, / after \d{4}-/));
+  expect(sites.sent()).toEqual([`${arrays[1]}: ${failover}`]);
+  expect(await notes(node2)).toBe('one\n');
+  await note(node2, 'two');
+
+  // The dead node does not hold back a revert. Only the loss of data does.
+  await done(node2, `${service} stop`);
+  const revert = await type(node2, `${service} sync revert`);
+  expect([revert.code, revert.stderr]).toEqual([107, naming('--force')]);
+  await done(node2, `${service} start`);
+
   await sites.bringFirstBack();
-  await pair.start('node1');
-  await sites.untilState('node1', 'STOPPED');
-  const asked = await pair.ha('node1', 'sync', 'verify', service);
-  expect([asked.code, asked.stdout, asked.stderr]).toEqual([
-    1,
-    '',
-    naming(
-      'sync#1: failed',
-      /MYRCG .*hp3par1.* Primary,/,
-      /MYRCG.r12345 .*hp3par2.* Primary-Rev/,
-      `ha start ${service} --node node2`,
-      `ha start ${service} --force`,
-      '(promoted-elsewhere)',
-    ),
-  ]);
-  await wayBack(sites);
-}
-
-async function wayBack(sites: Sites): Promise<void> {
-  sites.bench.change((state) => {
-    state.arrays[arrays[0]]!.groups['MYRCG']!.status = 'Failsafe';
-  });
-  const blocked = await sites.run('node1', 'sync', 'verify');
-  expect(blocked.stderr).toContain(`ha sync recover ${service} --node node2 --force`);
-  expect(await sites.run('node2', 'sync', 'recover')).toMatchObject({code: 107});
-  for (const [node, ...words] of [
-    ['node2', 'sync', 'recover', '--force'],
-    ['node2', 'stop'],
-    ['node2', 'sync', 'restore'],
-    ['node1', 'start'],
-  ] as const) {
-    expect(await sites.run(node, ...words), `${node} ${words.join(' ')}`).toMatchObject({code: 0});
+  await node1.start(['ha', 'daemon'], 'daemon');
+  for (const node of cluster.nodes) {
+    await untilStates(node, service, {node1: 'STOPPED', node2: 'STARTED'});
   }
-  expect(await sites.started('node1')).toBe('node1 node2 node1');
+  await wayBack(cluster, sites);
 }
 
-async function dmz(pair: Pair): Promise<void> {
-  const sites = await Sites.build(pair);
-  const groups = ['MYRCG', 'MYRCG.r12345'] as const;
-  const rules = (verbs: readonly string[]) =>
-    ['node1', 'node2'].flatMap((node) =>
-      arrays.map((array, at) => ({
-        service,
-        uuid: uuidOf(node),
-        array,
-        commands: ['showrcopy links', ...verbs.map((verb) => `${verb} ${groups[at]}`)],
-      })),
-    );
-  const proxy = await sites.openByProxy(rules(['showrcopy groups']));
-  await pair.start();
-  await sites.untilState('node1', 'STARTED');
-  expect(await sites.run('node1', 'stop')).toMatchObject({code: 0});
+/** In whatever state the first array returns, its old data is not used. */
+async function wayBack(cluster: Cluster, sites: Geocluster): Promise<void> {
+  const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
+  const returnsAs = async (change: Partial<Group>, reason: string): Promise<string> => {
+    sites.bench.change((state) => Object.assign(state.arrays[arrays[0]]!.groups['MYRCG']!, change));
+    const asked = await type(node1, `${service} sync verify`);
+    expect([asked.code, asked.stderr]).toEqual([1, naming(`(${reason})`)]);
+    return asked.stderr;
+  };
+  const form = /ha sync recover \S+ --node node2 --force/;
+  const recover = read(await returnsAs({}, 'promoted-elsewhere'), form);
+  expect(await returnsAs({current: 'secondary'}, 'stopped-before')).toContain(recover);
+  expect(await returnsAs({current: 'primary', status: 'Failsafe'}, 'failsafe')).toContain(recover);
 
-  const refused = await sites.run('node2', 'start');
-  expect([refused.code, ...logLines(refused).split('\n')]).toEqual([
-    1,
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'updating', 'MYRCG.r12345'),
-    'INFO    SVC1.OPENSVC.COM.SYNC#1  syncrcopy -w MYRCG (on hp3par1.opensvc.com)',
-    naming('INFO    SVC1.OPENSVC.COM.SYNC#1', 'not allowed'),
-    naming(
-      'ERROR   SVC1.OPENSVC.COM',
-      'sync#1',
-      'syncrcopy -w MYRCG',
-      'hp3par1.opensvc.com',
-      1,
-      'not allowed',
-      'probed up',
-    ),
-    naming('INFO    SVC1.OPENSVC.COM', 'rollback', 'sync#1'),
-    naming('START_FAILED on node2', 'syncrcopy -w MYRCG', 'not allowed', 'undone: sync#1'),
-    '   -> ha explain svc1.opensvc.com',
-    '',
-  ]);
-  expect(sent(sites)).toEqual([]);
-  expect(proxy.log('error')).toEqual([
-    {
-      array: 'hp3par1.opensvc.com',
-      command: 'syncrcopy -w MYRCG',
-      from: '10.50.0.2',
-      node: '3b2c325d...',
-      service,
-      status: 200,
-      text: naming('not allowed'),
-    },
-  ]);
-
-  const turning = ['syncrcopy -w', 'stoprcopygroup -f', 'setrcopygroup reverse -f -waittask'];
-  proxy.configure(rules(['showrcopy groups', ...turning]));
-  proxy.signal('SIGHUP');
-  await waitFor('the proxy has read its list', () =>
-    proxy.log('error').some(({text}) => text === 'the configuration was reloaded'),
-  );
-  // It has gone on where its data are.
-  await sites.untilState('node1', 'STARTED');
-  expect(await sites.run('node1', 'stop')).toMatchObject({code: 0});
-  expect(await sites.run('node2', 'start')).toMatchObject({code: 0});
-  expect(sent(sites)).toMatchInlineSnapshot(`
-    [
-      "hp3par1.opensvc.com: syncrcopy -w MYRCG",
-      "hp3par1.opensvc.com: stoprcopygroup -f MYRCG",
-      "hp3par2.opensvc.com: setrcopygroup reverse -f -waittask MYRCG.r12345",
-    ]
-  `);
-  expect(await sites.started('node2')).toBe('node1 node1 node2');
+  const recovered = await done(node1, recover);
+  await done(node2, read(recovered, /ha stop [^,]+/));
+  await untilStates(node2, service, {node1: 'FROZEN_STOP', node2: 'FROZEN_STOP'});
+  await done(node2, read(recovered, /ha sync restore \S+ --node node2/));
+  await untilStates(node1, service, {node2: 'FROZEN_STOP'});
+  expect(await done(node1, `${service} start`)).toContain('blockdev --setrw /dev/sdgq');
+  expect(await notes(node1)).toBe('one two\n');
+  await untilTree(node1, 'up', 'MYRCG');
 }
 
 describe('a service of two sites', () => {
-  pairTest('is relocated, and back', options, relocation);
-  pairTest('goes on at the second site when the first is gone', options, disaster);
-  pairTest('is relocated from a DMZ as far as the proxy allows it', options, dmz);
+  clusterTest('is relocated, and back', options, relocation);
+  clusterTest('goes on at the second site when the first is gone', options, disaster);
 });

@@ -13,6 +13,8 @@ import {lockState, readState, writeState} from './state-file.ts';
 interface Group {
   tags: string[];
   readonly volumes: readonly string[];
+  /** Its disk, by the name of the node that sees it. */
+  readonly diskOn?: Readonly<Record<string, string>>;
   /** Of a volume alone, by its name. */
   volumeTags?: Record<string, readonly string[]>;
   /** Not seen before the next `pvscan`. */
@@ -43,8 +45,10 @@ function keep(): void {
 }
 
 function report(): void {
-  const {tags, volumes} = groupOf();
-  const row = {vg_name: name, vg_tags: tags.join(','), lv_count: String(volumes.length)};
+  const {tags, volumes, diskOn} = groupOf();
+  const row = words.includes('vg_name,pv_name')
+    ? {vg_name: name, pv_name: diskOn?.[hostname()]}
+    : {vg_name: name, vg_tags: tags.join(','), lv_count: String(volumes.length)};
   console.log(JSON.stringify({report: [{vg: [row]}]}, null, 1));
 }
 
@@ -113,8 +117,11 @@ function activate(): void {
 function deactivate(): void {
   const group = single === '' ? groupOf() : volumeOf();
   const volumes = group.volumes.filter((volume) => single === '' || volume === single);
-  const busy = (group.busyOn?.[hostname()] ?? []).filter((volume) => volumes.includes(volume));
   const there = active();
+  // A mapped partition holds its volume open.
+  const busy = volumes.filter(
+    (volume) => group.busyOn?.[hostname()]?.includes(volume) || there.has(`${mapped(volume)}p1`),
+  );
   for (const volume of volumes.filter((other) => !busy.includes(other))) {
     const entry = there.get(mapped(volume));
     if (entry !== undefined) rmSync(`/sys/block/${entry}`, {recursive: true});

@@ -14,8 +14,11 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 
 const lunBytes = 1 << 20;
 export const iqn = 'iqn.2001-01.com.example:disk';
-/** Of the control socket, which lies in the namespace. */
-const control = '55';
+/** The control socket is a file, so each target needs one of its own. */
+const control = (folder: string): NodeJS.ProcessEnv => ({
+  ...process.env,
+  TGT_IPC_SOCKET: join(folder, 'control'),
+});
 
 /** Compiles the adapter into `folder`; returns its path. Beside it lies `sg_persist`. */
 export async function compileInitiator(folder: string): Promise<string> {
@@ -36,10 +39,13 @@ export class ScsiTarget {
     this.folder = folder;
     this.#initiator = initiator;
     const log = openSync(join(folder, 'tgtd.log'), 'a');
-    const daemon = `exec tgtd -f -C ${control} --iscsi portal=127.0.0.1:3260`;
+    const daemon = 'exec tgtd -f --iscsi portal=127.0.0.1:3260';
     const script = `ip link set lo up && ${daemon}`;
     const stdio = ['ignore', log, log] as const;
-    this.#server = spawn('unshare', ['--net', 'sh', '-c', script], {stdio: [...stdio]});
+    this.#server = spawn('unshare', ['--net', 'sh', '-c', script], {
+      stdio: [...stdio],
+      env: control(folder),
+    });
   }
 
   /** With that many disks. `folder` takes the image files and the sockets. */
@@ -124,8 +130,8 @@ export class ScsiTarget {
   }
 
   #admin(action: string, mode: string, ...rest: readonly string[]): Promise<CommandResult> {
-    const words = ['-C', control, '--lld', 'iscsi', '--op', action, '--mode', mode, ...rest];
-    return runCommand([...this.enter, 'tgtadm', ...words]);
+    const words = ['--lld', 'iscsi', '--op', action, '--mode', mode, ...rest];
+    return runCommand([...this.enter, 'tgtadm', ...words], {env: control(this.folder)});
   }
 
   async #mustAdmin(...words: readonly [string, string, ...string[]]): Promise<void> {

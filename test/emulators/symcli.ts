@@ -1,8 +1,13 @@
 /**
- * `symdev`, `symld` and `symclone` of EMC Solutions Enabler over a Symmetrix that is one file: the
- * words that the driver uses, the states of a clone session in their order, progress on stderr.
- * Called as `symcli.ts STATE PROGRAM ARGUMENTS...`. A copy ends at the next look of the host that
- * has ordered it: what this host sees does not depend on when others look.
+ * `symdev`, `symdg`, `symld` and `symclone` of EMC Solutions Enabler over a Symmetrix that is one
+ * file. Called as `symcli.ts STATE PROGRAM ARGUMENTS...`. A copy ends at the next look of the host
+ * that has ordered it: what this host sees does not depend on when others look.
+ *
+ * No source or recorded output of these programs was found. Each part follows what OpenSVC sends
+ * and reads: "2.1" is `opensvc/drivers/resource/sync/symclone/__init__.py`, "1.5" is
+ * `lib/resSyncSymclone.py` of that release, and "the guide" is its page on Symmetrix clones.
+ * Without any source: the texts and exit codes of errors, the capitals in the names of states, and
+ * the states `Created`, `ActivateInProg` and `RestInProg`.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';
@@ -27,7 +32,7 @@ export interface Box {
   readonly sessions: Session[];
   readonly log: string[];
   /** Of a device group: its name, and what it calls each device. */
-  readonly group?: {readonly name: string; readonly names: Readonly<Record<string, string>>};
+  group?: {readonly name: string; readonly names: Record<string, string>};
   /** No copy comes to its end. */
   readonly slow?: boolean;
   /** Said in the place of an answer. */
@@ -45,6 +50,11 @@ function fail(text: string): never {
 
 const after = (word: string): string => words[words.indexOf(word) + 1] ?? '';
 
+/**
+ * The elements and the form of the time are those that `active_pairs` and `last_action_dev` of 2.1
+ * read. `linux.py` beside it reads `pd_name`. There, too, a device without a session lacks the
+ * part.
+ */
 function list(): void {
   const devices = after('-devs').split(',');
   const parts = devices.map((device) => {
@@ -63,7 +73,10 @@ function list(): void {
   goOn();
 }
 
-/** As `symld -g GROUP list -v` prints it, a block for each device. */
+/**
+ * `symld -g GROUP list -v`: the names of the lines, and a block that begins with the physical name,
+ * are those that `get_symld` of 1.5 reads. The arrow and the braces have no source.
+ */
 function listGroup(): void {
   const {name = '', names = {}} = box.group ?? {};
   if (after('-g') !== name) fail(`The specified device group does not exist`);
@@ -87,6 +100,14 @@ function listGroup(): void {
   goOn();
 }
 
+/** `symdg create -type REGULAR GROUP` and `symld -g GROUP add dev NUMBER NAME` of the guide. */
+function makeGroup(): void {
+  if (program === 'symdg') box.group = {name: words.at(-1)!, names: {}};
+  else if (box.group?.name === after('-g')) box.group.names[after('dev')] = words.at(-1)!;
+  else fail('The specified device group does not exist');
+}
+
+/** After an activation, `wait_for_active` of 2.1 and 1.5 waits for `copyinprog` or `copied`. */
 function goOn(): void {
   if (box.slow === true) return;
   for (const session of box.sessions) {
@@ -97,7 +118,7 @@ function goOn(): void {
   }
 }
 
-/** `DEV001 sym ld CLONE001 ...`, as the numbers of the devices. */
+/** `DEV001 sym ld CLONE001 ...` (`get_pairs` of 1.5), as the numbers of the devices. */
 function pairsOfGroup(): readonly string[] {
   const numbers = new Map(Object.entries(box.group?.names ?? {}).map(([one, name]) => [name, one]));
   return [...words.join(' ').matchAll(/(\S+) sym ld (\S+)/g)].map(
@@ -105,8 +126,13 @@ function pairsOfGroup(): readonly string[] {
   );
 }
 
-/** What a verb needs, and what it leads to. */
+/**
+ * What a verb needs, and what it leads to. `create` is in the guide. `activate` follows
+ * `activable_states` of 2.1, `recreate` the check `is_copied` of 1.5, `restore` and `terminate`
+ * `sync_restore` of 2.1. These say when OpenSVC sends a verb, not what else the array accepts.
+ */
 const verbs: Readonly<Record<string, readonly [readonly string[], string]>> = {
+  create: [[''], words.includes('-precopy') ? 'PreCopy' : 'Created'],
   activate: [['Created', 'Recreated', 'PreCopy'], 'ActivateInProg'],
   recreate: [['Copied'], words.includes('-precopy') ? 'PreCopy' : 'Recreated'],
   restore: [['Copied'], 'RestInProg'],
@@ -114,6 +140,10 @@ const verbs: Readonly<Record<string, readonly [readonly string[], string]>> = {
   terminate: [words.includes('-restored') ? ['Restored'] : ['Copied'], 'Copied'],
 };
 
+/**
+ * The file of `-f` has a pair in each line (`write_pair_file` of 2.1). A success is told on stderr,
+ * as in the log of the guide, but in fewer words.
+ */
 function change(): void {
   const verb = Object.keys(verbs).find((one) => words.includes(one)) ?? '';
   const [from, to] = verbs[verb] ?? fail(`unknown action in ${words.join(' ')}`);
@@ -139,9 +169,10 @@ function change(): void {
 }
 
 if (box.fault !== undefined) fail(box.fault);
-if (!words.includes('-g') && after('-sid') !== box.symid)
+if (program !== 'symdg' && !words.includes('-g') && after('-sid') !== box.symid)
   fail(`The Symmetrix ${after('-sid')} is not known`);
 if (program === 'symdev') list();
+else if (program === 'symdg' || words.includes('add')) makeGroup();
 else if (program === 'symld') listGroup();
 else change();
 writeState(stateFile, box);

@@ -37,6 +37,10 @@ const stateOf = (name: string): string =>
 const print = (body: string): void =>
   console.log(`<?xml version="1.0" standalone="yes" ?>\n<SymCLI_ML><DG>${body}</DG></SymCLI_ML>`);
 
+/**
+ * The device follows `opensvc/tests/resource/sync/symsrdf/fixtures/list_pd_1.symdg.xml` of OpenSVC
+ * 2.1. The type is where `get_dg_rdf_type` of its driver `sync/symsrdfs/__init__.py` reads it.
+ */
 function list(): void {
   const about = `<DG_Info><name>DG1</name><type>RDF${isFirst ? 1 : 2}</type></DG_Info>`;
   const port = '<Front_End><Port><pd_name>/dev/sdq</pd_name></Port></Front_End>';
@@ -54,7 +58,11 @@ function query(): void {
   print(`<RDF_Pair>${about}${own}${theirs}</RDF_Pair>`);
 }
 
-/** From which states, to which, and who can write then. */
+/**
+ * From which states, to which, and who can write then. The words are those of OpenSVC's driver. Its
+ * `start` shows that a partitioned R2 can fail over, and that R1 is write-protected when failed
+ * over. No source was found for the other transitions, nor for the texts and exit codes.
+ */
 const operations: Readonly<
   Record<string, readonly [readonly string[], string, readonly string[]]>
 > = {

@@ -13,6 +13,7 @@ const programs = ['vgs', 'vgchange', 'pvscan'];
 interface Group {
   readonly tags: readonly string[];
   readonly volumes: readonly string[];
+  readonly diskOn?: Readonly<Record<string, string>>;
   readonly hidden?: boolean;
   readonly busyOn?: Readonly<Record<string, readonly string[]>>;
 }

@@ -190,12 +190,6 @@ export class Sites {
     });
   }
 
-  /** The tree, without what our own page has below it. */
-  async tree(name: string): Promise<string> {
-    const {stdout} = await this.run(name, 'print', 'status');
-    return stdout.split('\n\n')[0]!;
-  }
-
   /** Where it was started so far, as the copy that is mounted there has it. */
   async started(name: string): Promise<string> {
     const text = await this.pair.node(name).must(['cat', `${mountPoint}/log`]);

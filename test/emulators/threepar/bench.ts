@@ -50,6 +50,8 @@ export function within(spot: Spot | undefined, argv: Argv): Argv {
 
 export interface DoorFacts {
   readonly user?: string;
+  /** The user logs in under its own name, and may have a DSA key. Only root can do this. */
+  readonly isAccount?: boolean;
   readonly at?: Spot;
 }
 
@@ -132,8 +134,17 @@ export class Bench {
     return {name, type: 'hp3par', access, questionMs: 10_000, place};
   }
 
+  /** The same program, with a list of accounts that only it sees. */
+  #withAccount(user: string, argv: Argv): Argv {
+    const passwd = join(this.directory, 'passwd');
+    writeFileSync(passwd, `${readFileSync('/etc/passwd', 'utf8')}${user}:x:0:0::/:/bin/sh\n`);
+    const script = 'mount --bind "$0" /etc/passwd && exec "$@"';
+    return ['unshare', '--mount', 'sh', '-c', script, passwd, ...argv];
+  }
+
   /** A real sshd whose only command is that of the array; on the loopback, unless told else. */
-  async open(name: string, {user = 'understudy', at}: DoorFacts = {}): Promise<Door> {
+  async open(name: string, facts: DoorFacts = {}): Promise<Door> {
+    const {user = 'understudy', isAccount = false, at} = facts;
     const hostFile = join(this.directory, `host-${name}`);
     for (const path of [hostFile, this.keyFile]) {
       if (existsSync(path)) continue;
@@ -154,12 +165,14 @@ export class Bench {
       'PasswordAuthentication no',
       'KbdInteractiveAuthentication no',
       'PermitRootLogin yes',
+      ...(isAccount ? ['PubkeyAcceptedAlgorithms +ssh-dss'] : []),
       // Else a bash that an sshd has started reads the .bashrc of whoever runs the tests.
       'SetEnv SHLVL=2',
       `ForceCommand ${this.#command} ssh ${name} ${user}`,
     ];
     writeFileSync(config, `${lines.join('\n')}\n`);
-    const [file, ...words] = within(at, [sshd, '-D', '-e', '-f', config]);
+    const argv = [sshd, '-D', '-e', '-f', config] as const;
+    const [file, ...words] = within(at, isAccount ? this.#withAccount(user, argv) : argv);
     const daemon = spawn(file, words, {stdio: ['ignore', 'ignore', 'pipe']});
     const ended = new Promise<void>((resolve) => {
       daemon.once('exit', () => resolve());

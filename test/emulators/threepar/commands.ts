@@ -1,9 +1,12 @@
 /**
  * The command line of an array: what it does, what it prints, and what it refuses.
- * The commands follow `drivers/resdiskhp3par/main.go` of OpenSVC 3. The roles after failover,
- * recover and restore follow the table of disaster recovery in HP's CIM API reference for 3.1.2.
- * `hpe3parclient/client.py` of python-3parclient knows a failsafe state. Not confirmed: its
- * spelling `Failsafe`, `-waittask` after recover and restore, and the texts of all errors.
+ * No source of the array is public. "2.1" is `opensvc/drivers/resource/sync/hp3par/__init__.py` of
+ * OpenSVC, "3" its `drivers/resdiskhp3par/main.go`, "the guide" its page on 3PAR, and "the table"
+ * is table 110 of HP's CIM API reference for 3.1.2 (QL226-97015). A refusal follows a check that a
+ * driver makes before the command; that the array itself refuses is assumed.
+ * `hpe3parclient/client.py` of python-3parclient knows a failsafe state. Without any source: its
+ * spelling `Failsafe`, `-waittask` after recover and restore, the output of failover, recover and
+ * restore, the refusal of a busy group, and the texts and exit codes of all errors.
  */
 
 import {groupTable, linkTable, systemTable, userTable} from './print.ts';
@@ -55,6 +58,7 @@ export function answerOf(state: State, asked: Asked): Answer {
   return change(state, asked, words);
 }
 
+/** The guide asks for the role `super`. */
 function change(state: State, asked: Asked, words: readonly string[]): Answer {
   const [program = ''] = words;
   const verbs = ['stoprcopygroup', 'startrcopygroup', 'setrcopygroup', 'syncrcopy'];
@@ -82,6 +86,7 @@ interface Order {
   readonly nowMs: number;
 }
 
+/** `stoprcopygroup` of 2.1 sends it to the primary, and only if the group is not stopped. */
 function stop({state, group, name, words}: Order): Answer {
   if (!words.includes('-f')) return refused('Error: stoprcopygroup asks for a confirmation');
   if (group.current !== 'primary') return refused(`Error: group ${name} is not primary`);
@@ -92,6 +97,7 @@ function stop({state, group, name, words}: Order): Answer {
   return printed('');
 }
 
+/** `startrcopygroup` of 2.1 needs a primary that is not started. The rest has no source. */
 function start({state, group, name, nowMs}: Order): Answer {
   if (group.current !== 'primary') return refused(`Error: group ${name} is not primary`);
   if (group.status === 'Started') return refused(`Error: group ${name} is already started`);
@@ -106,6 +112,7 @@ function start({state, group, name, nowMs}: Order): Answer {
   return printed('');
 }
 
+/** `syncrcopygroup` of 2.1 needs a primary. The output is in the log of the guide. */
 function sync({state, group, name, words, nowMs}: Order): Answer {
   if (group.current !== 'primary') return refused(`Error: group ${name} is not primary`);
   if (group.status !== 'Started') return refused(`Error: group ${name} is not started`);
@@ -124,6 +131,7 @@ function setGroup(order: Order): Answer {
   return refused(`Error: setrcopygroup does not know ${words[1]}`);
 }
 
+/** `failover` of 3 needs a failed target and a stopped group. The table has `Primary-Rev`. */
 function failover(order: Order): Answer {
   const {state, group, name} = order;
   if (group.current === 'primary') return refused(`Error: group ${name} is ${roleOf(group)}`);
@@ -134,7 +142,7 @@ function failover(order: Order): Answer {
   return begin(order, (task) => `failover started with tasks: ${task}`);
 }
 
-/** The promoted side sends to the one that was left, which follows against its nature. */
+/** As in the table: the promoted side sends to the former primary, which is `Secondary-Rev`. */
 function recover({state, group, name, nowMs}: Order): Answer {
   if (roleOf(group) !== 'Primary-Rev') return refused(`Error: group ${name} is ${roleOf(group)}`);
   const partner = partnerOf(state, group);
@@ -146,6 +154,7 @@ function recover({state, group, name, nowMs}: Order): Answer {
   return printed(`setrcopygroup for recover ${name} recover done\n`);
 }
 
+/** As in the table: both sides have their first roles again. */
 function restore({state, group, name}: Order): Answer {
   const partner = partnerOf(state, group);
   if (roleOf(group) !== 'Primary-Rev' || group.status !== 'Started' || partner === null) {
@@ -155,6 +164,10 @@ function restore({state, group, name}: Order): Answer {
   return printed(`setrcopygroup for restore ${name} restore done\n`);
 }
 
+/**
+ * `start_joined` of 2.1 stops the group first. `-stopgroups -local -current` are in its
+ * `setrcopygroup_revert`. The output is in the log of the guide.
+ */
 function reverse(order: Order): Answer {
   const {state, group, name, words} = order;
   const isLocal = words.includes('-local');
@@ -175,6 +188,7 @@ function reverse(order: Order): Answer {
   );
 }
 
+/** `rsyncGroupRemote` of 3 promotes no such volume. */
 function neverCopied({volumes}: Group): string | null {
   const found = volumes.find(({status}) => status === 'New' || status === 'NotSynced');
   return found === undefined ? null : `Error: volume ${found.name} has not been synchronized`;

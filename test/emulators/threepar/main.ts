@@ -4,7 +4,9 @@
  *   main.ts STATE cli -sys ARRAY [-pwf FILE] WORDS   as the array's own client does
  *   main.ts STATE ssh ARRAY USER                     as the forced command of an sshd
  *
- * A task goes on when the connection breaks, as on an array.
+ * `-sys`, `TPDPWFILE`, the prompt in an answer and the text of too many connections follow
+ * `cli_cmd`, `reformat` and `_rcmd` in `opensvc/drivers/array/hp3par.py` of OpenSVC 2.1. That a
+ * task goes on when the connection breaks is assumed.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';

@@ -1,4 +1,7 @@
-/** The tables of an array, with commas or for people. */
+/**
+ * The tables of an array, with commas or for people. The samples and columns that are named here
+ * are in OpenSVC 2.1. No source was found for the layout without commas.
+ */
 
 import {roleOf, type ArrayState, type Group, type State} from './state.ts';
 
@@ -20,6 +23,7 @@ function optionsOf({options, volumes}: Group): string {
   return [...last.map((ms) => `Last-Sync ${timeText(ms)} `), ...options].join(', ');
 }
 
+/** Follows the sample in `showrcopy` of `opensvc/drivers/array/hp3par.py`. */
 export function groupTable(
   state: State,
   array: ArrayState,
@@ -68,13 +72,14 @@ function groupLines(
   return [`${fields.join('   ')}   ${optionsOf(group)}`, heading, ...human];
 }
 
-/** Only and a copy that is running says how far it is. */
+/** A running copy says how far it is. test/conformance/arrays.test.ts has the source. */
 function statusOf({syncSinceMs, syncedAtMs}: Group, status: string, nowMs: number): string {
   if (status !== 'Syncing' || syncSinceMs === null || syncedAtMs === null) return status;
   const share = (nowMs - syncSinceMs) / Math.max(1, syncedAtMs - syncSinceMs);
   return `Syncing (${Math.floor(Math.min(0.99, share) * 100)}%)`;
 }
 
+/** `Backup` is in HP's CIM API reference (QL226-96591), under Synchronous Long Distance. */
 function secondLines(name: string, group: Group): readonly string[] {
   const {target, status, mode} = group.second!;
   const copied = status === 'Backup' ? 'NotSynced' : 'Synced';
@@ -91,6 +96,9 @@ function table(
   return all.map((row) => `${row.join(form.commas ? ',' : '  ')}\n`).join('');
 }
 
+/**
+ * Follows the sample in `showrcopy_links` of `opensvc/drivers/resource/sync/hp3par/__init__.py`.
+ */
 export function linkTable(state: State, array: ArrayState, form: Form): string {
   const targets = [...new Set(Object.values(array.groups).map(({target}) => target))];
   const word = state.links === 'up' ? 'Up' : 'Down';
@@ -102,6 +110,7 @@ export function linkTable(state: State, array: ArrayState, form: Form): string {
   return table(['Target', 'Node', 'Address', 'Status', 'Options'], [...rows, ...inbound], form);
 }
 
+/** The columns of `get_showsys` in `opensvc/drivers/array/hp3par.py`. */
 export function systemTable(name: string, array: ArrayState, form: Form): string {
   const heading = ['ID', 'Name', 'Model', 'Serial', 'Nodes', 'Master'];
   const rest = ['TotalCap', 'AllocCap', 'FreeCap', 'FailedCap'];
@@ -109,6 +118,7 @@ export function systemTable(name: string, array: ArrayState, form: Form): string
   return table([...heading, ...rest], [row], form);
 }
 
+/** No source was found for these columns. */
 export function userTable(array: ArrayState, form: Form): string {
   const rows = Object.entries(array.users).map(([user, role]) => [user, 'all', role, 'N']);
   return table(['Username', 'Domain', 'Role', 'Default'], rows, form);

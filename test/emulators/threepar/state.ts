@@ -144,7 +144,10 @@ export function roleOf({natural, current}: Group): string {
   return natural === current ? word : `${word}-Rev`;
 }
 
-/** Cuts or mends the links; a cut stops what is started on both sides. */
+/**
+ * Cuts or mends the links. A cut stops what is started, as in table 110 of HP's CIM API reference
+ * (QL226-97015). `auto_recover` is not emulated.
+ */
 export function setLinks(state: State, links: State['links']): void {
   state.links = links;
   if (links === 'up') return;
@@ -153,7 +156,7 @@ export function setLinks(state: State, links: State['links']): void {
   }
 }
 
-/** What was not complete is stale, what was keeps its time. */
+/** The words are in table 106 of QL226-96591. That an interrupted copy is stale is assumed. */
 export function stopSide(group: Group): void {
   if (group.status === 'Stopped') return;
   group.status = 'Stopped';
@@ -209,7 +212,10 @@ function send(state: State, group: Group): void {
 
 const opposite = (part: Part): Part => (part === 'primary' ? 'secondary' : 'primary');
 
-/** The end of a task that changes roles. */
+/**
+ * The end of a task that changes roles. `Primary-Rev` after a failover is in table 110. What
+ * `-local` and `-current` do is inferred from their use in OpenSVC's drivers.
+ */
 function turn(state: State, group: Group, words: readonly string[]): void {
   if (words.includes('failover')) {
     group.current = 'primary';

@@ -1,0 +1,50 @@
+/** A person who reads a command on the screen, and types it. */
+
+import type {CommandResult} from '../../cluster/harness/command.ts';
+import type {ClusterNode} from '../../cluster/harness/node.ts';
+import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {askStatus} from '../../cluster/kit/status.ts';
+
+export const type = (node: ClusterNode, line: string, input = ''): Promise<CommandResult> =>
+  node.exec(['sh', '-c', `PATH=/run/bin:$PATH; ${line}`], {deadlineMs: 180_000, input});
+
+/** Both streams, without the line breaks inside a hint. */
+export const screenOf = ({stdout, stderr}: CommandResult): string =>
+  `${stdout}${stderr}`.replaceAll(/\n {4}(?=\S)/g, ' ');
+
+/** Types a line that must succeed, and returns the screen. */
+export async function done(node: ClusterNode, line: string, input = ''): Promise<string> {
+  const result = await type(node, line, input);
+  if (result.code === 0) return screenOf(result);
+  throw new Error(`${node.name}: ${line}: exit ${result.code}: ${screenOf(result)}`);
+}
+
+/** What the screen has of that form. It fails if there is nothing. */
+export function readAll(screen: string, form: RegExp): readonly string[] {
+  const found = [...screen.matchAll(new RegExp(form, 'g'))].map(([text]) => text);
+  if (found.length === 0) throw new Error(`the screen lacks ${form.source}:\n${screen}`);
+  return [...new Set(found)];
+}
+
+export const read = (screen: string, form: RegExp): string => readAll(screen, form)[0]!;
+
+export async function write(node: ClusterNode, path: string, text: string): Promise<void> {
+  const mode = text.startsWith('#!') ? 755 : 644;
+  await done(node, `mkdir -p "$(dirname ${path})" && cat >${path} && chmod ${mode} ${path}`, text);
+}
+
+/** Waits until `asked` shows the service in these states, by node. */
+export async function untilStates(
+  asked: ClusterNode,
+  service: string,
+  states: Readonly<Record<string, string>>,
+): Promise<void> {
+  await waitFor(`${asked.name} shows ${JSON.stringify(states)}`, async () => {
+    const status = await askStatus(asked);
+    for (const [node, state] of Object.entries(states)) {
+      const seen = status.stateOf(service, node);
+      if (seen !== state) throw new Error(`it is ${seen} on ${node}`);
+    }
+    return true;
+  });
+}
