@@ -45,14 +45,11 @@ async function restartDaemon(machine: Machine): Promise<void> {
     service ha start`);
 }
 
-/** The recipe with a lease in etcd instead of its fence devices. */
-const withLease =
-  (...sections: readonly string[]) =>
-  (text: string): string =>
-    text.replace(
-      /\[fence#node1\][^]*?(?=END)/,
-      [...arbitratorSection('10s'), ...sections, ''].join('\n'),
-    );
+/** Puts these lines in the place of the recipe's fence devices. */
+const withoutFences = (text: string, lines: readonly string[]): string =>
+  text.replace(/\[fence#node1\][^]*?(?=END)/, `${lines.join('\n')}\n`);
+
+const alias = '[ip#2]\nipname = 10.50.0.101\nipdev = em0\nnetmask = 32\n';
 
 /** They are on a network of their own, which keeps working. */
 const toControllers = `${ipProgram} route add 10.50.0.200/29 via 10.50.2.250`;
@@ -63,7 +60,8 @@ freebsdTest(
   async (machines, cluster) => {
     const router = ['addr', 'add', '10.50.2.250/24', 'dev', 'br2'];
     await must(['ip', '-n', cluster.network.namespaceOf('sw'), ...router]);
-    const {active, standby} = await setUpRecipe(machines);
+    const withAlias = (text: string): string => text.replace('[disk#1]', `${alias}\n[disk#1]`);
+    const {active, standby} = await setUpRecipe(machines, withAlias);
     const client = await writingClient(cluster);
     await Promise.all([0, 1].map((link) => cluster.network.cut(active.name, link)));
 
@@ -71,6 +69,7 @@ freebsdTest(
     await until(standby, 'cache', 'STARTED');
     expect(cluster.bmc(standby.name).orders()).toEqual([]);
     expect(await proofOn(standby)).toBe('P4');
+    expect(await standby.type('ifconfig em0')).toContain('10.50.0.101');
     await client.served();
   },
 );
@@ -140,7 +139,10 @@ freebsdTest('the daemon is restarted, doubled and stopped', {}, async (machines)
 
 /** Without a watchdog only this class has a lease. */
 const exclusive = (text: string): string =>
-  withLease()(text).replace('[DEFAULT]\n', '[DEFAULT]\nclass = exclusive\n');
+  withoutFences(text, arbitratorSection('10s')).replace(
+    '[DEFAULT]\n',
+    '[DEFAULT]\nclass = exclusive\n',
+  );
 
 // RB_NOSYNC is 4.
 for (const [reset, boot] of [
@@ -173,10 +175,11 @@ for (const [reset, boot] of [
 
 freebsdTest(
   '/dev/fido resets a node that stands still, and the other one takes over on that proof',
-  {watchdog: 'amdsbwd'},
+  {watchdog: 'amdsbwd', shared: {'/dev/da0': 8}},
   async (machines, cluster) => {
-    await EtcdMembers.start(cluster);
-    const change = withLease('[watchdog]', 'mode = required', 'timeout = 10s');
+    const lease = ['[hb#3]', 'type = disk', 'device = /dev/da0'];
+    const change = (text: string): string =>
+      withoutFences(text, [...lease, '[watchdog]', 'mode = required', 'timeout = 10s']);
     const {active, standby} = await setUpRecipe(machines, change);
     const client = await writingClient(cluster);
     const {watchdog} = await askView(active.node);

@@ -5,6 +5,7 @@
 
 import {spawn} from 'node:child_process';
 import {createSocket} from 'node:dgram';
+import {existsSync} from 'node:fs';
 import {createServer} from 'node:net';
 import {createInterface} from 'node:readline';
 import type {State} from '../carp/segment.ts';
@@ -60,9 +61,10 @@ function inet(address: string, prefix: number): string {
   return `\tinet ${address} netmask 0x${mask}`;
 }
 
-/** sbin/ifconfig/carp.c: carp_status() */
-function carp({vhid, member: {state, advbase, advskew}}: Group): string {
-  return `\tcarp: ${state} vhid ${vhid} advbase ${advbase} advskew ${advskew}`;
+/** sbin/ifconfig/carp.c: carp_status(). The second line is there since FreeBSD 14. */
+function carp({isOld, vhid, member: {state, advbase, advskew}}: Group): string {
+  const peers = isOld ? '' : '\n\t      peer 224.0.0.18 peer6 ff02::12';
+  return `\tcarp: ${state} vhid ${vhid} advbase ${advbase} advskew ${advskew}${peers}`;
 }
 
 /** sbin/ifconfig/ifconfig.c: status(), and ifmedia.c for the last line. */
@@ -120,6 +122,10 @@ function setGroup(device: string, orders: ReadonlyMap<string, string>): void {
   const group = known ?? new Group(device, {socket, changed});
   const state = orders.get('state')?.toUpperCase() as State | undefined;
   if (group.isOld && state !== undefined) throw new Error('state: bad value');
+  // sys/netinet/in.c: in_aifaddr_ioctl()
+  if (!group.isOld && !existsSync('/run/kernel/carp.ko')) {
+    throw new Error('ioctl (SIOCAIFADDR): Protocol not supported');
+  }
   if (known === undefined) groups.push(group);
   if (orders.has('vhid')) group.vhid = vhid;
   group.pass = orders.get('pass') ?? group.pass;

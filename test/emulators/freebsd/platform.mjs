@@ -18,11 +18,12 @@ const node = '/usr/local/bin/node';
 const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 /** FreeBSD or its packages have these programs too. Debian's play their part. */
 const common = new Set(
-  `sh bash cat env id kill sleep true false test uname hostname date ps pgrep nice renice ping ssh
+  `sh bash cat env id kill sleep true false test uname hostname date ps pgrep nice renice ssh
   ssh-keygen logger su umount zfs zpool ipmitool redis-cli redis-server rsync`.split(/\s+/),
 );
 
-const {existsSync, openSync, readSync, writeSync, closeSync} = fs;
+const {existsSync, openSync, readSync, writeSync, closeSync, statSync} = fs;
+const quiet = {throwIfNoEntry: false};
 const noted = new Set();
 
 function note(what) {
@@ -87,6 +88,12 @@ for (const call of [...reads, 'appendFile', 'mkdir', 'open', 'statfs', 'writeFil
   coverFiles(call);
 }
 fs.existsSync = (path) => placeOf(String(path)) !== null && existsSync(path);
+// sys/geom/geom_dev.c: nothing that is read from a disk comes from a cache.
+const {openSync: openCovered} = fs;
+fs.openSync = (path, flags, ...rest) => {
+  const isDisk = typeof flags === 'number' && statSync(path, quiet)?.isBlockDevice();
+  return openCovered(path, isDisk ? flags | fs.constants.O_DIRECT : flags, ...rest);
+};
 const {fstatSync} = fs;
 fs.fstatSync = (...words) => disguise(fstatSync(...words), '');
 const {open} = fs.promises;
