@@ -326,8 +326,7 @@ async function readFacts(
   lost: readonly string[],
   {deadlineMs, coming = asItIs, ...wanted}: FactOptions,
 ): Promise<HostFacts> {
-  // What a resource needs depends on the system.
-  const paths = await inSlices(namedPathSteps({...files, facts: {...files.facts, platform}}));
+  const paths = await inSlices(namedPathSteps(files));
   const locate = (path: string): string => coming.locate(path);
   const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax, locate});
   // Do not query the agents if another user can change the configuration: that user could make us
