@@ -16,7 +16,7 @@ function reboot(howto) {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
-/** sys/dev/watchdog/watchdog.c: wd_ioctl(). The soft timer is off by default, and stays off here. */
+/** sys/dev/watchdog/watchdog.c: wd_ioctl(). The soft timer is off, as by default. */
 function ioctl(fd, request, data) {
   if (fstatSync(fd).ino !== statSync('/dev/fido').ino) return -1;
   const value = data.readUInt32LE();
