@@ -47,9 +47,9 @@ function named({path, text}: TextFile): readonly string[] {
   );
 }
 
-/** A driver for what only one system has may import from that system's folder. */
+/** A driver for what only one system has, its check and its self-test may use that folder. */
 function imported({path, text}: TextFile): readonly string[] {
-  if (path.startsWith('src/drivers/')) return [];
+  if (/^src\/(?:drivers|config\/io|selftest)\//.test(path)) return [];
   return importsOf(text)
     .filter(({specifier}) => /\/os\/(?:linux|freebsd|illumos)\//.test(specifier))
     .map(({specifier, line}) => `${path}:${line}: ask the port instead of ${specifier}`);
