@@ -182,7 +182,7 @@ function registryOf(
     'fs.origin': createOriginDriver(host),
     'fs.subvolume': createSubvolumeOriginDriver(host),
     'fs.handover': createHandOverDriver(host),
-    'share.nfs': (system.storage.hasMountd ? createMountdDriver : createNfsShareDriver)(host),
+    'share.nfs': (system.storage.mountd ? createMountdDriver : createNfsShareDriver)(host),
     'share.iscsi': createIscsiShareDriver(host),
     'container.lxc': createLxcDriver(host),
     'container.image': createImageDriver(host),

@@ -9,8 +9,8 @@ import {servers} from '../drivers/share/servers.ts';
 import {statusCommand} from '../drivers/zfs/look-pool.ts';
 import {parsePoolDisks, poolDisksCommand} from '../drivers/zfs/pool-disks.ts';
 import {parseStatus, saysAbsent} from '../drivers/zfs/pool-text.ts';
-import {isExportedByKernel, listCommand, parseExportList} from '../os/freebsd/mountd.ts';
 import type {SystemName} from '../os/port.ts';
+import {systemOf} from '../os/system.ts';
 import {treeCommand, treeReader} from '../zfs/read-tree.ts';
 import {ask, output, verdict, type Trial, type Verdict} from './trial.ts';
 
@@ -96,13 +96,15 @@ const nfs: Trial = {
   name: 'showmount',
   expected: 'the exports of mountd, each on a file system that mount calls "NFS exported"',
   async attempt() {
-    const {code, stdout, stderr} = await ask(listCommand);
+    const mountd = systemOf('freebsd').storage.mountd!;
+    const {code, stdout, stderr} = await ask(mountd.listCommand);
     if (code === 1 && stderr.includes('RPC: ')) return ['not-tried', 'mountd does not run'];
-    const list = code === 0 ? parseExportList(stdout) : null;
+    const list = code === 0 ? mountd.parseExportList(stdout) : null;
     if (list === null) return verdict(false, 'the list is not understood');
     const mounts = await output(['mount']);
-    if (isExportedByKernel(mounts, '/') === null) return verdict(false, 'mount does not list /');
-    const odd = [...list.keys()].find((path) => isExportedByKernel(mounts, path) !== true);
+    if (mountd.isExportedByKernel(mounts, '/') === null)
+      return verdict(false, 'mount does not list /');
+    const odd = [...list.keys()].find((path) => mountd.isExportedByKernel(mounts, path) !== true);
     return verdict(odd === undefined, odd === undefined ? `${list.size} exports` : `not ${odd}`);
   },
 };

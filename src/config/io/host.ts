@@ -80,6 +80,10 @@ async function isCachedShare(path: string): Promise<boolean> {
   return typeof mounts !== 'string' && mountAround(mounts, real)?.fsType === 'nfs';
 }
 
+export async function mountdFact(): Promise<HostFacts['mountd']> {
+  return system.storage.mountd?.obstacle(query);
+}
+
 /** Inspects the watchdog without opening it, because opening would arm it. */
 export async function watchdogFact(path: string): Promise<HostFacts['watchdog']> {
   const {watchdog} = system;

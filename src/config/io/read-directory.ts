@@ -22,11 +22,17 @@ import {isMissing, mapBounded, readBounded, reasonOf, within} from './bounded.ts
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from './drbd-facts.ts';
 import {fenceProgramFact, modeOf} from './fence-facts.ts';
-import {credentialFact, deviceFact, scriptFact, secretFact, watchdogFact} from './host.ts';
+import {
+  credentialFact,
+  deviceFact,
+  mountdFact,
+  scriptFact,
+  secretFact,
+  watchdogFact,
+} from './host.ts';
 import {folderSum} from './folder-sum.ts';
 import {inSlices} from './in-slices.ts';
 import {launchFacts} from './launch-facts.ts';
-import {mountdFact} from './mountd-fact.ts';
 import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';

@@ -1,7 +1,7 @@
 /** The NFS server of FreeBSD. mountd(8) reads exports files, and hands them to the kernel. */
 
 import {readFile} from 'node:fs/promises';
-import {isWithin, type Query} from '../parts/storage.ts';
+import {isWithin, type Mountd, type Query} from '../parts/storage.ts';
 
 /**
  * Each boot removes it (libexec/rc/rc.d/cleanvar). A line that survived a crash would export the
@@ -85,3 +85,22 @@ export function isExportedByKernel(text: string, path: string): boolean | null {
     .toSorted((one, other) => one.point.length - other.point.length);
   return around.at(-1)?.flags.split(', ').includes('NFS exported') ?? null;
 }
+
+export const mountd: Mountd = {
+  async obstacle(query) {
+    const daemons = await readDaemons(query);
+    // Only root can read the pid of mountd.
+    if (typeof daemons === 'string') return undefined;
+    if (daemons.fault !== null) {
+      const note = 'With zfs_enable leave out /etc/exports in the flags. Remove nfsv4_server_only.';
+      return {fault: daemons.fault, hint: `Type: ${mountdRemedy}. ${note}`};
+    }
+    const {fault} = await query(listCommand);
+    if (fault === '') return undefined;
+    const hint = 'Type: service rpcbind onerestart; service mountd restart';
+    return {fault: `showmount gets no answer from mountd: ${fault}`, hint};
+  },
+  listCommand,
+  parseExportList,
+  isExportedByKernel,
+};

@@ -3,6 +3,7 @@
 import {hostIdOf} from '../../kernel/host-id.ts';
 import {targetPrograms} from '../../kernel/target-programs.ts';
 import type {Holder, Mount, Query, Storage} from '../parts/storage.ts';
+import {mountd} from './mountd.ts';
 
 /**
  * Maps the special values in the FD column of fstat(1) to the kind of use. For example, `wd` means
@@ -46,7 +47,7 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['nfsv4'] : [],
   }),
   mountHelper: () => null,
-  hasMountd: true,
+  mountd,
   keepsUnmounted: false,
   iscsiServers: targetPrograms('freebsd'),
   async hostId(_, query) {

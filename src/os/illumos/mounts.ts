@@ -35,7 +35,7 @@ export const storage: Storage = {
     options: fsType === 'nfs4' ? ['vers=4'] : [],
   }),
   mountHelper: () => null,
-  hasMountd: false,
+  mountd: null,
   keepsUnmounted: false,
   iscsiServers: targetPrograms('sunos'),
   async hostId(_, query) {

@@ -23,7 +23,7 @@ export const storage: Storage = {
   checkPassed,
   mountType: (fsType) => ({words: fsType === 'bind' ? ['--bind'] : ['-t', fsType], options: []}),
   mountHelper: (fsType) => `mount.${fsType}`,
-  hasMountd: false,
+  mountd: null,
   keepsUnmounted: true,
   iscsiServers: targetPrograms('linux'),
   hostId: hostIdOfLinux,

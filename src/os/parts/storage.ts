@@ -33,14 +33,24 @@ export interface Storage {
   mountType(fsType: string): {readonly words: Argv; readonly options: Argv};
   /** The program that mount(8) calls for a network share. Null if it is part of the system. */
   mountHelper(fsType: string): string | null;
-  /** True if NFS exports go through the files of mountd(8), not through exportfs(8). */
-  readonly hasMountd: boolean;
+  /** Null if NFS exports do not go through the files of mountd(8). */
+  readonly mountd: Mountd | null;
   /** True if a file system can stay in use after its unmount: in a container, or lazily. */
   readonly keepsUnmounted: boolean;
   /** In the order in which they are looked for. */
   readonly iscsiServers: readonly TargetProgram[];
   /** The host id as ZFS uses it. Tests set `root`, a prefix for paths. */
   hostId(root: string, query: Query): Promise<HostId>;
+}
+
+export interface Mountd {
+  /** Why it would not export for us. Undefined if it would, or if that is not known. */
+  obstacle(query: Query): Promise<{readonly fault: string; readonly hint: string} | undefined>;
+  readonly listCommand: Argv;
+  /** The clients of each folder. Null if the text is no answer to `listCommand`. */
+  parseExportList(text: string): ReadonlyMap<string, readonly string[]> | null;
+  /** `text` comes from mount(8). Null if it has no file system around `path`. */
+  isExportedByKernel(text: string, path: string): boolean | null;
 }
 
 /** A process that prevents an unmount. */
