@@ -23,15 +23,19 @@ export async function makeTarball({work, target, version, date}) {
   const examples = (await readdir(join(root, 'conf'))).filter((name) => name.endsWith('.example'));
   for (const name of examples) await cp(join(root, 'conf', name), join(local, 'etc/ha', name));
   await layShare(tree, {share: '/usr/local/share', zsh: 'zsh/site-functions', version});
-  const file = join(target, `understudy-${version}-freebsd.tar.gz`);
+  return packTree(tree, {file: join(target, `understudy-${version}-freebsd.tar.gz`), date});
+}
+
+/** Packs the files below `tree` into the tarball `file`, and returns its path. */
+export async function packTree(tree, {file, date}) {
   const owner = ['--owner=0', '--group=0', '--numeric-owner', '--sort=name'];
   const time = `--mtime=@${date.getTime() / 1000}`;
   await setModes(tree);
   // Without directories: tar would give /usr/local the mode that it has here.
-  const names = join(work, 'freebsd.files');
+  const names = `${tree}.files`;
   await writeFile(names, filesBelow(tree).join('\n'));
   const what = ['-C', tree, `--files-from=${names}`];
-  const code = await run(['tar', '-czf', file, ...owner, time, ...what]);
+  const code = await run(['tar', '-czf', file, '--format=ustar', ...owner, time, ...what]);
   if (code !== 0) throw new Error('tar failed: its message above says why');
   return file;
 }

@@ -1,4 +1,4 @@
-// `npm run package`: the packages for Linux and FreeBSD, in the folder release/. It needs no root.
+// `npm run package`: the packages for Linux, FreeBSD and illumos, in release/. It needs no root.
 
 import {spawnSync} from 'node:child_process';
 import {mkdirSync, mkdtempSync, readFileSync, rmSync} from 'node:fs';
@@ -7,12 +7,14 @@ import {parseArgs} from 'node:util';
 import {root, say} from '../lib/process.mjs';
 import {makeDeb} from './deb.mjs';
 import {makeTarball} from './freebsd.mjs';
+import {makeIllumosTarball} from './illumos.mjs';
 import {makeRpm} from './rpm.mjs';
 
 const makers = {
   amd64: {tool: 'dpkg-deb', make: (order) => makeDeb({...order, cpu: 'x64'})},
   arm64: {tool: 'dpkg-deb', make: (order) => makeDeb({...order, cpu: 'arm64'})},
   freebsd: {tool: 'tar', make: makeTarball},
+  illumos: {tool: 'tar', make: makeIllumosTarball},
   rpm: {tool: 'rpmbuild', make: makeRpm},
 };
 

@@ -18,6 +18,8 @@ const notNeeded = [
 const strippers = {x64: 'x86_64-linux-gnu-strip', arm64: 'aarch64-linux-gnu-strip'};
 
 function namesFor({os, cpu}) {
+  // koffi has no build for illumos.
+  if (os === 'sunos') return [];
   const native = [`@koromix/koffi-${os}-${cpu}`];
   // Elsewhere the system has a Node for its own C library.
   return ['koffi', ...native, ...(os === 'linux' ? [`node-linux-${cpu}`] : [])];

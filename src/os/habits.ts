@@ -8,8 +8,7 @@ interface Habits {
   readonly folders: {readonly conf: string; readonly state: string; readonly run: string};
   /** Starts the daemon, now and at each boot. */
   readonly enable: string;
-  /** Null where ha ships nothing for the service manager. */
-  readonly start: string | null;
+  readonly start: string;
   /** Kills only the daemon, which the service manager then starts again. Null if it can not. */
   readonly replace: string | null;
   /** Shows the last lines of the system's log. */
@@ -41,10 +40,11 @@ const freebsd: Habits = {
 
 const illumos: Habits = {
   folders: {...linux.folders, run: '/var/run/ha'},
-  enable: 'ha daemon',
-  start: null,
-  replace: null,
-  log: 'tail /var/adm/messages',
+  enable: 'svcadm enable -s ha',
+  // For SMF the service stays online when its daemon has ended.
+  start: 'svcadm enable -s ha && svcadm refresh ha',
+  replace: 'kill -KILL $(head -n 1 /var/run/ha/daemon.pid)',
+  log: 'tail /var/svc/log/site-ha:default.log',
   unixLines: throughCopy,
 };
 

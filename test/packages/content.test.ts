@@ -16,7 +16,7 @@ beforeAll(async () => {
   // Of a careful builder. The packages do not depend on it.
   process.umask(0o077);
   folder = await mkdtemp(join(tmpdir(), 'ha-content-'));
-  for (const kind of ['amd64', 'arm64', 'freebsd'])
+  for (const kind of ['amd64', 'arm64', 'freebsd', 'illumos'])
     await buildKind(folder, {kind, version: '0.3.0'});
 });
 
@@ -125,4 +125,10 @@ test('the tarball for FreeBSD uses the Node of the system', async () => {
   expect(files.join()).toContain('koffi-freebsd-arm64');
   expect(files.filter((path) => path.includes('node-linux'))).toEqual([]);
   expect((await stat(file)).size).toBeLessThan(10e6);
+});
+
+test('the tarball for illumos has a manifest, and nothing that is compiled', async () => {
+  const files = await filesOf('tar', '-tzf', join(folder, 'understudy-0.3.0-illumos.tar.gz'));
+  expect(files).toEqual(expect.arrayContaining(['usr/bin/ha', 'var/svc/manifest/site/ha.xml']));
+  expect(files.filter((path) => path.includes('node_modules'))).toEqual([]);
 });

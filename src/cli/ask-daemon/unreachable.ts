@@ -92,12 +92,11 @@ export function replaceHung({paths, world, error}: Unreachable): readonly string
 }
 
 function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): readonly string[] {
-  const {start} = habitsOf(platform);
-  if (!isInstalled(paths) || start === null) {
+  if (!isInstalled(paths)) {
     const name = paths.nodeName === null ? '' : ` --nodename ${paths.nodeName}`;
     return [`ha daemon --run ${paths.run} --state ${paths.state} --conf ${paths.conf}${name}`];
   }
-  return [start];
+  return [habitsOf(platform).start];
 }
 
 function firstStep({conf}: Paths): string {

@@ -11,4 +11,10 @@ export const lacks: readonly Lack[] = [
     hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
   },
   {types: ['ip.carp'], reason: 'it has no CARP', hint: 'Use a plain [ip#N] section.'},
+  {types: ['disk.hast'], reason: 'it has no HAST', hint: 'Copy a ZFS dataset with [sync#N].'},
+  {
+    types: ['app.rc'],
+    reason: 'it has no rc.d',
+    hint: 'Use an [app#N] section that calls "svcadm enable -st" and "svcadm disable -st".',
+  },
 ];

@@ -4,5 +4,6 @@ import type {Zfs} from '../parts/zfs.ts';
 
 export const zfs: Zfs = {
   poolStates: '/proc/spl/kstat/zfs',
+  volumes: '/dev/zvol',
   newHostId: 'rm -f /etc/hostid; zgenhostid',
 };

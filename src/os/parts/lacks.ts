@@ -4,7 +4,7 @@ import type {Lack} from '../../kernel/lack.ts';
 
 export const onlyOnLinux: readonly Lack[] = [
   {
-    types: ['disk.md', 'disk.vg', 'disk.lv', 'disk.loop', 'disk.crypt', 'disk.drbd', 'sync.btrfs'],
+    types: ['disk.md', 'disk.vg', 'disk.lv', 'disk.loop', 'disk.crypt', 'disk.drbd', 'task.btrfs'],
     reason: 'only Linux has this kind of storage',
     hint: 'Use a ZFS pool, or UFS on a disk.',
   },

@@ -6,6 +6,8 @@ export interface Zfs {
    * `zpool status` tells.
    */
   readonly poolStates: string | null;
+  /** The folder with the devices of the volumes. */
+  readonly volumes: string;
   /** What an operator types to give this host a new host id. */
   readonly newHostId: string;
 }

@@ -11,6 +11,7 @@ import {chooseSnapshot} from '../../../zfs/choose-snapshot.ts';
 import type {Point, Tree} from '../../../zfs/types.ts';
 import {commandLine} from '../../../kernel/shell-word.ts';
 import type {TrialOrder} from '../../../kernel/trial.ts';
+import {system} from '../../../os/system.ts';
 import {withRest} from '../../call.ts';
 import {refused, type Untimed} from '../../outcome.ts';
 import {foreseeLuns, hideLuns, showLuns} from '../../share/trial-luns.ts';
@@ -144,7 +145,7 @@ async function begin(
       await end(job, {root, trial, origin});
       return {kind: 'failed', detail: fault};
     }
-    shown.push(isVolume ? `/dev/zvol/${trial}${path}` : `${trialFolder(job)}${path}`);
+    shown.push(isVolume ? `${system.zfs.volumes}/${trial}${path}` : `${trialFolder(job)}${path}`);
   }
   const luns = await showLuns(lunsAt(job, {root, trial}));
   if (typeof luns === 'string') {
