@@ -120,6 +120,23 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     );
   });
 
+  test('does not go into an original that was used later', async () => {
+    await rig.copy();
+    Object.assign(rig.source(), {data: 'lost'}).properties['ha:run'] = '1';
+    delete rig.target().properties['ha:copy'];
+    Object.assign(rig.target().properties, {'ha:run': '2', 'readonly': 'off'});
+    expect(await rig.copy()).toMatchObject({kind: 'failed', detail: naming('ha dr failback')});
+    expect(rig.target()).toMatchObject({data: 'one', properties: {readonly: 'off'}});
+  });
+
+  test('by force discards a snapshot that the former sender has held', async () => {
+    await rig.copy();
+    const name = 'dr/site/a@ha.web.sync.1.2026-11-20T22:47:07.123Z';
+    rig.pair.node2.run(['zfs', 'snapshot', name]);
+    rig.pair.node2.run(['zfs', 'hold', 'ha.web.sync.1.to.node1', name]);
+    expect(await rig.copy(zfsCopy, {forced: true})).toMatchObject({kind: 'done'});
+  });
+
   test('leaves a few bookmarks for each receiver', async () => {
     const marks = (): readonly string[] => rig.source().bookmarks.map(({guid}) => guid);
     const guids: string[] = [];

@@ -5,16 +5,17 @@
 
 import {formatDuration} from '../../../kernel/duration.ts';
 import {plural} from '../../../kernel/plural.ts';
-import {markOf, markProperty} from '../../../zfs/copy-names.ts';
+import {holdTag, markOf, markProperty} from '../../../zfs/copy-names.ts';
 import {latestCommon, planCopy, type CopyEnds, type DatasetPlan} from '../../../zfs/plan-copy.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';
 import {refused, timed, type Untimed} from '../../outcome.ts';
 import type {CopyOutcome, DatasetTime} from '../copier.ts';
 import {type Place, nameOf, withConnection} from '../place.ts';
-import {isOld, lookAt, order} from './ask.ts';
+import {isOld, lookAt, order, quietly} from './ask.ts';
 import {formOf, sealedIn, warningsOf, type Route} from './encryption.ts';
 import {copyNameOf, ownOf, type CopyJob} from './job.ts';
 import {holdGoal, keepCommon, keepSnapshots, markCommon} from './keep.ts';
+import {standingOf} from './original-or-copy.ts';
 import {transfer} from './transfer.ts';
 
 type Ends = CopyEnds & {readonly target: Tree | null};
@@ -48,6 +49,8 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
   for (let round = 0; round < roundsMax; round += 1) {
     const ends = await lookAtBoth(job, place);
     if (typeof ends === 'string') return refused(ends);
+    const newer = await newerThere(job, place, ends);
+    if (newer !== null) return refused(newer);
     goal ??= ownOf(job, ends.source.datasets[0]!).at(-1) ?? null;
     if (goal === null)
       return refused(`${ends.src} has no snapshot to send, because no sync has created one yet`);
@@ -82,6 +85,25 @@ async function copyInRounds(job: CopyJob, place: Place): Promise<Outcome> {
     kind: 'failed',
     detail: `the replica is still incomplete after ${roundsMax} transfers: see the service's log`,
   };
+}
+
+/**
+ * A node that returns after a failover may still hold its dataset for the original. Its changes
+ * must not go into the dataset that the service has used since, which would also become read-only.
+ */
+async function newerThere(job: CopyJob, place: Place, ends: Ends): Promise<string | null> {
+  const {src, dst, source, target} = ends;
+  if (job.context.forced === true || target?.datasets[0]!.copyOf !== null) return null;
+  const theirs = await standingOf(job, place, {dataset: dst, tree: target});
+  if (typeof theirs === 'string') return theirs;
+  if (theirs.last === null) return null;
+  const ours = await standingOf(job, null, {dataset: src, tree: source});
+  if (typeof ours === 'string') return ours;
+  if (ours.last === null || ours.last >= theirs.last) return null;
+  return (
+    `the service has used ${dst} there later than ${src} here, so nothing was sent. To overwrite ` +
+    `the data of the node that does not run it, type "ha dr failback ${job.context.service.name}"`
+  );
 }
 
 /** Adds the number of the dataset that is being sent to each progress message, such as `2 of 5`. */
@@ -157,6 +179,14 @@ async function rollBack(
   const target = ends.target?.datasets.find((one) => one.path === path);
   const last = target?.points.find(({kind, guid}) => kind === 'snapshot' && guid === common.guid);
   if (last === undefined) return null;
+  // A former sender has held the snapshots that it was about to send. ZFS would not discard them.
+  const held = ownOf(job, target!).filter(({txg, holdCount}) => txg > last.txg && holdCount > 0);
+  for (const one of held) {
+    for (const node of job.context.service.nodes) {
+      const tag = holdTag(copyNameOf(job), node);
+      await quietly(job, place, ['zfs', 'release', tag, `${ends.dst}${path}@${one.name}`]);
+    }
+  }
   const name = `${ends.dst}${path}@${last.name}`;
   return (await order(job, place, ['zfs', 'rollback', '-r', name])) ?? 'done';
 }
