@@ -5,6 +5,7 @@
  * checks, and answers with its texts and exit codes (OpenZFS 2.1).
  */
 
+import {randomInt} from 'node:crypto';
 import {emptyDataset, Refusal, type Dataset, type Order, type Pools, type Said} from './dataset.ts';
 import {grantsText, isAllowed, readGrant, type Grant} from './rights.ts';
 import {receive, send} from './stream.ts';
@@ -85,7 +86,7 @@ type Verb = (host: OpenZfsHost, order: Order, user: string) => Partial<Said> & {
 const done = {out: ''};
 
 /** No two snapshots of all hosts have the same; of 64 bits, which no number holds. */
-let lastGuid = 17_000_000_000_000_000_000n;
+let lastGuid = 17_000_000_000_000_000_000n + BigInt(randomInt(2 ** 40)) * 100_000n;
 
 const verbs: Readonly<Record<string, Verb>> = {
   list,
@@ -191,7 +192,7 @@ function list(host: OpenZfsHost, order: Order): {out: string} {
   const rows = host.meant(order).flatMap(([dataset, , name]) => {
     const {partial, encrypted, properties, received} = dataset;
     const own: Record<string, string> = {
-      type: 'filesystem',
+      type: 'volsize' in {...received, ...properties} ? 'volume' : 'filesystem',
       guid: '1',
       creation: '1',
       createtxg: '1',

@@ -17,12 +17,12 @@ export class Wire {
     this.#server = server;
   }
 
-  static async listen(find: FindUnits): Promise<Wire> {
+  static async listen(find: FindUnits, port = 0): Promise<Wire> {
     const server = createServer((socket) => {
       socket.on('error', () => undefined); // Who asks hangs up when it knows enough.
       serve(socket, find);
     });
-    server.listen(0, '127.0.0.1');
+    server.listen(port, '127.0.0.1');
     await once(server, 'listening');
     return new Wire(server);
   }
