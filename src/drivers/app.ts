@@ -11,7 +11,8 @@ import {formatDuration} from '../kernel/duration.ts';
 import {commandLine} from '../kernel/shell-word.ts';
 import {missingMount} from './unmounted-program.ts';
 import {call, prepareCall, withRest, type Call, type DriverHost} from './call.ts';
-import {readLaunchers, type LaunchersRead} from './launchers.ts';
+import {CalledLaunchers} from './host/called-launchers.ts';
+import {readLaunchers, type LaunchersRead} from './host/launchers.ts';
 import {outcomeOf} from './outcome.ts';
 import {wordsBefore} from './host/run-as.ts';
 import {withOthers} from './script-copy.ts';
@@ -25,6 +26,7 @@ import {onOwnStorage, unlessProvided} from './ready/provided.ts';
 export function createAppDriver(host: DriverHost): Driver<AppResource> {
   /** The resources that this daemon has stopped successfully and has not started since. */
   const stopped = new Set<string>();
+  const called = new CalledLaunchers(host.environment?.['HA_STATE']);
   const keyOf = ({rid}: AppResource, {service}: DriverContext): string => `${service.name}/${rid}`;
   const actAndNote = async (order: Order, action: 'start' | 'stop'): Promise<StepOutcome> => {
     const key = keyOf(order.resource, order.context);
@@ -41,10 +43,10 @@ export function createAppDriver(host: DriverHost): Driver<AppResource> {
     foresee: (resource, action, context) => foresee({host, resource, context}, action),
     prepare: ({start}) => prepareCall(start?.[0]),
     probe: (resource, context) =>
-      probe({host, resource, context, wasStopped: stopped.has(keyOf(resource, context))}),
+      probe({host, resource, context, called, wasStopped: stopped.has(keyOf(resource, context))}),
     ready: (resource, context) => ready({host, resource, context}),
-    start: (resource, context) => actAndNote({host, resource, context}, 'start'),
-    stop: (resource, context) => actAndNote({host, resource, context}, 'stop'),
+    start: (resource, context) => actAndNote({host, resource, context, called}, 'start'),
+    stop: (resource, context) => actAndNote({host, resource, context, called}, 'stop'),
   };
 }
 
@@ -53,6 +55,7 @@ interface Order {
   readonly resource: AppResource;
   readonly context: DriverContext;
   readonly wasStopped?: boolean;
+  readonly called?: CalledLaunchers;
 }
 
 function label(resource: AppResource): string {
@@ -152,14 +155,22 @@ async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<St
   if (!read.ok)
     return finished({kind: 'failed', code: 'unreadable', detail: read.fault, untouched: true});
   for (const finding of read.launchers.findings) order.context.log(`${folder}: ${finding}`);
-  const names = read.launchers[action];
+  const {onlyNew = false} = order.context;
+  const done = onlyNew ? [...((await calledOf(order)) ?? [])] : [];
+  const names = read.launchers[action].filter((name) => !done.includes(name));
+  if (!onlyNew) await noteCalled(order, null);
   for (const [index, name] of names.entries()) {
     const context = withRest(order.context, sinceMs);
     const outcome = await callOnce({...order, context}, action, [`${folder}/${name}`, action]);
-    if (outcome.kind === 'done') continue;
+    if (outcome.kind === 'done') {
+      done.push(name);
+      if (onlyNew) await noteCalled(order, done);
+      continue;
+    }
     const {untouched, ...begun} = outcome;
     return finished(index === 0 && untouched === true ? outcome : begun);
   }
+  if (action === 'start' && !onlyNew) await noteCalled(order, done);
   const letter = action === 'start' ? 'S' : 'K';
   if (names.length === 0) {
     const detail = `${folder} has no ${action} script (${letter}*): nothing to do`;
@@ -169,8 +180,33 @@ async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<St
   return finished({kind: 'done', detail: `${names.join(', ')}: exit code 0 after ${took}`});
 }
 
+/** The start launchers that were called since the last stop. Null if that is not known. */
+async function calledOf({called, resource, context}: Order): Promise<readonly string[] | null> {
+  const found = await called?.read(context.service.name, resource.rid);
+  return found?.folder === resource.launchers ? found.names : null;
+}
+
+async function noteCalled(order: Order, names: readonly string[] | null): Promise<void> {
+  const {rid, launchers: folder} = order.resource;
+  const called = names === null || folder === null ? null : {folder, names};
+  await order.called?.write(order.context.service.name, rid, called);
+}
+
+/** If the resource is down, a start calls all launchers anyway. */
+async function withAdded(order: Order, seen: ProbeOutcome): Promise<ProbeOutcome> {
+  const {start, launchers} = order.resource;
+  if (start !== null || launchers === null || seen.state === 'down') return seen;
+  const called = await calledOf(order);
+  const read = called === null || seen.code === 'unreadable' ? null : await readWithin(order);
+  const added = read?.ok ? read.launchers.start.filter((name) => !called?.includes(name)) : [];
+  if (added.length === 0) return seen;
+  const how = `ha start ${order.context.service.name}`;
+  const detail = `${seen.detail}; not called yet: ${added.join(', ')} (type: ${how})`;
+  return {...seen, unfinished: true, detail};
+}
+
 async function probe(order: Order): Promise<ProbeOutcome> {
-  const seen = await ask(order);
+  const seen = await withAdded(order, await ask(order));
   const {check, launchers, encap} = order.resource;
   const path = check?.[0] ?? launchers;
   // Paths in a container can not be checked from the host.

@@ -28,6 +28,8 @@ export interface Grounds {
    * For a start: true if it only starts standby resources, on a node that does not run the service.
    */
   readonly standby?: boolean;
+  /** For a start: true if the resource runs, and only what was added since is to be started. */
+  readonly onlyNew?: boolean;
   /**
    * For a stop: true if another node writes data that does not reach this node. The copy on this
    * node is then outdated.
@@ -41,7 +43,7 @@ export interface Grounds {
 
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
-  const {proof, gone = [], forced, behind, alone, standby, stale, stillRuns} = grounds;
+  const {proof, gone = [], forced, behind, alone, standby, onlyNew, stale, stillRuns} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
@@ -49,6 +51,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
     ...(standby === true ? {standby} : {}),
+    ...(onlyNew === true ? {onlyNew} : {}),
     ...(stale === true ? {stale} : {}),
     ...(stillRuns === true ? {stillRuns} : {}),
   };

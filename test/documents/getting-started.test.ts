@@ -20,6 +20,7 @@ import {pairTest, type Pair, type PairOptions} from '../cluster/kit/pair.ts';
 
 const service = 'p26.opensvc.com';
 const address = '10.50.0.126';
+const init = '/srv/svc1/app/init.d';
 const volumes = ['lvappsvc1', 'lvdatasvc1'] as const;
 const serviceFile = gettingStarted.replaceAll('mnt = /svc1', 'mnt = /srv/svc1');
 
@@ -63,16 +64,13 @@ class Guide {
     const guide = new Guide(pair, await Lvm.install(pair.cluster, 'vgsvc1'));
     guide.#lvm.set({tags: [], volumes});
     const {shared, nodes} = pair.cluster;
-    const init = join(shared, 'lvappsvc1', 'init.d');
-    mkdirSync(init, {recursive: true});
+    const folder = join(shared, 'lvappsvc1', 'init.d');
+    mkdirSync(folder, {recursive: true});
     mkdirSync(join(shared, 'lvdatasvc1'));
     writeFileSync(join(shared, 'lvappsvc1', 'webserver.mjs'), webserver);
     writeFileSync(join(shared, 'lvdatasvc1', 'index.html'), 'It Works !');
-    writeFileSync(join(init, 'weblauncher'), launcher);
-    chmodSync(join(init, 'weblauncher'), 0o755);
-    for (const name of ['S10', 'K90', 'C10']) {
-      symlinkSync('weblauncher', join(init, `${name}weblauncher`));
-    }
+    writeFileSync(join(folder, 'weblauncher'), launcher);
+    chmodSync(join(folder, 'weblauncher'), 0o755);
     for (const volume of volumes) {
       const image = join(shared, `${volume}.img`);
       await must(['truncate', '-s', '8M', image]);
@@ -89,7 +87,7 @@ class Guide {
       await guide.#plug(node.name);
     }
     pair.node('node1').configure({[`${service}.env`]: serviceFile});
-    symlinkSync('/srv/svc1/app/init.d', join(pair.node('node1').directory, `conf/${service}.d`));
+    symlinkSync(init, join(pair.node('node1').directory, `conf/${service}.d`));
     return guide;
   }
 
@@ -169,6 +167,12 @@ describe("OpenSVC's getting started guide", () => {
     const svcmgr = ['/run/bin/svcmgr', '-s', service, 'syncnodes', '--force'];
     expect(await pair.node('node1').must(svcmgr)).toContain(`${service}.env: new`);
     await guide.untilState('node1', 'STARTED');
+
+    // The launcher is linked while the service runs, and the next start calls it.
+    const links = 'for n in S10 K90 C10; do ln -s weblauncher ${n}weblauncher; done';
+    await pair.node('node1').must(['sh', '-c', `cd ${init}; ${links}`]);
+    await waitFor('a start is taken', async () => (await guide.run('node1', 'start')).code === 0);
+    expect(await guide.page('node2')).toBe('It Works !\n');
     const stopped = await guide.run('node1', 'stop');
     expect([stopped.code, logLines(stopped)]).toMatchInlineSnapshot(`
       [
@@ -243,14 +247,21 @@ describe("OpenSVC's getting started guide", () => {
     ]);
     expect(await guide.page('node1')).toBe('It Works !\n');
 
-    // A launcher that is added to the running service.
-    const added = '/srv/svc1/app/init.d/S05added';
-    const write = `printf '#!/bin/sh\\ntouch /run/added\\n' >${added}; chmod +x ${added}`;
-    await pair.node('node2').must(['sh', '-c', write]);
-    const advice = `ha restart ${service} --rid app`;
-    expect((await guide.run('node2', 'start')).stdout).toEqual(naming(advice));
-    await pair.node('node2').must(advice.split(' '));
-    await pair.node('node2').must(['test', '-e', '/run/added']);
+    // Launchers that are added to the running service: each is called once, and alone.
+    const add = (name: string, line: string): Promise<string> =>
+      pair.node('node2').must(['sh', '-c', 'cat >"$0"; chmod +x "$0"', `${init}/${name}`], {
+        input: `#!/bin/sh\n${line}\n`,
+      });
+    const pid = await pair.node('node2').must(['cat', '/run/web']);
+    await add('S05added', 'echo called >>/run/added');
+    for (let count = 0; count < 2; count += 1) {
+      expect((await guide.run('node2', 'start')).code).toBe(0);
+      expect(await pair.node('node2').must(['cat', '/run/added'])).toBe('called\n');
+    }
+    await add('S06broken', 'exit 1');
+    expect(await guide.run('node2', 'start')).toMatchObject({code: 1, stderr: naming('S06broken')});
+    await pair.node('node2').must(['rm', `${init}/S06broken`]);
+    expect(await pair.node('node2').must(['cat', '/run/web'])).toBe(pid);
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
     const twice = await guide.run('node1', 'start');
     expect([twice.code, twice.stderr]).toEqual([

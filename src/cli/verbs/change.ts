@@ -68,10 +68,24 @@ export async function start(invocation: Invocation): Promise<number> {
   if (refused !== null) return refused;
   const steps = startSteps(target, node, force);
   if (launchers === null) return runSteps(invocation, steps);
+  const {hasNewLaunchers} = await import('./new-launchers.ts');
+  const {state} = invocation.paths;
+  const hasNew = node === view.node ? await hasNewLaunchers(state, service.name, launchers) : null;
+  if (hasNew === true) return runSteps(invocation, withLaunchers(steps, launchers));
   const note =
     `${service.name} was running already, so no new launcher was called. ` +
     `To call them: ha restart ${service.name} --rid ${launchers}`;
-  return runSteps(invocation, steps, () => note);
+  return runSteps(invocation, steps, () => (hasNew === null ? note : ''));
+}
+
+/** The launchers are called right before the start, so that it reports STARTED only after them. */
+function withLaunchers(steps: readonly Step[], rid: string): readonly Step[] {
+  return steps.flatMap((step) => {
+    if (step.command.verb !== 'start') return [step];
+    const select = {rid, tags: null, subset: null, upto: null, downto: null};
+    const title = `call the new launchers of ${step.command.service}`;
+    return [{...step, command: {...step.command, select}, title}, step];
+  });
 }
 
 function startSteps(
@@ -120,7 +134,8 @@ function startSteps(
 
 /** If the service runs on the node already, returns its resource that calls launchers, or null. */
 function runningLaunchers({view, service}: Target, node: NodeName): string | null {
-  const runs = service.instances.some((one) => one.node === node && one.state === 'STARTED');
+  const isUp = (state: string): boolean => state === 'STARTED' || state === 'FROZEN_START';
+  const runs = service.instances.some((one) => one.node === node && isUp(one.state));
   const found = view.resources?.[service.name]?.find((one) => one.label === 'app' && !one.disabled);
   return runs ? (found?.rid ?? null) : null;
 }

@@ -198,6 +198,9 @@ class PlanRun {
     this.#reports.begin(step, index, 'start');
     const begunMs = this.#nowMs();
     const before = yield* this.#lookBefore(actor, step, index);
+    if (before.unfinished === true && this.#execution.plan.within) {
+      return yield* this.#startRest(actor, step, index);
+    }
     if (before.state === 'up' && !actor.resource.neutral) {
       // The resource was already up, but a rollback of the whole service's start must stop it too.
       // So add it to `#touched`, the resources that a rollback stops. If only some resources are
@@ -242,6 +245,16 @@ class PlanRun {
       const wasUp = outcome.seen?.state === 'up';
       this.#touched.set(step.rid, {step, certain: outcome.kind !== 'unknown', lingering, wasUp});
     }
+    return this.#reports.close(step, index, {action: 'start', outcome});
+  }
+
+  /** Starts what was added to a running resource. If that fails, the rest of it keeps running. */
+  *#startRest(actor: Actor, step: PlanStep, index: number): Work<StepOutcome | null> {
+    const {gate, signal} = this.#execution;
+    yield* gate.pass();
+    if (signal.aborted) return null;
+    const run = {signal, myTurn: () => this.#turnToLook(index)};
+    const outcome = yield* startOnce({...actor, onlyNew: true}, step, run);
     return this.#reports.close(step, index, {action: 'start', outcome});
   }
 

@@ -82,7 +82,7 @@ export const processes: readonly Defect[] = [
   },
   {
     name: 'launchers are called in the order of their names',
-    file: 'drivers/launchers.ts',
+    file: 'drivers/host/launchers.ts',
     find: 'a.number - b.number || ',
     replace: '',
     by: {test: 'test/drivers/app.test.ts'},

@@ -6,8 +6,8 @@
  */
 
 import {readdir, stat} from 'node:fs/promises';
-import {isMeantAsLauncher, launcherNameFault, launcherNumber} from '../kernel/launcher-name.ts';
-import {oneAtATime} from './host/inspection-lanes.ts';
+import {isMeantAsLauncher, launcherNameFault, launcherNumber} from '../../kernel/launcher-name.ts';
+import {oneAtATime} from './inspection-lanes.ts';
 
 export interface Launchers {
   /** The file names, in the order in which they are called. */
