@@ -320,7 +320,7 @@ const serviceCodes = {
     'Give each container its own name.',
   ),
   HA_CONF_NO_NETWORK: warning(
-    'A container publishes ports, but is not connected to a docker or podman network.',
+    'A container has no network, although it publishes ports or had a network in OpenSVC.',
     'Write netns = bridge.',
   ),
   HA_CONF_VOLUME: warning(

@@ -9,9 +9,10 @@ import {readIni, unquote, type IniSection} from '../config/ini.ts';
 export class IniView {
   readonly sections: readonly IniSection[];
 
-  /** `text` is null if the file does not exist. */
-  constructor(text: string | null) {
-    this.sections = text === null ? [] : readIni('', text, silent).sections;
+  /** `source` is the text or its sections, and null if the file does not exist. */
+  constructor(source: string | readonly IniSection[] | null) {
+    this.sections =
+      typeof source === 'string' ? readIni('', source, silent).sections : (source ?? []);
   }
 
   /** The sections `[FAMILY#NAME]` of one family, with their names. */

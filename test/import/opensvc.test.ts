@@ -102,8 +102,6 @@ describe('the cluster', () => {
       '[array#a1]\ntype = hp3par\nusername = ha\nkey = /root/a1\n',
     );
     expect(imported.cluster).not.toContain('ilo');
-    // Nothing but OpenHA moved such a service, so its default stays ours.
-    expect(textsOf(imported)).not.toContain('orchestrate');
   });
 });
 
@@ -214,6 +212,7 @@ describe('a service', () => {
     const {notes} = await readOpensvc({path, ownNode: 'node1 ', nodes: null});
     expect(notes.filter((note) => note.text.startsWith('web: '))).toEqual([
       {kind: 'missing', text: naming('nodes', '[DEFAULT]')},
+      {kind: 'changed', text: naming('orchestrate = no')},
     ]);
   });
 
@@ -237,7 +236,7 @@ describe('a service', () => {
   });
 
   it('keeps its nodes if they are in [default]', async () => {
-    const text = web.replace('DEFAULT', 'default');
+    const text = web.replace('[DEFAULT]', '[default]\norchestrate = no');
     const imported = await read(folderOf({'web.env': text}));
     const to = folderOf();
     await writeImported(to, imported);

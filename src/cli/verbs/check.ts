@@ -4,7 +4,6 @@
  */
 
 import type {Inequality} from '../../config/inequalities.ts';
-import {automaticFindings} from '../../config/opensvc-defaults.ts';
 import type {Finding} from '../../config/place.ts';
 import {timeline, type Timeline} from '../../config/timeline.ts';
 import {checkGuard} from '../../forecast/guard-check.ts';
@@ -49,11 +48,7 @@ export async function check(invocation: Invocation): Promise<number> {
     config === null
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
-  const findings = [
-    ...loaded.findings.map(withImport),
-    ...automaticFindings(files, config?.services ?? []),
-    ...ofGuard,
-  ];
+  const findings = [...loaded.findings.map(withImport), ...ofGuard];
   const isAllGuarded = ofGuard.every(({code}) => code !== 'HA_CONF_GUARD_OLDER_NODE');
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};

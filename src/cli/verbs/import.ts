@@ -6,7 +6,6 @@
 import {mkdtemp, rm, stat} from 'node:fs/promises';
 import {hostname, tmpdir} from 'node:os';
 import {join, resolve} from 'node:path';
-import {automaticFindings} from '../../config/opensvc-defaults.ts';
 import type {Finding} from '../../config/place.ts';
 import {readHeartbeat} from '../../import/io/read-heartbeat.ts';
 import {readKeepalived} from '../../import/io/read-keepalived.ts';
@@ -98,11 +97,7 @@ interface Outcome {
 
 async function carryOut({paths}: Invocation, conf: string, imported: Imported): Promise<Outcome> {
   const written = await writeImported(conf, imported);
-  const loaded = await loadConfiguration({...paths, conf});
-  const findings = [
-    ...loaded.findings,
-    ...automaticFindings(loaded.files, loaded.config?.services ?? []),
-  ];
+  const {findings} = await loadConfiguration({...paths, conf});
   // Hide two findings. secret.key is expected to be missing, because `ha init` creates it after the
   // import. And missing files for environment variables are already listed in the import's notes.
   const known = ['HA_CONF_SECRET_MISSING', 'HA_CONF_VALUE_MISSING'];

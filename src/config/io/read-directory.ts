@@ -12,6 +12,7 @@ import type {ConfigFiles} from '../config-files.ts';
 import {collectFindings, type Report} from '../findings.ts';
 import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../host-facts.ts';
 import {directoryEntriesMax, fileBytesMax, launchersMax} from '../limits.ts';
+import {meaningFindings} from '../opensvc-meanings.ts';
 import {namedPathSteps, parseSteps, type NamedPaths} from '../parse.ts';
 import {readAhead} from '../read-ahead.ts';
 import {serviceOfFile} from '../service-names.ts';
@@ -93,6 +94,7 @@ const parallelMax = 8;
 /** How many agents may be queried in parallel. Each query starts a process. */
 const askedMax = 2;
 const notUtf8 = 'this line is not valid UTF-8, so the whole file was read as Latin-1';
+const opensvcFolder = '/etc/opensvc';
 const openhaFiles = ['nodes', 'monitor', 'services', 'logfacility'];
 
 /** Reads and parses the configuration directory. Never rejects, whatever the directory contains. */
@@ -103,7 +105,17 @@ export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
   // If a file such as cluster.conf could not be read, the parser got no text and may report
   // `HA_CONF_EMPTY`. Drop that misleading finding, because the read error is already reported.
   const own = outcome.findings.filter(({code}) => !refused || code !== 'HA_CONF_EMPTY');
-  const all = [...findings, ...own];
+  const services = outcome.config?.services ?? [];
+  const oldFiles =
+    (await within(
+      deadlineMsDefault,
+      readdir(opensvcFolder).catch(() => []),
+    )) ?? [];
+  const meanings = await inSlices(meaningFindings(files, services, oldFiles));
+  const isNew = ({file, line, code}: Finding): boolean =>
+    code !== 'HA_CONF_NO_NETWORK' ||
+    !own.some((one) => one.code === code && one.file === file && one.line === line);
+  const all = [...findings, ...own, ...meanings.filter(isNew)];
   return {...outcome, files, config: refused ? null : outcome.config, findings: all};
 }
 

@@ -43,28 +43,18 @@ function plugged(container: ImageContainer, {volumes, addresses, report}: Around
     .map((option) =>
       option.startsWith(mount) ? mounted(option, container, {volumes, report}) : option,
     );
-  const hasAddress = addresses.some((one) => one.container === container.rid);
-  reportUnreached({...container, options}, hasAddress, report);
+  reportUnreached({...container, options}, report);
   return {...container, options: [...networks, ...options]};
 }
 
-/**
- * Warns if a container has no network, but publishes ports or is in a file of OpenSVC 1.x. That
- * version connected every container to docker's default network.
- */
-function reportUnreached(
-  {rid, place, options}: ImageContainer,
-  hasAddress: boolean,
-  report: Report,
-): void {
+/** Warns if a container has no network, but publishes ports. */
+function reportUnreached({rid, place, options}: ImageContainer, report: Report): void {
   if (!options.includes('--network=none')) return;
   const publishes = options.some((one) =>
     /^(?:-p[\d=]|(?:-[pP]|--publish(?:-all|=.*)?)$)/.test(one),
   );
-  if (!publishes && (hasAddress || !place.file.endsWith('.env'))) return;
-  const message = publishes
-    ? `${rid} has no network, so its published ports can not be reached`
-    : `${rid} has no network; without "netns", OpenSVC 1.x gave it docker's default network`;
+  if (!publishes) return;
+  const message = `${rid} has no network, so its published ports can not be reached`;
   report('HA_CONF_NO_NETWORK', place, message);
 }
 

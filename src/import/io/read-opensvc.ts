@@ -3,6 +3,7 @@
 import {readdir, realpath} from 'node:fs/promises';
 import {join} from 'node:path';
 import {definingFile, type Bundle} from '../../config/bundle.ts';
+import type {IniSection} from '../../config/ini.ts';
 import {readBounded} from '../../config/io/bounded.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
 import {readBundle} from '../../config/io/service-bundle.ts';
@@ -16,6 +17,7 @@ import {namespaceNotes} from '../opensvc/namespace.ts';
 import {convertService, headOf} from '../opensvc/service.ts';
 import {storedNotes, type StoreUser} from '../opensvc/stored.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';
+import {frozenFlag} from './frozen-flags.ts';
 import {withOwnLaunchers} from './launcher-links.ts';
 import {addressesOf, type SourceOptions} from './source.ts';
 
@@ -37,13 +39,15 @@ export async function readOpensvc(
   {isManaged = false} = {},
 ): Promise<Imported> {
   const {path: directory, ownNode} = options;
-  const [cluster, node, auth] = await Promise.all(
+  const [ofCluster, node, auth] = await Promise.all(
     ['cluster.conf', 'node.conf', 'auth.conf'].map((file) => iniOf(join(directory, file))),
   );
   const {found, notes} = await findServices(directory);
+  const cluster = withNodeSections(ofCluster!, node!, notes);
   const services: Bundle[] = [];
   const members: string[] = [];
   const users: StoreUser[] = [];
+  const hadDaemon = cluster.sections.length > 0;
   const prkey = node!.get('node', 'prkey');
   for (const one of found) {
     const read = await readBundle(one.directory, one.service);
@@ -56,8 +60,8 @@ export async function readOpensvc(
     notes.push(...own.unread.map((text) => missing(`${one.name}: ${text}`)));
     const named = renamed(own.bundle, one.name);
     const text = textOf(named);
-    const hadDaemon = cluster!.sections.length > 0;
-    const converted = convertService({bundle: named, text, ownNode, hadDaemon, isManaged, prkey});
+    const past = {hadDaemon, isManaged, frozenBy: await frozenFlag(directory, one)};
+    const converted = convertService({bundle: named, text, ownNode, prkey, ...past});
     services.push(converted.bundle);
     notes.push(...converted.notes);
     const {namespace} = one;
@@ -66,12 +70,23 @@ export async function readOpensvc(
     users.push({...one, text});
   }
   notes.push(...storedNotes(users));
-  const listed = [...cluster!.words('cluster', 'nodes'), ...cluster!.words('cluster', 'drpnodes')];
+  const listed = [...cluster.words('cluster', 'nodes'), ...cluster.words('cluster', 'drpnodes')];
   const nodes = [...new Set([...listed, ...members, ownNode])].filter(isName);
   const addresses = await addressesOf(nodes);
   const around = {nodes, addresses};
-  const converted = convertCluster({cluster: cluster!, node: node!, auth: auth!, around, ownNode});
+  const converted = convertCluster({cluster, node: node!, auth: auth!, around, ownNode});
   return {cluster: converted.text, services, notes: [...converted.notes, ...notes]};
+}
+
+/** OpenSVC 1.9 describes the cluster in node.conf, and later versions still read it there. */
+function withNodeSections(cluster: IniView, node: IniView, notes: ImportNote[]): IniView {
+  const sections = node.sections.filter(({name}) => /^(?:cluster$|hb#|stonith#)/.test(name));
+  const isTwice = ({name}: IniSection): boolean =>
+    cluster.sections.some((one) => one.name === name);
+  for (const {name} of sections.filter(isTwice)) {
+    notes.push(missing(`[${name}] of node.conf is left out, because cluster.conf has it too`));
+  }
+  return new IniView([...cluster.sections, ...sections.filter((one) => !isTwice(one))]);
 }
 
 async function iniOf(path: string): Promise<IniView> {

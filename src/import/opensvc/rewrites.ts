@@ -8,6 +8,7 @@
 import type {KeyPath} from '../../config/edit-ini.ts';
 import type {IniSection} from '../../config/ini.ts';
 import {shellOperator} from '../../config/language/shell-command.ts';
+import {alwaysOnAtDisasterSite, containersWithoutNetwork} from '../../config/opensvc-meanings.ts';
 import {pauseImage} from '../../config/pause-image.ts';
 import type {IniView} from '../ini-view.ts';
 
@@ -21,6 +22,26 @@ export interface Rewrite {
 export function rewritesOf(file: IniView): readonly Rewrite[] {
   const sections = file.sections.filter(({name}) => name === 'DEFAULT' || name.includes('#'));
   return [...sections.flatMap(shellCommands), ...defaultImages(file)];
+}
+
+/** Writes out the defaults of OpenSVC that are not ours. `name` is that of the file. */
+export function keptMeanings(name: string, file: IniView, hadDaemon: boolean): readonly Rewrite[] {
+  const written = {file: name, sections: file.sections};
+  return [
+    ...containersWithoutNetwork(written).flatMap(({name: section}) => {
+      const type = file.get(section, 'type');
+      // The engine of `oci` is not known, so the warning of `ha check` stays.
+      if (type !== 'docker' && type !== 'podman') return [];
+      const value = type === 'docker' && hadDaemon ? 'none' : 'bridge';
+      const why = `[${section}] gets netns = ${value}, which was its default in OpenSVC`;
+      return [{path: {section, key: 'netns', scope: null}, value, why}];
+    }),
+    ...alwaysOnAtDisasterSite(written).map(({section, value}) => ({
+      path: {section: section.name, key: 'standby', scope: 'drpnodes'},
+      value,
+      why: `[${section.name}] gets standby@drpnodes = ${value}, as its always_on says`,
+    })),
+  ];
 }
 
 /**

@@ -9,18 +9,17 @@ import {definingFile} from '../../config/bundle.ts';
 import {setKey} from '../../config/edit-ini.ts';
 import {IniView} from '../ini-view.ts';
 import {changed, missing, type ImportNote} from '../types.ts';
-import {rewritesOf, type Rewrite} from './rewrites.ts';
+import {keptMeanings, rewritesOf, type Rewrite} from './rewrites.ts';
 
 export interface ServiceSource {
   readonly bundle: Bundle;
   /** The text of the file that defines the service. */
   readonly text: string;
   readonly ownNode: string;
-  /**
-   * True if the file comes from OpenSVC 2 or 3. In these versions, a service only fails over
-   * automatically if its file sets `orchestrate`.
-   */
+  /** True if the file comes from OpenSVC 1.9 or later. */
   readonly hadDaemon: boolean;
+  /** The file by which OpenSVC has frozen the service, or null. */
+  readonly frozenBy: string | null;
   /** True if a cluster manager such as OpenHA has moved the service. */
   readonly isManaged?: boolean;
   /** The key of this node for SCSI reservations, from node.conf. Null if there is none. */
@@ -52,12 +51,8 @@ export function convertService(source: ServiceSource): {
   if (file.get(head, 'nodes') === null) {
     add('nodes', null, ownNode, `"nodes" was not set, so the service runs only on ${ownNode}`);
   }
-  if (source.hadDaemon && source.isManaged !== true && file.get(head, 'orchestrate') === null) {
-    const why =
-      'orchestrate = no was added, so the service moves only on command, as in OpenSVC. ' +
-      'For automatic takeovers, write orchestrate = ha';
-    add('orchestrate', null, 'no', why);
-  }
+  const manner = source.isManaged === true ? null : orchestrationOf(source, file);
+  if (manner !== null) add('orchestrate', null, manner.value, manner.why);
   const isReserved = /^\s*(?:scsireserv\s*=|type\s*=\s*scsireserv)/m.test(source.text);
   if (isReserved && source.prkey !== null && file.get(head, 'prkey') === null) {
     const why =
@@ -66,7 +61,33 @@ export function convertService(source: ServiceSource): {
     add('prkey', ownNode, source.prkey, why);
   }
   for (const rewrite of source.hadDaemon ? rewritesOf(file) : []) write(rewrite);
+  const name = definingFile(bundle)?.path ?? '';
+  for (const rewrite of keptMeanings(name, file, source.hadDaemon)) write(rewrite);
   return {bundle: withText(bundle, text, source.text), notes};
+}
+
+/** What to write for `orchestrate`, so that the service is no more automatic than it was. */
+function orchestrationOf(
+  {frozenBy}: ServiceSource,
+  file: IniView,
+): {readonly value: string; readonly why: string} | null {
+  const head = headOf(file);
+  const written = file.get(head, 'orchestrate');
+  const automatic = `For automatic ${written === 'start' ? 'starts' : 'takeovers'}, write`;
+  const hasManager = file.family('hb').length > 0;
+  if (frozenBy !== null && written !== 'no' && (written !== null || hasManager)) {
+    const why = `it is frozen (${frozenBy}), so it gets orchestrate = no`;
+    return {value: 'no', why: `${why}. ${automatic} orchestrate = ${written ?? 'ha'}`};
+  }
+  if (written !== null) return null;
+  if (hasManager) {
+    return {value: 'ha', why: 'orchestrate = ha was added, because a cluster manager moved it'};
+  }
+  const boot = file.get(head, 'autostart_node') === null ? '' : ' It no longer starts at boot.';
+  const why =
+    `orchestrate = no was added, so the service moves only on command, as in OpenSVC.${boot} ` +
+    `${automatic} orchestrate = ha`;
+  return {value: 'no', why};
 }
 
 /** The name of the section [DEFAULT] in this file. Early versions of OpenSVC write [default]. */

@@ -3,7 +3,6 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect, test} from 'vitest';
-import {readService} from '../../config/opensvc/read.ts';
 import {folderOf} from '../../import/kit.ts';
 import {Place} from '../cli.ts';
 
@@ -19,23 +18,6 @@ test.each([
   await place.ha(['init', '--nodes', 'node1,node2']);
   writeFileSync(join(place.env['HA_CONF']!, 'web.conf'), head + keys + app);
   expect((await place.ha(['check'])).stdout.includes('HA_CONF_VALUE_REPLACED')).toBe(warns);
-});
-
-test.each([
-  ['', true],
-  ['tags = local\n', false],
-  ['tags = local\nscsireserv = yes\n', true],
-])('a standby volume group must be declared local: %j', (keys, isRefused) => {
-  const {codes} = readService(`${head}[vg#1]\nname = own\nstandby = yes\n${keys}${app}`);
-  expect(codes.includes('3 HA_CONF_STANDBY')).toBe(isRefused);
-});
-
-test.each([
-  ['web.env', true],
-  ['web.conf', false],
-])('a container without a network in %s', (name, warns) => {
-  const {codes} = readService(`${head}[container#1]\ntype = docker\nimage = a/b\n`, {name});
-  expect(codes.includes('3 HA_CONF_NO_NETWORK')).toBe(warns);
 });
 
 test("ha import openha copies the files, and OpenSVC's file of a service", async () => {
