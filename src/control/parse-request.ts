@@ -50,6 +50,7 @@ const operations = [
   'patch-record',
   'reload',
   'processes',
+  'storage-ids',
   'still-asked',
   'forget',
   'hello',
@@ -90,6 +91,7 @@ function readRequest(fields: FieldReader): Request {
     case 'view':
       return {...base, op, ...readAbout(fields)};
     case 'processes':
+    case 'storage-ids':
       return {...base, op, service: serviceName(fields.name('service'))};
     case 'reload':
     case 'ssh-keys':

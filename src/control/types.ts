@@ -73,6 +73,8 @@ export type Request =
   | (RequestBase & {readonly op: 'ready-checks'; readonly services: readonly ServiceName[]})
   /** Returns the processes of a service on the node that answers (`ServiceProcesses`). */
   | (RequestBase & {readonly op: 'processes'; readonly service: ServiceName})
+  /** Returns the UUIDs of a service's storage (`StorageIds`). Only between daemons. */
+  | (RequestBase & {readonly op: 'storage-ids'; readonly service: ServiceName})
   /** Reports what a command would do, without doing it. */
   | (RequestBase & {
       readonly op: 'plan';

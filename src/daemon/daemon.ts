@@ -274,6 +274,7 @@ export class Daemon {
       config: () => this.#config,
       engine: () => this.#engine,
       copies: () => this.#copies,
+      peer: (node) => this.#peers.get(node),
       give: (input) => this.#loop.give(input),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},

@@ -8,6 +8,7 @@ import type {ArrayConfig} from '../config/array.ts';
 import type {RsyncResource} from '../config/resources/sync-rsync.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {DriverContext, StepOutcome} from '../failover/types.ts';
+import type {StorageIds} from '../kernel/disk-source.ts';
 import type {HostId} from '../kernel/host-id.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {LastRun} from '../kernel/copy-readiness.ts';
@@ -61,6 +62,8 @@ export interface DriverHost {
   };
   /** Where a service with copied data ran last. Null if that is not known. */
   readonly lastRun?: (service: ServiceName) => LastRun | null;
+  /** Asks another node for the UUIDs of a service's storage. Null if it does not answer. */
+  readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

@@ -4,6 +4,7 @@ import {createArrayPool, type ArrayPool} from '../arrays/io/array-pool.ts';
 import type {ArrayCopy, DataCopyResource, ResourceOf} from '../config/resources/table.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
+import type {StorageIds} from '../kernel/disk-source.ts';
 import type {ServiceProcesses} from '../kernel/process-view.ts';
 import {system} from '../os/system.ts';
 import {createAppDriver} from './app.ts';
@@ -32,6 +33,7 @@ import {createHastDriver} from './hast/hast.ts';
 import {createContainerAddressDriver} from './ip/container-address.ts';
 import {createIpDriver} from './ip/ip.ts';
 import {createOcfDriver} from './ocf.ts';
+import {OwnStorage, storageIdsOf} from './own-storage.ts';
 import {createRcDriver} from './rc.ts';
 import {ResourceGroups, type Subject} from './resource-groups.ts';
 import {createScriptDriver} from './script.ts';
@@ -94,6 +96,7 @@ export interface DriverRegistry {
     context: DriverContext,
   ) => Promise<boolean>;
   readonly processesOf: (service: ServiceConfig) => Promise<ServiceProcesses>;
+  readonly storageIdsOf: (service: ServiceConfig) => Promise<StorageIds>;
   /** Gives the processes of a resource to the one that has adopted it. */
   readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** The connections to storage arrays. They are closed when the daemon ends. */
@@ -121,6 +124,7 @@ export function createRegistry(host: DriverHost): DriverRegistry {
   const registry = registryOf(own, tracked);
   return {
     ...registry,
+    storageIdsOf: (service) => storageIdsOf(host, service),
     pass: async (from, to) => tracked?.pass(from, to),
     processesOf: (service) => serviceProcesses(own, registry.driverFor, service),
   };
@@ -137,9 +141,10 @@ function wrapped(
   // Each driver is only called for resources of its own type.
   const ownDriver = (one: ResourceConfig): Driver => withCurrentName(drivers[one.type], one);
   const formers = new ChangedResources(ownDriver);
+  const storage = new OwnStorage(host);
   return (resource: ResourceConfig): Driver => {
     const writing = withWritableDisks(host, ownDriver(resource), resource);
-    const asking = withReadyAction(host, writing, resource);
+    const asking = withReadyAction(host, storage.guard(writing, resource), resource);
     const driver = withTriggers(host, formers.watch(asking, resource), resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);
@@ -150,7 +155,7 @@ function wrapped(
 function registryOf(
   host: DriverHost,
   tracked: TrackedDrivers | null,
-): Omit<DriverRegistry, 'processesOf' | 'pass'> {
+): Omit<DriverRegistry, 'processesOf' | 'pass' | 'storageIdsOf'> {
   const task = createTaskDriver(host);
   const arrays = createArrayPool({find: host.findArray ?? (() => null)});
   const groups = createHp3parDriver({...host, pool: arrays});

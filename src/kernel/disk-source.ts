@@ -9,6 +9,9 @@ export type DiskSource =
   | {readonly kind: 'group' | 'pool'; readonly name: string}
   | {readonly kind: 'array'; readonly uuid: string};
 
+/** `KIND:UUID` of each volume group, volume and file system that could be read, by resource. */
+export type StorageIds = Readonly<Record<string, string>>;
+
 /**
  * A resource that is stored on disks. Each variant has only the fields that identify the storage.
  */
@@ -47,4 +50,11 @@ export function sourcesOf(resource: OnDisk): readonly DiskSource[] {
     case 'fs':
       return resource.device.startsWith('/dev/') ? [{kind: 'device', path: resource.device}] : [];
   }
+}
+
+/** True for the path of a volume in the volume group `group`. */
+export function isVolume(path: string, group: string): boolean {
+  const mapped = `/dev/mapper/${group.replaceAll('-', '--')}-`;
+  const isMapped = path.startsWith(mapped) && !path.startsWith('-', mapped.length);
+  return isMapped || path.startsWith(`/dev/${group}/`);
 }

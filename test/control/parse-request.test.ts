@@ -61,6 +61,7 @@ describe('a request', () => {
     ['copy-ready', {...base, op: 'copy-ready', service: 'web', rid: 'sync#1'}],
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
+    ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
     ['ready-checks', {...base, op: 'ready-checks', services: ['web', 'db']}],
@@ -133,7 +134,7 @@ describe('a request', () => {
         'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'still-asked, forget, hello, found "reboot"',
+        'storage-ids, still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [

@@ -86,6 +86,10 @@ export interface ResourceBase {
    * `always_on` in OpenSVC).
    */
   readonly standby: boolean;
+  /** Only for a standby resource: the key `shared`, if it is written. */
+  readonly isShared?: boolean;
+  /** Present for standby storage that starts only if no other node has the same. */
+  readonly isCompared?: true;
   /**
    * The maximum number of restarts on the same node after this resource has failed. If null, the
    * service's limit applies.
@@ -202,6 +206,8 @@ export function readBase(
     const message = `this version does not support the tag ${quote(tag)}`;
     report('HA_CONF_NOT_SUPPORTED', values.placeOf('tags'), message);
   }
+  const standby = standbyOn(values, node);
+  const shared = standby ? values.get('shared') : null;
   return {
     ...baseDefaults,
     rid,
@@ -214,7 +220,8 @@ export function readBase(
     monitor: values.get('monitor') ?? false,
     tags,
     subset: values.get('subset'),
-    standby: standbyOn(values, node),
+    standby,
+    ...(shared !== null && {isShared: shared}),
     restart: values.get('restart'),
     restartDelayMs: values.get('restart_delay') ?? 0,
     requires: conditions.filter(({action}) => action === 'start'),

@@ -6,7 +6,7 @@
  * the disks are looked up later, when the reservation is taken.
  */
 
-import {type DiskSource, sourcesOf} from '../../kernel/disk-source.ts';
+import {type DiskSource, isVolume, sourcesOf} from '../../kernel/disk-source.ts';
 import type {ScsiReservation} from './scsi-reservation.ts';
 import type {ResourceConfig, ResourceOf} from './table.ts';
 
@@ -56,7 +56,7 @@ function lowest(source: DiskSource, resources: readonly ResourceConfig[]): reado
 /** Resources that use disks and create a device on top of them. */
 type Layer = ResourceOf<'disk.vg' | 'disk.lv' | 'disk.md' | 'disk.crypt'>;
 
-function makes(resource: ResourceConfig, path: string): resource is Layer {
+export function makes(resource: ResourceConfig, path: string): resource is Layer {
   switch (resource.type) {
     case 'disk.vg':
       return isVolume(path, resource.name);
@@ -69,11 +69,4 @@ function makes(resource: ResourceConfig, path: string): resource is Layer {
     default:
       return false;
   }
-}
-
-/** True for the path of a volume in the volume group `group`. */
-export function isVolume(path: string, group: string): boolean {
-  const mapped = `/dev/mapper/${group.replaceAll('-', '--')}-`;
-  const isMapped = path.startsWith(mapped) && !path.startsWith('-', mapped.length);
-  return isMapped || path.startsWith(`/dev/${group}/`);
 }

@@ -1,7 +1,7 @@
 /** Reads all resources of one service for one node, and sorts them by start order. */
 
 import {startRank} from '../../kernel/families.ts';
-import type {Report} from '../findings.ts';
+import {silent, type Report} from '../findings.ts';
 import {impliedLaunchers, type AppResource} from './app.ts';
 import {heedTags} from './base.ts';
 import {settleReservations} from './disks-below.ts';
@@ -10,7 +10,7 @@ import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind
 import {withPlugs} from './plugs.ts';
 import {checkRequirements} from './requirements.ts';
 import {withSettings, type ScsiReservation} from './scsi-reservation.ts';
-import {checkStandby} from './standby.ts';
+import {withStandbyChecked} from './standby.ts';
 import type {ResourceConfig} from './table.ts';
 
 /** A parsed section, together with its resource type. */
@@ -65,9 +65,28 @@ export function draftsOf(source: DraftSource, options: ReadOptions): readonly Re
   const resources = withPlugs(tagged, refused, options.report);
   reportSharedNames(resources, options.report);
   checkRequirements(resources, refused, options.report);
-  checkStandby(resources, refused, options.report);
-  checkEncapsulated(resources, refused, options.report);
-  return disabledWithContainer(resources);
+  const checked = withStandbyChecked(resources, {
+    refused,
+    isDisasterNode: options.drpnodes?.some((node) => node === options.node) ?? false,
+    ofOthers: () => resourcesOfOthers(source, options),
+    report: options.report,
+  });
+  checkEncapsulated(checked, refused, options.report);
+  return disabledWithContainer(checked);
+}
+
+function resourcesOfOthers(
+  {opened}: DraftSource,
+  options: ReadOptions,
+): readonly (readonly ResourceConfig[])[] {
+  return options.nodes
+    .filter((node) => node !== options.node)
+    .map((node) =>
+      opened.flatMap(({evaluate}) => {
+        const draft = evaluate({...options, node, report: silent}) as Draft | null;
+        return draft === null ? [] : [draft.resource];
+      }),
+    );
 }
 
 /**

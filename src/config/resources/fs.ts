@@ -78,9 +78,10 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
   keys: fsKeys,
   read: readFs,
   thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
-  needs: ({fsType, owner}, {facts: {platform = 'linux'}}) => ({
+  needs: ({fsType, owner, isCompared}, {facts: {platform = 'linux'}}) => ({
     programs: [
       ...programsOf(fsType, platform),
+      ...(isCompared === true ? ['blkid'] : []),
       ...(owner === undefined ? [] : ownerPrograms(owner)),
     ],
   }),
@@ -91,9 +92,8 @@ export const fsKind = defineKind<FsResource, typeof fsKeys>({
       ? 'btrfs and ZFS must be mounted on the host. To use the mount in the container, add a ' +
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
-  // A standby resource stays up on nodes that do not run the service. That is allowed only for file
-  // systems without a local disk, because a disk-based one must never be mounted on two nodes at
-  // once.
+  // A standby resource stays up on nodes that do not run the service. That is always safe for
+  // these types. For a file system on a disk see standby.ts.
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
 });

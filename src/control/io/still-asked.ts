@@ -23,6 +23,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'ready-checks',
   'ssh-keys',
   'processes',
+  'storage-ids',
   'copy-lags',
   'config-sums',
   'config-files',

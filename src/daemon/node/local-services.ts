@@ -3,6 +3,7 @@
  * that starts, stops and probes them. The engine gets the progress and the result of each plan.
  */
 
+import type {PeerClient} from '../../control/io/peer-client.ts';
 import {arrayIn} from '../../config/array.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../drivers/host/faults.ts';
@@ -10,6 +11,7 @@ import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan} from '../../failover/types.ts';
+import type {NodeName} from '../../kernel/ids.ts';
 import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
@@ -20,6 +22,7 @@ import type {Prepared} from '../start/prepare.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
+import {askStorage} from './storage-of-peers.ts';
 
 export interface LocalServicesPorts {
   readonly options: DaemonOptions;
@@ -29,6 +32,7 @@ export interface LocalServicesPorts {
   readonly config: () => ClusterConfig;
   readonly engine: () => Engine | null;
   readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun'>;
+  readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
 }
@@ -69,6 +73,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     hostIds: () => copies().hostIds().others,
     folders: () => copies().data(),
     lastRun: (service) => copies().lastRun(service),
+    storageOn: (other, service) => askStorage(ports.peer(other), service, node),
     relabelled: () => {
       labels = null;
     },

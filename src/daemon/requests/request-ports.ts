@@ -40,7 +40,7 @@ export interface RequestPorts {
   give(input: Input, done: () => void): boolean;
   readonly registry: Pick<
     DriverRegistry,
-    'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten' | 'processesOf'
+    'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten' | 'processesOf' | 'storageIdsOf'
   >;
   readonly log: Log;
   /**

@@ -41,6 +41,7 @@ const peerOnly: readonly Request['op'][] = [
   'config-entries',
   'log-part',
   'ready-checks',
+  'storage-ids',
   'outdate-copy',
   'files-state',
   'files-history',
@@ -158,7 +159,8 @@ export class Requests {
       case 'ready-checks':
         return done('', this.checks.own(request.services));
       case 'processes':
-        return this.#processes(request.service).then((found) => done('', found));
+      case 'storage-ids':
+        return this.#ofService(request).then((found) => done('', found));
       case 'events':
         return this.#ports.events.answer(request, exchange);
       case 'run-task':
@@ -192,8 +194,7 @@ export class Requests {
       case 'outdate-copy':
         return this.#copyFence.serve(request, exchange, origin.peer);
       case 'hint':
-        exchange.reply({kind: 'end', ...this.heed(request.hint), data: null});
-        return;
+        return exchange.reply({kind: 'end', ...this.heed(request.hint), data: null});
       case 'drill':
         exchange.reply({kind: 'end', ...this.#ports.drill(request, origin.actor), data: null});
         return;
@@ -220,9 +221,11 @@ export class Requests {
     return {...narrowView(this.#ports.view(), about, true), services: part.services};
   }
 
-  async #processes(name: ServiceName): Promise<unknown> {
-    const service = this.#ports.config().services.find((one) => one.name === name);
-    return service === undefined ? null : this.#ports.registry.processesOf(service);
+  async #ofService(request: Extract<Request, {op: 'processes' | 'storage-ids'}>): Promise<unknown> {
+    const service = this.#ports.config().services.find((one) => one.name === request.service);
+    if (service === undefined) return null;
+    const {processesOf, storageIdsOf} = this.#ports.registry;
+    return request.op === 'processes' ? processesOf(service) : storageIdsOf(service);
   }
 
   async #reload(exchange: Exchange, actor: string): Promise<void> {

@@ -97,8 +97,9 @@ function matcher(
  * points of the subvolumes other than that of `resource`. Normally a second mount of a disk is a
  * conflict, but these mounts are expected.
  *
- * Disabled, neutral and standby resources are left out, so their mounts still count as conflicts.
- * Such a resource could keep the disk mounted while the service is reported as down.
+ * Disabled and neutral resources are left out, so their mounts still count as conflicts. Such a
+ * resource could keep a shared disk mounted while the service is reported as down. The disk of a
+ * standby resource is the node's own.
  */
 export function subvolumesBeside(
   resource: FsResource,
@@ -108,7 +109,7 @@ export function subvolumesBeside(
   return resources
     .filter((one) => one.type === 'fs')
     .filter((one) => one.fsType === 'btrfs' && one.device === resource.device)
-    .filter((one) => !one.disabled && !one.neutral && !one.standby)
+    .filter((one) => !one.disabled && !one.neutral)
     .filter((one) => subvolumeOf(one) !== subvolumeOf(resource))
     .map(({mountPoint}) => mountPoint);
 }

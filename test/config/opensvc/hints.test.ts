@@ -14,16 +14,13 @@ function follow(text: string, {line, hint, message}: Finding): string {
   const start = lines.slice(0, line).findLastIndex((one) => one.startsWith('['));
   const next = lines.findIndex((one, at) => at > start && one.startsWith('['));
   const end = next === -1 ? lines.length : next;
-  if (/remove this section/i.test(hint)) return lines.toSpliced(start, end - start).join('\n');
   const [, key, value] =
     /[Ww]rite (\w+(?:@\w+)?) = (\S(?:.*?\S)?)(?: in (?:that section|\[[\w#]+\]))?[.,](?: |$)/.exec(
       hint,
     ) ?? [];
-  const there = /backing disk of ([\w#]+), write/.exec(hint)?.[1];
-  const place = there === undefined ? start : lines.indexOf(`[${there}]`);
   if (key !== undefined) {
-    const old = lines.findIndex((one, at) => at > place && at < end && one.startsWith(`${key} =`));
-    const at = old === -1 ? place + 1 : old;
+    const old = lines.findIndex((one, at) => at > start && at < end && one.startsWith(`${key} =`));
+    const at = old === -1 ? start + 1 : old;
     return lines.toSpliced(at, old === -1 ? 0 : 1, `${key} = ${value}`).join('\n');
   }
   const word = /^Write ([\w./:#-]+)\.$/.exec(hint)?.[1];
@@ -44,17 +41,7 @@ function follow(text: string, {line, hint, message}: Finding): string {
 
 describe('the hint of a finding', () => {
   it.each([
-    [
-      'a local volume below DRBD',
-      '[disk#1]\ntype = lv\nvg = vg1\nname = a\nstandby = true\n' +
-        '[disk#2]\ntype = drbd\nres = a\n',
-    ],
-    [
-      'a local file system that copies fill',
-      '[fs#1]\ntype = ext4\ndev = /dev/vg1/a\nmnt = /srv/a\n' +
-        'standby = true\n[sync#1]\ntype = rsync\nsrc = /srv/a/\ndst = /srv/a\ndstfs = /srv/a\n' +
-        'target = nodes\n',
-    ],
+    ['a standby volume', '[disk#1]\ntype = lv\nvg = vg1\nname = a\nstandby = true\n'],
     [
       'an address inside a container without its container',
       '[container#0]\ntype = podman\n' +

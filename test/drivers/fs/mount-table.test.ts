@@ -183,6 +183,7 @@ describe('what is mounted', () => {
   it.each([
     ['is allowed', other, ['/srv/b']],
     ['without a name is allowed', {...other, options: []}, ['/srv/b']],
+    ['of a standby resource is allowed', {...other, standby: true}, ['/srv/b']],
     ['is the same one', {...other, options: ['rw', 'subvol=/a/']}, []],
     ['is on another disk', {...other, device: '/dev/loop5'}, []],
     ['does not count for the service', {...other, neutral: true}, []],
