@@ -15,7 +15,7 @@ import {arrays, service, Sites, uuidOf} from '../cluster/kit/sites.ts';
 import {Bench} from '../emulators/threepar/bench.ts';
 import {makeCertificate} from '../emulators/threepar/proxy.ts';
 import {naming} from '../naming.ts';
-import {proxyConfig, proxyRefusal} from './arrays/printed.ts';
+import {groupSection, proxyConfig, proxyRefusal} from './arrays/printed.ts';
 import {done, read, screenOf, type, write} from './arrays/screen.ts';
 
 const options = {disk: 'none', links: 1} as const;
@@ -86,13 +86,20 @@ async function printed(cluster: Cluster): Promise<void> {
   );
 
   // The host in the DMZ moves to ha too, and keeps its uuid.
-  const array = `[array#${asker.array}]\ntype = hp3par\nmethod = proxy\nmanager = ${address}\n`;
-  await write(client, '/etc/opensvc/node.conf', `[node]\nuuid = ${asker.uuid}\n${array}`);
-  const group = `type = hp3par\nmode = async\narray = ${asker.array}\nrcg = RCG.SVC1\n`;
-  const file = `[DEFAULT]\nnodes = node1\n[sync#1]\n${group}`;
-  await write(client, `/etc/opensvc/${asker.path}.env`, file);
-  const key = read(screenOf(await type(client, 'ha import opensvc')), /ca_file =/);
-  await done(client, `echo '${key} ${certificate}' >>/etc/ha/cluster.conf && ha init`);
+  const way = `type = hp3par\nmethod = proxy\nmanager = ${address}\n`;
+  const sections = arrays.map((name) => `[array#${name}]\n${way}`).join('');
+  await write(client, '/etc/opensvc/node.conf', `[node]\nuuid = ${asker.uuid}\n${sections}`);
+  await write(client, '/etc/opensvc/cluster.conf', '[hb#1]\ntype = multicast\nintf = eth0\n');
+  const group = groupSection.replaceAll('MYRCG', 'RCG.SVC1');
+  await write(client, `/etc/opensvc/${asker.path}.env`, `[DEFAULT]\nnodes = node1 node2\n${group}`);
+  const imported = screenOf(await type(client, 'ha import opensvc'));
+  for (const line of [
+    `${read(imported, /uuid@NODE/).replace('NODE', 'node2')} = 2a3b4e5d`,
+    `${read(imported, /ca_file/)} = ${certificate}`,
+  ]) {
+    await done(client, `sed -i '/^method = proxy/a ${line}' /etc/ha/cluster.conf`);
+  }
+  await done(client, 'ha init');
   expect(await done(client, `ha array check ${asker.array}`)).toContain('Primary Started');
   const report = await type(client, 'ha report --platform');
   expect(report.stdout).toMatch(/^as expected +dmzsvc1\S+ sync#1: RCG.SVC1 /m);

@@ -96,7 +96,7 @@ async function untilTree(node: ClusterNode, word: 'up' | 'down', group: string):
 const commandsOf = (screen: string): readonly string[] =>
   readAll(
     screen,
-    /(?<=#\w+ +)(?:lxc-\w+|(?:u?mount|vgchange|kpartx|e2fsck|blockdev|\w+rcopy\w*) .*)/,
+    /(?<=#\w+ +)(?:lxc-\w+|(?:u?mount|vgchange|kpartx|e2fsck|blockdev|\w+rcopy\w*) (?!for ).*)/,
   );
 
 const note = (node: ClusterNode, text: string): Promise<string> =>
@@ -121,7 +121,7 @@ async function relocation(cluster: Cluster): Promise<void> {
     'vgchange -a n vg_svc1',
     'vgchange --deltag @node1 vg_svc1',
   ]);
-  expect(stopped).toMatch(/VG#1PR +sg_persist .*--out /);
+  expect(stopped).toMatch(/VG#1PR .*sg_persist .*--out /);
   await untilTree(node1, 'down', 'MYRCG');
   await done(node1, `${service} sync update`);
   expect(sites.sent()).toEqual([`${arrays[0]}: syncrcopy -w MYRCG`]);
@@ -140,7 +140,7 @@ async function relocation(cluster: Cluster): Promise<void> {
     `mount -t ext4 -o defaults,discard /dev/mapper/vg_svc1-rootdisk ${mountPoint}`,
     'lxc-start',
   ]);
-  expect(started).toMatch(/VG#1PR +sg_persist .*--reserve .*\/dev\/sdfi/);
+  expect(started).toMatch(/VG#1PR .*sg_persist .*--reserve .*\/dev\/sdfi/);
   await done(node1, `busybox ping -q -c 1 -w 30 ${service}`);
   await note(node2, 'two');
   // Replication is not restarted: what is tested here does no harm there.
