@@ -115,7 +115,8 @@ export class Replica {
     this.#socket = null;
     this.isConnected = false;
     if (socket === null || socket.destroyed) return;
-    await new Promise<void>((resolve) => socket.end(() => resolve()));
+    // sbin/hastd/control.c: the worker is killed, also while it tries to reach a node that is off.
+    if (!socket.connecting) await new Promise<void>((resolve) => socket.end(() => resolve()));
     socket.destroy();
   }
 
