@@ -14,7 +14,7 @@ const node = '/usr/bin/node';
 /** usr/src/cmd has these programs too, or each distribution. Debian's play their part. */
 const common = new Set(
   `sh bash perl cat env id kill sleep true false uname hostid date ps nice renice ssh logger node
-  ha`.split(/\s+/),
+  pgrep ha`.split(/\s+/),
 );
 
 function isThere(path) {
