@@ -17,11 +17,32 @@ import type {ResourceProbe, ServiceProbe} from './types.ts';
  * - Standby resources are ignored, because they also run on passive nodes.
  * - The service counts as down even if a SCSI reservation is still held, because the next node that
  *   starts the service takes the reservation over.
+ * - An elected resource is up if the service is up without it.
  */
 export function mergeProbes(
   probes: readonly ResourceProbe[],
   resources: readonly ResourceConfig[],
   held: ReadonlySet<ResourceId> = none,
+): ServiceProbe {
+  if (!probes.some(isElected)) return merge(probes, resources, held);
+  const others = probes.filter((probe) => !isElected(probe));
+  const serves = merge(others, resources, held).state === 'up';
+  const judged = probes.map((probe): ResourceProbe => {
+    if (!isElected(probe)) return probe;
+    const {adrift: _adrift, ...rest} = probe;
+    return serves ? {...rest, state: 'up'} : {...rest, state: 'down', adrift: true};
+  });
+  return merge(judged, resources, held);
+}
+
+function isElected({elected}: ResourceProbe): boolean {
+  return elected === true;
+}
+
+function merge(
+  probes: readonly ResourceProbe[],
+  resources: readonly ResourceConfig[],
+  held: ReadonlySet<ResourceId>,
 ): ServiceProbe {
   const optional = rids(resources, (one) => one.optional);
   const standby = rids(resources, (one) => one.standby);

@@ -202,6 +202,11 @@ export interface ProbeOutcome {
    */
   readonly adrift?: true;
   /**
+   * True if the resource serves clients by an election, and not by a start, such as a CARP master.
+   * It counts as up only if the rest of the service is up. Its start then interrupts nothing.
+   */
+  readonly elected?: true;
+  /**
    * True if the resource is down, and its replica is not connected to any other node. If the
    * service is running elsewhere, the replica misses writes. The stop action then marks the replica
    * as outdated, so that the service is not started on old data.

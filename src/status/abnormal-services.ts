@@ -283,7 +283,8 @@ function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   if (own?.local?.probe?.partial !== true || isMoving(own)) return [];
   if (view.alarms.some((alarm) => alarm.service === service.name)) return [];
   const {resources} = own.local.probe;
-  if (isAtRest(own)) return [leftItem(service, own)];
+  const runsElsewhere = own.state === 'UNKNOWN' && runningNodes(service).length > 0;
+  if (isAtRest(own) || runsElsewhere) return [leftItem(service, own)];
   const down = resources.filter((resource) => resource.state === 'down');
   return [
     {

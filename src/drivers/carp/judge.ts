@@ -5,6 +5,9 @@
  * stopped. So the advskew of the CARP group is checked too: a start sets the configured advskew,
  * and a stop sets the highest one. The address is up only if the group is MASTER and has the
  * configured advskew. Like any other address, it stays up while its interface has no link.
+ *
+ * A master with any other advskew is only `elected`. The rest of its service decides whether it is
+ * adopted or made a backup.
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
@@ -22,6 +25,7 @@ export interface CarpVerdict {
    * here. A stop of the resource sets `passiveSkew` again.
    */
   readonly adrift: boolean;
+  readonly elected?: true;
 }
 
 /** Returns the state of the resource. `text` is the output of `ifconfig` for the interface. */
@@ -60,10 +64,8 @@ export function judgeCarp(
     );
   }
   if (line.advskew !== advskew) {
-    const claim = `ifconfig ${device} ${/^carp\d+$/.test(device) ? '' : `vhid ${vhid} `}advskew`;
-    const way = `. If the service runs here, adopt it with: ${claim} ${advskew}`;
-    const foreign = `${seen}, but this daemon did not set that advskew`;
-    return answer('down', line.state === 'MASTER' ? foreign + way : foreign, true);
+    const foreign = answer('down', `${seen}, but this daemon did not set that advskew`, true);
+    return line.state === 'MASTER' ? {...foreign, elected: true} : foreign;
   }
   // No restart brings a link back. The tracking of the interface moves the service.
   if (line.state === 'INIT') return answer('up', seen);

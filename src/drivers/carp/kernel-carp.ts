@@ -116,8 +116,8 @@ const noPreemption =
   'sysctl net.inet.carp.preempt=1; echo net.inet.carp.preempt=1 >>/etc/sysctl.conf';
 
 async function probe(order: Order): Promise<ProbeOutcome> {
-  const {state, detail, adrift, isLinkless} = await look(order);
-  const told = {...answer(state, detail), ...(adrift ? {adrift: true as const} : {})};
+  const {state, detail, adrift, elected, isLinkless} = await look(order);
+  const told = {...answer(state, detail), ...(adrift && {adrift}), ...(elected && {elected})};
   if (state !== 'up') return told;
   if (isLinkless === true) return {...told, impaired: true, detail: `${detail}: ${linkless}`};
   const demotion = await demotionOf(order);

@@ -230,6 +230,11 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   );
 }
 
+/** True if only a part of the service was found up, and no earlier action may still change that. */
+function isFoundInPart({state, probe, leftover, interrupted}: ServiceRuntime): boolean {
+  return state === 'UNKNOWN' && probe?.partial === true && (leftover ?? interrupted) === null;
+}
+
 function orderRestart(
   engine: Engine,
   service: ServiceRuntime,
@@ -238,8 +243,7 @@ function orderRestart(
 ): void {
   if (service.state !== 'STARTED') {
     if (redirect(engine, service, asked)) return;
-    reply(engine, asked.id, busy(engine, service));
-    return;
+    if (!isFoundInPart(service)) return reply(engine, asked.id, busy(engine, service));
   }
   const unmet = restartRefusal(engine, service) ?? stopRefusal(service, force);
   if (unmet !== null) {

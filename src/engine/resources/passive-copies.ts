@@ -33,23 +33,30 @@ interface Debt {
  * Called for a service that does not run here and is not frozen. Retries with growing pauses.
  */
 export function keepRest(engine: Engine, service: ServiceRuntime): void {
-  const {probe, plan, side, probing, rest} = service;
+  const {probe, plan, side, probing} = service;
   if (probe === null || probing || plan !== null || side !== null) return;
   const debt = adriftDebt(service) ?? severedDebt(engine, service);
   if (debt === null) {
     service.rest = null;
     return;
   }
+  if (!takeTurn(engine, service)) return;
+  const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...debt} as const;
+  const error = beginSide(engine, service, order);
+  if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));
+}
+
+/** True if the pause after the last attempt is over. Then this counts as the next attempt. */
+export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
+  const {rest} = service;
   if (rest !== null && rest.nextMs > engine.nowMs) {
     lookAgainAt(service, rest.nextMs);
-    return;
+    return false;
   }
   const tries = (rest?.tries ?? 0) + 1;
   const pauseMs = Math.min(retryMsMax, retryMsMin * 2 ** (tries - 1));
   service.rest = {tries, nextMs: engine.nowMs + pauseMs};
-  const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...debt} as const;
-  const error = beginSide(engine, service, order);
-  if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));
+  return true;
 }
 
 export function restEnded(
@@ -99,11 +106,11 @@ function severedDebt(engine: Engine, service: ServiceRuntime): Debt | null {
   return {rids, stale: true, why: cause('copy-outdated', detail)};
 }
 
-function lookAgainAt(service: ServiceRuntime, atMs: number): void {
+export function lookAgainAt(service: ServiceRuntime, atMs: number): void {
   service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, atMs);
 }
 
-function those(
+export function those(
   {probe, config}: ServiceRuntime,
   isMeant: (resource: ResourceProbe) => boolean,
 ): readonly ResourceId[] {

@@ -246,7 +246,7 @@ export interface RunningPlan {
 
 /** An action for some resources, which does not change the state of the service. */
 export interface SidePlan extends RunningPlan {
-  readonly purpose: 'standby' | 'part' | 'rest';
+  readonly purpose: 'standby' | 'part' | 'rest' | 'claim';
   readonly rids: readonly ResourceId[];
   /** The operator's command that is waiting for this action to finish. */
   readonly order: {readonly id: number; readonly actor: string} | null;

@@ -21,6 +21,7 @@ import {leaveMoved} from '../service/moved-by-hand.ts';
 import {abortPlan, requestProbe} from '../service/plans.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
+import {claimElected} from '../resources/elected.ts';
 import {keepRest} from '../resources/passive-copies.ts';
 import {hiddenByRemoved} from '../service/removed.ts';
 import {settleName} from '../service/renamed.ts';
@@ -79,6 +80,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       else freezeOnceStarted(engine, service);
       keepAffinity(engine, service);
       followClients(engine, service);
+      claimElected(engine, service);
       break;
     case 'START_FAILED':
       tendRetry(engine, service);

@@ -8,6 +8,7 @@ import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';
 import {lookAnew} from '../service/plans.ts';
+import {claimEnded} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -70,6 +71,7 @@ export function onPlanResult(
     const ended = {side: service.side, outcome: input.outcome};
     if (service.side.purpose === 'part') partEnded(engine, service, ended);
     else if (service.side.purpose === 'rest') restEnded(engine, service, ended);
+    else if (service.side.purpose === 'claim') claimEnded(engine, service, ended);
     else standbyEnded(engine, service, ended);
     return;
   }

@@ -40,7 +40,9 @@ export function* leaveDown(actor: Actor, found: Found): Work<StepOutcome> {
 /** True if a resource that is already down still needs its stop action, to prepare its replica. */
 export function owes(
   {within, stale}: ActionPlan,
-  {adrift, severed}: Pick<ProbeOutcome, 'adrift' | 'severed'>,
+  {adrift, severed, elected}: Pick<ProbeOutcome, 'adrift' | 'severed' | 'elected'>,
 ): boolean {
+  // It answers clients, and would keep the next node from doing so.
+  if (elected === true) return true;
   return within && (adrift === true || (stale === true && severed === true));
 }

@@ -66,8 +66,9 @@ describe('CARP of the kernel', () => {
     expect(await probe('node1')).toMatchObject({
       state: 'down',
       adrift: true,
-      detail: naming('ifconfig em0 vhid 1 advskew 1'),
+      elected: true,
     });
+    expect((await probe('node2')).elected).toBeUndefined();
     expect(await act('node1', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'stop')).toMatchObject({kind: 'done'});
     expect(await act('node2', 'start')).toMatchObject({

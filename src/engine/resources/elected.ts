@@ -1,0 +1,47 @@
+/**
+ * Finishes the adoption of a service whose address was only elected: a CARP master with the advskew
+ * of rc.conf. The start of that resource sets the advskew of an active node.
+ */
+
+import type {PlanOutcome} from '../../failover/types.ts';
+import {Reading} from '../../ownership/evidence.ts';
+import {Petition} from '../../ownership/petition.ts';
+import {askPermit} from '../service/machine.ts';
+import {isHandsOff} from '../service/moved-by-hand.ts';
+import {cause, notice} from '../state/emit.ts';
+import type {ServiceRuntime, SidePlan} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {lookAgainAt, takeTurn, those} from './passive-copies.ts';
+import {beginSide, endSide} from './resource-plans.ts';
+
+/** Called for a service that runs here. */
+export function claimElected(engine: Engine, service: ServiceRuntime): void {
+  const {state, plan, side, probing, held, sinceMs} = service;
+  if (state !== 'STARTED' || probing || plan !== null || side !== null) return;
+  const elected = those(service, (one) => one.elected === true && one.state === 'up');
+  const rids = elected.filter((rid) => !held.has(rid));
+  if (rids.length === 0 || isHandsOff(engine, service)) return;
+  // The advskew may rise here. The other nodes raise theirs first, or one of them could preempt.
+  const {deadMs} = engine.config.timing;
+  if (engine.nowMs < sinceMs + deadMs) return lookAgainAt(service, sinceMs + deadMs);
+  const answered = askPermit('start.part', new Petition(engine, service, new Reading(engine)));
+  if (!answered.ok) return lookAgainAt(service, engine.nowMs + deadMs);
+  if (!takeTurn(engine, service)) return;
+  const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);
+  notice(engine, 'info', service, why);
+  const order = {kind: 'start', purpose: 'claim', rids, order: null, next: null, why} as const;
+  const error = beginSide(engine, service, {...order, permit: answered.permit});
+  if (error !== null) notice(engine, 'warning', service, cause('part-failed', error.message));
+}
+
+export function claimEnded(
+  engine: Engine,
+  service: ServiceRuntime,
+  {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
+): void {
+  const isDone = outcome.kind === 'done';
+  const why = cause(isDone ? 'adopted' : 'part-failed', outcome.detail);
+  endSide(engine, service, {side, outcome, why});
+  if (isDone) service.rest = null;
+  else notice(engine, 'warning', service, why);
+}
