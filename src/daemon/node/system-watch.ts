@@ -45,7 +45,10 @@ export class Senses {
     this.#pinger.apply(config.pings.get(this.#node) ?? null);
     const services = config.services.filter(({nodes}) => nodes.includes(this.#node));
     this.#network.apply(services.flatMap(({track}) => track?.devices ?? []));
-    this.#events ??= new SystemEvents(this.#heed);
+    this.#events ??= new SystemEvents((hint) => {
+      this.#network.heed(hint);
+      this.#heed(hint);
+    });
     const isAsked = isPlacedByLoad(config.services);
     if (isAsked === (this.#timer !== null)) return;
     this.#give({type: 'load', load: loadFor(config)});

@@ -226,9 +226,11 @@ async function usersNow(order: HastOrder, sights: readonly HastSight[]): Promise
     .filter(({hasDevice}) => hasDevice)
     .map(({name, reading}) => reading?.device ?? name);
   if (devices.length === 0) return null;
-  const mounts = await textOf(order, ['mount']);
-  const pools = await textOf(order, ['zpool', 'status']);
-  const labels = await textOf(order, ['glabel', 'status', '-s']);
+  const [mounts, pools, labels] = await Promise.all([
+    textOf(order, ['mount']),
+    textOf(order, ['zpool', 'status']),
+    textOf(order, ['glabel', 'status', '-s']),
+  ]);
   for (const read of [mounts, pools, labels]) {
     if (read.fault !== undefined) {
       return `could not check whether anything still uses ${devices.join(' ')}: ${read.fault}`;

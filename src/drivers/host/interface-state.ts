@@ -19,6 +19,11 @@ function listed(): Promise<readonly Interface[] | null> {
   return list;
 }
 
+/** Call this when an interface may have changed. The next look then runs the program anew. */
+export function forgetInterfaces(): void {
+  last = null;
+}
+
 /** Includes those without an address, which Node.js omits. Null if this is unknown. */
 export async function interfaceNames(): Promise<readonly string[] | null> {
   return network.files?.names() ?? (await listed())?.map(({name}) => name) ?? null;

@@ -4,9 +4,10 @@
  */
 
 import {performance} from 'node:perf_hooks';
+import type {Hint} from '../../kernel/hint.ts';
 import {interfaceLookMs} from '../../kernel/reach.ts';
 import {apart} from '../host/faults.ts';
-import {watchUplink} from '../host/interface-state.ts';
+import {forgetInterfaces, watchUplink} from '../host/interface-state.ts';
 import type {UplinkWatch} from '../../os/parts/network.ts';
 
 /**
@@ -29,6 +30,7 @@ export class ClientNetwork {
   #uplinks: ReadonlyMap<string, UplinkWatch> = new Map();
   #timer: NodeJS.Timeout | null = null;
   #isLooking = false;
+  #isOutdated = false;
   #missed = 0;
   #told = '[]';
 
@@ -47,6 +49,14 @@ export class ClientNetwork {
     this.#round();
   }
 
+  /** Looks at once after an event of a link or of CARP, because `track_delay` counts from then. */
+  heed({source, words: [system]}: Hint): void {
+    if (source !== 'devd' || system === 'DEVFS' || this.#timer === null) return;
+    forgetInterfaces();
+    if (this.#isLooking) this.#isOutdated = true;
+    else this.#round();
+  }
+
   close(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
@@ -62,6 +72,7 @@ export class ClientNetwork {
     }
     const uplinks = this.#uplinks;
     this.#isLooking = true;
+    this.#isOutdated = false;
     this.#missed = 0;
     apart('checking the network interfaces of the services', async () => {
       try {
@@ -70,6 +81,7 @@ export class ClientNetwork {
       } finally {
         this.#isLooking = false;
       }
+      if (this.#isOutdated && this.#timer !== null) this.#round();
     });
   }
 
