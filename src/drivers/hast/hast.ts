@@ -21,8 +21,9 @@ import {refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../verdict.ts';
 import {CaughtUp} from './caught-up.ts';
+import {FailedWrites} from './failed-writes.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastOrder} from './hastctl.ts';
-import {damageOf, judgeSights, type HastSight} from './judge.ts';
+import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
 import {hastReadiness} from './ready.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
@@ -48,12 +49,14 @@ export function createHastDriver(host: DriverHost): Driver<HastDisk> {
   const caughtUp = new CaughtUp();
   const memory: Memory = {splits, caughtUp, progress: new SyncProgress()};
   const calls = new Places(callsMax);
+  const failedWrites = new FailedWrites(host.environment?.['HA_STATE']);
   const order = (resource: HastDisk, context: DriverContext): HastOrder => ({
     host,
     resource,
     context,
     sinceMs: performance.now(),
     calls,
+    failedWrites,
   });
   return {
     type: 'disk.hast',
@@ -190,14 +193,11 @@ async function stop(order: HastOrder): Promise<Untimed> {
   if (typeof sights === 'string') return {kind: 'failed', detail: sights, untouched: true};
   const used = await usersNow(order, sights);
   if (used !== null) return {kind: 'failed', code: 'busy', detail: used, untouched: true};
-  const names = sights
-    .filter(({reading, hasDevice}) => reading?.role !== 'secondary' || hasDevice)
-    .map(({name}) => name);
+  const names = sights.filter((sight) => !isAtRest(sight)).map(({name}) => name);
   const faults = await setRoles(order, 'secondary', names);
   if (faults !== null) return stoppedAnyway(order, faults);
   return untilAll(order, {
-    isDone: (now) =>
-      now.every(({reading, hasDevice}) => reading?.role === 'secondary' && !hasDevice),
+    isDone: (now) => now.every(isAtRest),
     isLost: () => false,
     lost: '',
   });

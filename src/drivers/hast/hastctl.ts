@@ -10,6 +10,7 @@ import type {Places} from '../../kernel/places.ts';
 import {call, withRest, type Call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import type {RunResult} from '../host/run.ts';
+import type {FailedWrites} from './failed-writes.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
 
@@ -21,6 +22,7 @@ export interface HastOrder {
   readonly sinceMs: number;
   /** Limits the calls of hastctl. All resources of the node share it. */
   readonly calls: Places;
+  readonly failedWrites: FailedWrites;
 }
 
 /** Folder in which hastd creates its devices. Only a primary resource has a device. */
@@ -45,10 +47,17 @@ export async function lookAt(order: HastOrder): Promise<readonly HastSight[] | s
   if (typeof devices === 'string') return devices;
   const readings = await readList(order);
   if (typeof readings === 'string') return readings;
-  return names.map((name) => {
+  const sights = names.map((name) => {
     const reading = readings.get(name) ?? null;
     return {name, reading, hasDevice: devices.has(reading?.device ?? name)};
   });
+  return order.failedWrites.recall(sights, (name) => isBlank(order, name));
+}
+
+/** `hastctl create` leaves the id of the resource at 0 until a primary connects. */
+async function isBlank(order: HastOrder, name: string): Promise<boolean> {
+  const {kind, code, stdout} = await ask(order, ['dump', name]);
+  return kind === 'exited' && code === 0 && /^\s+resuid: 0$/m.test(stdout);
 }
 
 /**

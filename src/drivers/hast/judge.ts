@@ -10,6 +10,8 @@ export interface HastSight {
   readonly reading: HastReading | null;
   /** True if `/dev/hast/DEVICE` exists. */
   readonly hasDevice: boolean;
+  /** The file that remembers the failed writes of its disk. Absent if none has failed. */
+  readonly record?: string;
 }
 
 export interface HastVerdict {
@@ -41,9 +43,7 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
     adrift: state === 'down' && sights.some(({reading}) => isAdrift(reading)),
     impaired:
       state === 'up' &&
-      sights.some(
-        ({reading}) => reading !== null && (!isWhole(reading) || 'failedWrites' in reading),
-      ),
+      sights.some(({reading}) => reading !== null && (!isWhole(reading) || isDamaged(reading))),
   });
   if (roles.includes(null))
     return answer('unknown', 'hastd does not report the role', 'unreadable');
@@ -71,25 +71,37 @@ export function judgeSights(sights: readonly HastSight[]): HastVerdict {
  * stored it, and never repeats it on the other side (sbin/hastd/primary.c).
  */
 export function damageOf(sights: readonly HastSight[]): string | null {
-  const names = sights
-    .filter(({reading}) => reading?.role === 'secondary' && 'failedWrites' in reading)
-    .map(({name}) => name)
-    .join(' ');
-  if (names === '') return null;
-  const steps = ['role init', 'create', 'role secondary'].map((verb) => `hastctl ${verb} ${names}`);
+  const damaged = sights.filter(({reading}) => isDamaged(reading) && reading?.role !== 'primary');
+  if (damaged.length === 0) return null;
+  const names = damaged.map(({name}) => name).join(' ');
+  const records = damaged.flatMap(({record}) => record ?? []).join(' ');
   return (
-    `the local disk of ${names} has failed writes, so this copy lacks data. Replace the disk. ` +
-    `Then, while the other node is primary, type here: ${steps.join('; ')}`
+    `the local disk of ${names} has failed writes, so this copy lacks data. While the other node ` +
+    `is primary, type here: hastctl role init ${names}. Replace the disk, and type: hastctl ` +
+    `create ${names}. Then ha has everything copied` +
+    (records === '' ? '' : `. If the copy was already made anew: rm ${records}`)
   );
+}
+
+function isDamaged(reading: HastReading | null): boolean {
+  return reading?.failedWrites !== undefined;
+}
+
+/** True if a stop has nothing to do. A damaged copy stays without a role for its repair. */
+export function isAtRest({reading, hasDevice}: HastSight): boolean {
+  const isInRepair = reading?.role === 'init' && isDamaged(reading);
+  return (reading?.role === 'secondary' || isInRepair) && !hasDevice;
 }
 
 /**
  * True if hastd is running, but the resource has no role yet (hastd calls this `init`). False if
  * hastd is stopped, because no role can be set then. A stopped hastd is recognized by
- * `reading.local` being null.
+ * `reading.local` being null. False for a damaged copy too, whose repair needs that role.
  */
 function isAdrift(reading: HastReading | null): boolean {
-  return reading !== null && reading.role === 'init' && reading.local !== null;
+  return (
+    reading !== null && reading.role === 'init' && reading.local !== null && !isDamaged(reading)
+  );
 }
 
 function sentenceOf({name, reading, hasDevice}: HastSight): string {
@@ -97,8 +109,8 @@ function sentenceOf({name, reading, hasDevice}: HastSight): string {
   if (reading.error !== 0) return `${name} error ${reading.error}`;
   const role = reading.role ?? 'in an unknown role';
   const left = hasDevice && role !== 'primary' ? ', its device still exists' : '';
-  if (role === 'init') return `${name} without a role${left}`;
   const {failedWrites: failed} = reading;
   const errors = failed === undefined ? '' : `, its local disk has failed ${failed} writes`;
+  if (role === 'init') return `${name} without a role${errors}${left}`;
   return `${name} ${role} (${describeSync(reading)}${errors})${left}`;
 }

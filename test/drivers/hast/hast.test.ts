@@ -1,6 +1,6 @@
 /** The driver against two emulated nodes: what it orders, what it waits for, what it refuses. */
 
-import {existsSync, readFileSync, writeFileSync} from 'node:fs';
+import {existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {HastDisk} from '../../../src/config/resources/disk-hast.ts';
@@ -47,6 +47,7 @@ function driverOf(node: HastNode, run = runOn('node1')): ReturnType<typeof creat
     programs: pair.programs(node),
     hastDevices: pair.pathOf(node, 'dev'),
     lastRun: () => run,
+    environment: {HA_STATE: pair.pathOf(node, '.')},
   });
 }
 
@@ -261,5 +262,31 @@ describe('a look', () => {
     const seen = await driverOf('node1').probe(resource, contextFor(resource, {deadlineMs: 2_000}));
     expect(seen.state).toBe('unknown');
     expect(seen.detail).toContain('not finished within');
+  });
+});
+
+describe('a disk that has failed writes', () => {
+  /** The worker that has counted them is gone, and each call has a new driver, as a new daemon. */
+  beforeEach(async () => {
+    pair.setFaults('node2', {failedWrites: 7});
+    await act('node2', 'start');
+    await act('node2', 'stop');
+    pair.setFaults('node2', {});
+  });
+
+  it('is not promoted until an operator removes the record', busy, async () => {
+    const records = names.map((name) => pair.pathOf('node2', `hast-errors.${name}`));
+    expect(await ready()).toMatchObject({word: 'not-ready', detail: naming(...records)});
+    expect(await act('node2', 'start')).toMatchObject({kind: 'failed', code: 'outdated'});
+    for (const record of records) rmSync(record);
+    expect(await act('node2', 'start')).toMatchObject({kind: 'done'});
+  });
+
+  it('stays without a role until its copy is blank', busy, async () => {
+    pair.hastctl('node2', 'role', 'init', ...names);
+    expect((await probe('node2')).adrift).toBeUndefined();
+    pair.hastctl('node2', 'create', ...names);
+    expect((await probe('node2')).adrift).toBe(true);
+    expect(existsSync(pair.pathOf('node2', 'hast-errors.d1'))).toBe(false);
   });
 });

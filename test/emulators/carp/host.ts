@@ -17,6 +17,7 @@ function end(code: number, text: string): never {
   process.exit(code);
 }
 
+/** sbin/ifconfig/carp.c: carp_status() */
 function shown(device: string): string {
   const {state, advbase, advskew} = own;
   const mine = device === 'em0' ? '0xffffffff broadcast 10.0.0.10 vhid 1' : '0xffffff00';
@@ -26,6 +27,7 @@ function shown(device: string): string {
 `;
 }
 
+/** sbin/ifconfig/carp.c: setcarp_callback(). Before FreeBSD 10 it is ifcarp.c, without `state`. */
 function ifconfig([device = '', ...orders]: readonly string[]): never {
   if (device !== 'em0' && device !== 'carp0') {
     end(1, `ifconfig: interface ${device} does not exist\n`);
@@ -42,11 +44,12 @@ function ifconfig([device = '', ...orders]: readonly string[]): never {
   if (isNew && asked.get('vhid') !== '1') end(1, 'ifconfig: SIOCGVH: No such file or directory\n');
   own.advskew = Number(asked.get('advskew') ?? own.advskew);
   const state = asked.get('state')?.toUpperCase() as State | undefined;
-  // The kernel takes no order for a group without carrier.
+  // carp_ioctl() of sys/netinet/ip_carp.c takes no order for a group without carrier.
   if (state !== undefined && own.state !== 'INIT') enter(segment, name, state);
   end(0, '');
 }
 
+/** The variables of sys/netinet/ip_carp.c. */
 function sysctl(oid: string): never {
   if (oid === 'net.inet.carp.preempt') end(0, `${Number(own.preempt)}\n`);
   if (oid !== 'net.inet.carp.demotion') end(1, `sysctl: unknown oid '${oid}'\n`);

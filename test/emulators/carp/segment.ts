@@ -32,11 +32,14 @@ export interface Segment {
 /** CARP_MAXSKEW. */
 const skewMax = 240;
 
+/** carp_send_ad_locked(), with DEMOTE_ADVSKEW */
 const intervalMs = ({advbase, advskew, demotion}: Member): number =>
   advbase * 1_000 + (Math.min(skewMax, advskew + demotion) * 1_000) / 256;
+/** carp_setrun() */
 const patienceMs = ({advbase, advskew}: Member): number =>
   3 * advbase * 1_000 + (advskew * 1_000) / 256;
 
+/** carp_set_state() */
 export function enter(segment: Segment, name: string, state: State): void {
   const member = segment.members[name]!;
   if (member.state !== state) segment.events.push(`${name} ${state}`);
@@ -45,6 +48,7 @@ export function enter(segment: Segment, name: string, state: State): void {
   member.dueMs = segment.nowMs + (state === 'BACKUP' ? patienceMs(member) : 0);
 }
 
+/** The timers of carp_setrun(). That of a backup calls carp_master_down(). */
 export function advance(segment: Segment, toMs: number): void {
   for (;;) {
     const [next] = Object.entries(segment.members)

@@ -40,6 +40,7 @@ function textIn(blocks: readonly Block[], key: string, fallback: string): string
   return typeof found === 'string' ? found : fallback;
 }
 
+/** sbin/hastd/parse.y, with the defaults of sbin/hastd/hast.h. */
 export function readConf(path: string, node: string): EmulatedConf {
   let text: string;
   try {
@@ -81,7 +82,7 @@ export function endOf(address: string): {host: string; port: number} {
   return {host, port: Number(port)};
 }
 
-/** HAST stores this in front of the data. The emulator uses a file beside the disk. */
+/** sbin/hastd/metadata.c stores this in front of the data. Here it is a file beside the disk. */
 export interface Metadata {
   resuid: string;
   localcnt: number;

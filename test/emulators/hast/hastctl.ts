@@ -1,6 +1,7 @@
 /**
  * hastctl(8): `create` and `dump` work on the provider, the rest asks the emulated hastd. Texts,
  * exit codes and gaps are those of FreeBSD 9.1 and later; with `old` among the faults, of 9.0.
+ * The functions that the comments name are those of sbin/hastctl/hastctl.c.
  */
 
 import {existsSync, readFileSync, statSync, writeFileSync} from 'node:fs';
@@ -9,6 +10,7 @@ import {metadataPath, readConf, type Metadata} from './conf.ts';
 
 const [node = '', defaultConf = '', verb = '', ...words] = process.argv.slice(2);
 
+/** usage() */
 function usage(): never {
   console.error('usage: hastctl create [-d] [-c config] [-e extentsize] [-k keepdirty]');
   process.exit(64);
@@ -22,6 +24,7 @@ for (let word = words.shift(); word !== undefined; word = words.shift()) {
 }
 const conf = readConf(confPath, node);
 
+/** control_create() and create_one() */
 function create(): void {
   for (const name of names) {
     const resource = conf.resources.find((one) => one.name === name);
@@ -46,6 +49,7 @@ function create(): void {
   }
 }
 
+/** dump_one() */
 function dump(): void {
   for (const name of names) {
     const resource = conf.resources.find((one) => one.name === name);
@@ -67,6 +71,7 @@ function dump(): void {
   }
 }
 
+/** main(): EX_OSERR if the control socket does not take the connection. */
 function askDaemon(request: Readonly<Record<string, unknown>>): void {
   const socket = connect(conf.control);
   let text = '';

@@ -2,7 +2,7 @@
  * hastd(8) without the kernel's part. Each node runs one, over files in place of disks: the device
  * of a primary is a link to its file, and what is written there goes to the other node over TCP, in
  * whole extents. Roles live in memory. Workers are processes with the titles of real ones. What
- * goes wrong is in a file, read anew each time: see `Faults`.
+ * goes wrong is in a file, read anew each time: see `Faults`. Paths are those of FreeBSD's sources.
  */
 
 import {spawn, type ChildProcess} from 'node:child_process';
@@ -23,8 +23,11 @@ interface Faults {
   readonly old?: boolean;
   /** The control socket takes a request and never answers. */
   readonly hangs?: boolean;
+  /** How many writes the disk of each running worker has failed. */
+  readonly failedWrites?: number;
 }
 
+/** sbin/hastd/secondary.c: hastd_secondary() waits for twice HAST_KEEPALIVE. */
 const lingerMsDefault = 20_000;
 
 type Role = 'init' | 'primary' | 'secondary';
@@ -48,6 +51,12 @@ function log(text: string): void {
 const hooks = new Set<ChildProcess>();
 let isEnding = false;
 
+const execsIn = ({resources}: typeof conf): ReadonlyMap<string, string> =>
+  new Map(resources.map(({name, exec}) => [name, exec]));
+let execs = execsIn(conf);
+// sbin/hastd/hastd.c: hastd_reload(). Here only `exec` may change.
+process.on('SIGHUP', () => (execs = execsIn(readConf(confPath, node))));
+
 class Resource {
   readonly conf: EmulatedResource;
   role: Role = 'init';
@@ -66,8 +75,10 @@ class Resource {
     });
   }
 
+  /** sbin/hastd/hooks.c: hook_exec() does not wait. sbin/hastd/event.c names the events. */
   hook(event: string, ...words: readonly string[]): void {
-    const {exec, name} = this.conf;
+    const {name} = this.conf;
+    const exec = execs.get(name) ?? '';
     if (exec === '' || isEnding) return;
     // The name of the node is for hooks of tests, which both nodes share.
     const env = {...process.env, HAST_NODE: node};
@@ -77,6 +88,7 @@ class Resource {
     hook.on('close', () => hooks.delete(hook));
   }
 
+  /** sbin/hastd/control.c: control_set_role_common() */
   async setRole(role: Role): Promise<void> {
     const old = this.role;
     if (role === old) return;
@@ -87,6 +99,7 @@ class Resource {
     this.hook('role', old, role);
   }
 
+  /** sbin/hastd/primary.c: hastd_primary(). If it dies: child_exit() of sbin/hastd/hastd.c. */
   #lead(): void {
     const {name, device} = this.conf;
     const worker = this.#work('primary');
@@ -106,10 +119,12 @@ class Resource {
     }, deviceDelayMs);
   }
 
+  /** sbin/hastd/hastd.c: listen_accept(). A secondary has a worker only while it has a primary. */
   #follow(): void {
     this.worker ??= this.#work('secondary');
   }
 
+  /** sbin/hastd/secondary.c: recv_thread() ends the worker when the connection ends. */
   #linger(clean: boolean): void {
     const {worker} = this;
     if (this.role !== 'secondary' || worker === null) return;
@@ -119,6 +134,7 @@ class Resource {
     }, ms);
   }
 
+  /** setproctitle() in sbin/hastd/primary.c and sbin/hastd/secondary.c */
   #work(role: Role): ChildProcess {
     const title = `hastd: ${this.conf.name} (${role})`;
     const worker = spawn('bash', ['-c', `exec -a "${title}" sleep 3600`], {stdio: 'ignore'});
@@ -141,6 +157,7 @@ class Resource {
     rmSync(join(devices, this.conf.device), {force: true});
   }
 
+  /** sbin/hastctl/hastctl.c: control_list(). Only a worker has numbers: sbin/hastd/control.c. */
   block(): string {
     const {name, device, local, remote, replication} = this.conf;
     const {metadata} = this.replica;
@@ -149,6 +166,8 @@ class Resource {
     const isPrimary = this.role === 'primary';
     const dirty = isPrimary && metadata !== null ? metadata.dirty.length * bytes : 0;
     const status = this.replica.isConnected ? 'complete' : 'degraded';
+    const {old = false, failedWrites = 0} = faults();
+    const failed = works ? failedWrites : 0;
     return [
       `${name}:`,
       `  role: ${this.role}`,
@@ -163,9 +182,11 @@ class Resource {
       '  statistics:',
       '    reads: 0',
       '    writes: 0',
+      ...(old ? [] : [`    local errors: read: 0, write: ${failed}, delete: 0, flush: 0`]),
     ].join('\n');
   }
 
+  /** sbin/hastctl/hastctl.c: control_status() */
   row(): string {
     const {name, local, remote} = this.conf;
     const works = this.worker !== null;
@@ -184,6 +205,7 @@ interface Request {
   readonly extents?: readonly number[];
 }
 
+/** sbin/hastd/control.c: control_handle(). `flush` is ours: see flush.c. */
 async function answer({
   verb,
   role,
@@ -231,6 +253,7 @@ createServer({allowHalfOpen: true}, (socket) => {
   // sbin/hastd/proto_uds.c
 }).listen({path: conf.control, backlog: 8});
 
+// sbin/hastd/hastd.c: listen_accept()
 const {host, port} = endOf(conf.listen);
 createServer((socket) => {
   socket.once('data', (part) => {

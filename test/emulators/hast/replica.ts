@@ -1,6 +1,6 @@
 /**
  * The two copies of one emulated HAST resource: which extents the other node lacks, and who is
- * right when they meet again, by the counters of both (HAST's own rules).
+ * right when they meet again, by the counters of both. Paths are those of FreeBSD's sources.
  */
 
 import {
@@ -35,6 +35,8 @@ interface Message {
   readonly remotecnt?: number;
   readonly resuid?: string;
   readonly refused?: string;
+  /** Of a primary: nothing was ever written. Of a secondary: it needs every extent. */
+  readonly virgin?: boolean;
   /** Extent, with its bytes in base 64. */
   readonly extent?: number;
   readonly data?: string;
@@ -71,17 +73,19 @@ export class Replica {
   #isClean = false;
   /** `flush` was called, so its caller names all written extents. */
   #isTold = false;
+  #isVirgin = false;
 
   constructor(conf: EmulatedResource, owner: Owner) {
     this.#conf = conf;
     this.#owner = owner;
   }
 
-  /** A primary begins; false without metadata. */
+  /** sbin/hastd/primary.c: init_local(). False without metadata. */
   begin(): boolean {
     if (!this.#load()) return false;
     const metadata = this.metadata!;
-    if (metadata.resuid === '0') metadata.resuid = String(process.pid) + String(Date.now());
+    this.#isVirgin = metadata.resuid === '0';
+    if (this.#isVirgin) metadata.resuid = String(process.pid) + String(Date.now());
     metadata.prevrole = 'primary';
     this.#shadow = readFileSync(this.#conf.local);
     this.#timer = setInterval(() => this.#scan(), scanMs);
@@ -139,6 +143,7 @@ export class Replica {
     closeSync(file);
   }
 
+  /** sbin/hastd/primary.c: guard_thread() connects again, keepalive_send() shows life. */
   #scan(): void {
     if (!this.isConnected && Date.now() - this.#triedMs > retryMs) this.#connect();
     if (this.isConnected && Date.now() - this.#saidMs > keepaliveMs) this.#say({});
@@ -154,20 +159,25 @@ export class Replica {
   /** Sends what has changed, of these extents or of all. */
   #send(some?: readonly number[]): void {
     const bytes = this.metadata!.extentsize;
-    const all = Array.from({length: Math.ceil(this.#shadow.length / bytes)}, (_, extent) => extent);
     const file = openSync(this.#conf.local, 'r');
     const read = Buffer.alloc(bytes);
     const missed: number[] = [];
-    for (const extent of some ?? all) {
+    for (const extent of some ?? this.#extents()) {
       const part = read.subarray(0, readSync(file, read, 0, bytes, extent * bytes));
       const known = this.#shadow.subarray(extent * bytes, (extent + 1) * bytes);
       if (part.equals(known)) continue;
       part.copy(known);
+      this.#isVirgin = false;
       if (this.isConnected) this.#hand(extent, part);
       else missed.push(extent);
     }
     closeSync(file);
     this.#miss(missed);
+  }
+
+  #extents(): readonly number[] {
+    const length = Math.ceil(this.#shadow.length / this.metadata!.extentsize);
+    return Array.from({length}, (_, extent) => extent);
   }
 
   #hand(extent: number, part: Buffer): void {
@@ -181,7 +191,7 @@ export class Replica {
     else this.#sent.delete(extent);
   }
 
-  /** The other node is away while this one writes: it will know by the counter. */
+  /** sbin/hastd/primary.c: ggate_recv_thread() counts up at the first write without the other. */
   #miss(extents: readonly number[]): void {
     if (extents.length === 0) return;
     const metadata = this.metadata!;
@@ -200,10 +210,11 @@ export class Replica {
     socket.on('close', () => this.#lost(socket));
     this.#listen(socket, '');
     const {localcnt, remotecnt, resuid} = this.metadata!;
-    socket.write(`${JSON.stringify({resource: name, localcnt, remotecnt, resuid})}\n`);
+    const hello = {resource: name, localcnt, remotecnt, resuid, virgin: this.#isVirgin};
+    socket.write(`${JSON.stringify(hello)}\n`);
   }
 
-  /** A primary at the door of a secondary. */
+  /** A primary at the door of a secondary. sbin/hastd/secondary.c: init_remote() */
   accept(socket: Socket, first: string): void {
     const role = this.#owner.role();
     const [line = ''] = first.split('\n');
@@ -218,9 +229,10 @@ export class Replica {
     const hello = JSON.parse(line) as Message;
     const metadata = this.metadata!;
     const {localcnt, remotecnt} = metadata;
+    const virgin = metadata.resuid === '0' && hello.virgin !== true;
     if (metadata.resuid === '0') metadata.resuid = hello.resuid ?? '0';
     const isSplit = localcnt > (hello.remotecnt ?? 0) && (hello.localcnt ?? 0) > remotecnt;
-    const reply = {localcnt, remotecnt, resuid: metadata.resuid};
+    const reply = {localcnt, remotecnt, resuid: metadata.resuid, virgin};
     socket.write(`${JSON.stringify(isSplit ? {...reply, refused: 'split-brain'} : reply)}\n`);
     if (isSplit) {
       this.#owner.log('Split-brain detected, exiting.');
@@ -245,7 +257,7 @@ export class Replica {
     this.#listen(socket, first.slice(line.length + 1));
   }
 
-  /** The primary is out of date: it gets what this node wrote as a primary itself. */
+  /** HAST_SYNCSRC_SECONDARY in sbin/hastd/secondary.c: the primary is out of date. */
   #sendBack(): void {
     const metadata = this.metadata!;
     const {local} = this.#conf;
@@ -282,12 +294,12 @@ export class Replica {
     } else if (message.localcnt !== undefined) this.#met(message);
   }
 
-  /** The secondary has answered: what it lacks is sent, and from then on all that is written. */
+  /** sbin/hastd/primary.c: init_remote(), and sync_thread() for what the secondary lacks. */
   #met(peer: Message): void {
     const metadata = this.metadata!;
     this.isConnected = true;
     this.#owner.hook('connect');
-    const missing = metadata.dirty;
+    const missing = peer.virgin === true ? this.#extents() : metadata.dirty;
     if (missing.length > 0) this.#owner.hook('syncstart');
     const bytes = metadata.extentsize;
     for (const extent of missing) {
