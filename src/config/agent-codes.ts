@@ -61,6 +61,17 @@ export const agentCodes = {
       'Write "replication memsync" into hast.conf, or "fullsync" if this ' +
       'version of HAST does not support memsync.',
   },
+  HA_CONF_DEVD_RULE: {
+    severity: 'warning',
+    sentence: 'A rule of devd changes roles of HAST or moves a pool, without asking the daemon.',
+    remedy: 'Remove the rule on both nodes, then type "service devd restart".',
+  },
+  HA_CONF_CARP_SKEW: {
+    severity: 'warning',
+    sentence:
+      'The advskew in rc.conf lets a node take the address from the active one at its boot.',
+    remedy: 'Write an advskew above that of the resource into rc.conf of all nodes, such as 100.',
+  },
   HA_CONF_DRBD_FENCING: {
     severity: 'warning',
     sentence:

@@ -20,6 +20,7 @@ import {checkFenceHost, fencesOn} from './fence-host.ts';
 import {quote, type Report} from './findings.ts';
 import {secretBytesMin} from './limits.ts';
 import {checkHastHost} from './hast/check-host.ts';
+import {checkOldFailover} from './hast/old-failover.ts';
 import type {HostFacts} from './host-facts.ts';
 import {nearest} from './nearest.ts';
 import {checkOcfHost} from './ocf/check-host.ts';
@@ -229,6 +230,7 @@ function* checkNeeds(
   checkOcfHost(resources, files.facts, report);
   checkHastHost(resources, files.facts, report);
   checkNfsHost(resources, files.facts, report);
+  checkOldFailover(resources, files.facts, report);
   checkDrbdHost(resources, files.facts, report);
   checkUnits(resources, files.facts, report);
 }

@@ -37,6 +37,15 @@ export type DeviceFact = {
   readonly isCached?: true;
 } | null;
 
+/** A rule of devd.conf(5) for events of CARP. */
+export interface DevdRule {
+  readonly file: string;
+  readonly line: number;
+  readonly action: string;
+  /** The texts of the files that the action names, by path. */
+  readonly scripts: ReadonlyMap<string, string>;
+}
+
 export interface HostFacts {
   readonly nodeName: string;
   /** The platform as Node.js names it: `linux`, `freebsd`. Absent means `linux`. */
@@ -130,6 +139,8 @@ export interface HostFacts {
   readonly texts?: ReadonlyMap<string, string | {readonly failure: string}>;
   /** Why the mountd of FreeBSD can not export for us. Absent if it can, or was not asked. */
   readonly mountd?: {readonly fault: string; readonly hint: string};
+  /** The rules of devd for CARP. Absent if no resource uses HAST. */
+  readonly devdRules?: readonly DevdRule[];
   /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */
   readonly drbd?: ReadonlyMap<string, string>;
   /** The state of each systemd unit, by name. Absent if systemd was not queried. */

@@ -85,6 +85,25 @@ export const agentRows = [
     at: '/etc/hast.conf:2',
   },
   {
+    ...hast(hastText),
+    code: 'HA_CONF_DEVD_RULE' as const,
+    facts: {
+      devdRules: [
+        {file: '/etc/devd.conf', line: 3, action: 'hastctl role primary all', scripts: new Map()},
+      ],
+    },
+    at: '/etc/devd.conf:3',
+  },
+  {
+    code: 'HA_CONF_CARP_SKEW' as const,
+    texts: service('[ip#1]\ntype = carp\nipname = 192.0.2.10\nipdev = eth0\nvhid = 7\n'),
+    facts: {
+      platform: 'freebsd',
+      texts: new Map([['/etc/rc.conf', '\nifconfig_em0_alias0="vhid 7 alias 192.0.2.10/32"\n']]),
+    },
+    at: '/etc/rc.conf:2',
+  },
+  {
     code: 'HA_CONF_OCF_AGENT',
     texts: ocf(''),
     facts: agent('/usr/lib/ocf/resource.d/own/web: no such file', null),

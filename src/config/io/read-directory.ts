@@ -20,6 +20,7 @@ import type {Finding} from '../place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {agentFact} from './agent-fact.ts';
 import {isMissing, mapBounded, readBounded, reasonOf, within} from './bounded.ts';
+import {devdRules} from './devd-rules.ts';
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from './drbd-facts.ts';
 import {fenceProgramFact, modeOf} from './fence-facts.ts';
@@ -397,10 +398,19 @@ async function readFacts(
     scripts,
     programs,
     texts,
+    ...(await readDevdFacts(paths, deadlineMs)),
     stored: await storedFacts(stored, {deadlineMs, parallelMax}),
     ...(await readAgentFacts(paths, {deadlineMs, asksAgents})),
     ...(await readFenceFacts(files, paths, {deadlineMs, asksAgents, coming})),
   };
+}
+
+async function readDevdFacts(
+  {programs}: NamedPaths,
+  deadlineMs: number,
+): Promise<Pick<HostFacts, 'devdRules'>> {
+  const rules = programs.includes('hastctl') ? await within(deadlineMs, devdRules()) : undefined;
+  return rules === undefined ? {} : {devdRules: rules};
 }
 
 /** Asks agents, DRBD and systemd only if `asksAgents` is set, because this starts programs. */

@@ -52,6 +52,9 @@ const advskewDefault = 1;
  */
 const advskewMax = 239;
 
+/** Where FreeBSD defines its groups of CARP. */
+export const rcConfPath = '/etc/rc.conf';
+
 const carpKeys = {
   type: {type: 'choice', choices: ['carp'], fallback: '-'},
   ipname: {type: 'address', fallback: '-', ownOnly: true},
@@ -71,6 +74,7 @@ export const carpKind = defineKind<CarpResource, typeof carpKeys>({
   read: readCarp,
   needs: ({passwordFile}, {facts}) => ({
     secrets: passwordFile === null ? [] : [passwordFile],
+    texts: [rcConfPath],
     programs: facts.platform === 'freebsd' ? ['ifconfig', 'sysctl'] : ['ucarp', 'ip'],
   }),
   digest: ({address, vhid, advbase, prefix}) => [address.text, vhid, advbase, prefix],
