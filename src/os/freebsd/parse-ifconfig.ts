@@ -31,10 +31,16 @@ function interfaceOf([head = '', ...lines]: readonly string[]): Interface | null
     // ifconfig has no single status text for a working link: wired and wireless interfaces use
     // different words. But the status of a broken link always begins with "no carrier", so test for
     // that text.
-    hasCarrier: status === null ? null : !status.startsWith('no carrier'),
+    hasCarrier: status === null ? carrierOfCarp(lines) : !status.startsWith('no carrier'),
     hasNeighbours: !flags.includes('NOARP') && !flags.includes('LOOPBACK'),
     addresses: lines.flatMap((line) => addressOf(line) ?? []),
   };
+}
+
+/** Before FreeBSD 10 `carp0` has no status. Its group is INIT while its parent has no link. */
+function carrierOfCarp(lines: readonly string[]): boolean | null {
+  const state = valueOf(lines, /^carp: (MASTER|BACKUP|INIT) /);
+  return state === null ? null : state !== 'INIT';
 }
 
 function valueOf(lines: readonly string[], pattern: RegExp): string | null {

@@ -122,3 +122,11 @@ describe('/etc/hosts', () => {
     expect(addressInHosts(text, name)?.text ?? null).toBe(expected);
   });
 });
+
+it.each([
+  ['BACKUP', true],
+  ['INIT', false],
+])('an interface of CARP that is %s has carrier: %s', (state, hasCarrier) => {
+  const text = `carp0: flags=49<UP,LOOPBACK>\n\tcarp: ${state} vhid 1 advbase 1 advskew 0\n`;
+  expect(parseIfconfig(text)).toMatchObject([{hasCarrier}]);
+});
