@@ -7,6 +7,7 @@ import type {Stats} from 'node:fs';
 import {readdir, realpath, stat} from 'node:fs/promises';
 import {join} from 'node:path';
 import {hostIdOf, type PoolUser} from '../../kernel/host-id.ts';
+import {system} from '../../os/system.ts';
 import {printable} from './output.ts';
 import type {RunResult} from './run.ts';
 
@@ -32,7 +33,7 @@ const labelMsMax = 5_000;
 
 /** Finds the host that used the pool last. Null if no label of the pool is found. */
 export async function lastUser({name, devices}: PoolPlace, ask: Ask): Promise<PoolUser | null> {
-  const tagged = parseTagged((await ask(taggedCommand(name))).stdout);
+  const tagged = parseTagged((await askBlkid(name, ask))?.stdout ?? '');
   const isKnown = tagged.length > 0;
   const disks = isKnown ? tagged : await entriesOf(devices);
   const count = Math.min(disks.length, isKnown ? labelsMax : searchedMax);
@@ -50,11 +51,11 @@ export async function labelledDisks(
   {name, devices}: PoolPlace,
   ask: Ask,
 ): Promise<readonly string[] | null> {
-  const listed = await ask(taggedCommand(name));
-  const tagged = parseTagged(listed.stdout);
+  const listed = await askBlkid(name, ask);
+  const tagged = parseTagged(listed?.stdout ?? '');
   if (tagged.length > 0) return tagged;
   // blkid exits with 2 if no device has the label. It does not look at files.
-  if (devices.length === 0) return listed.code === 2 ? [] : null;
+  if (devices.length === 0) return listed?.code === 2 ? [] : null;
   const found: string[] = [];
   const disks = await entriesOf(devices);
   let isSure = disks.length <= searchedMax;
@@ -67,6 +68,10 @@ export async function labelledDisks(
     found.push(...(await Promise.all(asked)).flat());
   }
   return found.length > 0 || isSure ? found : null;
+}
+
+async function askBlkid(name: string, ask: Ask): Promise<RunResult | null> {
+  return system.zfs.hasBlkid ? ask(taggedCommand(name)) : null;
 }
 
 /**

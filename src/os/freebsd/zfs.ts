@@ -5,5 +5,6 @@ import type {Zfs} from '../parts/zfs.ts';
 export const zfs: Zfs = {
   poolStates: null,
   volumes: '/dev/zvol',
+  hasBlkid: false,
   newHostId: 'uuidgen >/etc/hostid; service hostid start',
 };

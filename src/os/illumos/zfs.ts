@@ -5,5 +5,6 @@ import type {Zfs} from '../parts/zfs.ts';
 export const zfs: Zfs = {
   poolStates: null,
   volumes: '/dev/zvol/rdsk',
+  hasBlkid: false,
   newHostId: 'rm -f /etc/hostid; init 6',
 };

@@ -8,6 +8,8 @@ export interface Zfs {
   readonly poolStates: string | null;
   /** The folder with the devices of the volumes. */
   readonly volumes: string;
+  /** True if blkid lists the disks of a pool. Otherwise only their labels tell. */
+  readonly hasBlkid: boolean;
   /** What an operator types to give this host a new host id. */
   readonly newHostId: string;
 }
