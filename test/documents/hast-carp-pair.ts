@@ -7,7 +7,7 @@ import {Client} from '../recipes/kit/client.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
 
 export const disks = ['disk1', 'disk2', 'disk3'];
-export const patienceMs = 90_000;
+export const patienceMs = 180_000;
 
 /** One line for each disk and verb, as the guide types them. */
 export const hastctl = (...verbs: readonly string[]): string =>

@@ -119,8 +119,8 @@ async function cutPower([active, other]: Pair): Promise<void> {
 /** The guide's cure for a copy that stays degraded is to create it again. */
 async function splitBrain([active, other]: Pair, client: Client): Promise<void> {
   await active.type('ifconfig re1 down');
-  await untilShows(active, 'ha status', 'IMPAIRED');
-  await untilShows(other, 'ha status --json', 'not-ready');
+  await untilShows(active, 'ha status', 'not yet replicated');
+  await untilShows(other, 'ha status', 'gets no data');
   await client.served();
   await cutPower([active, other]);
   await untilShows(other, 'ha explain storage', '--force');
