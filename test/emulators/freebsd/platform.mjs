@@ -19,7 +19,7 @@ const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 /** FreeBSD or its packages have these programs too. Debian's play their part. */
 const common = new Set(
   `sh bash cat env id kill sleep true false test uname hostname date ps pgrep nice renice ssh
-  ssh-keygen logger su umount zfs zpool ipmitool redis-cli redis-server rsync`.split(/\s+/),
+  ssh-keygen logger su umount zfs zpool zdb ipmitool redis-cli redis-server rsync`.split(/\s+/),
 );
 
 const {existsSync, openSync, readSync, writeSync, closeSync, statSync} = fs;
