@@ -4,8 +4,8 @@
 # ("n1 n2"), PB_PROFILE, PB_COUNT (number of services) and PBTOOL. PB_BENCH is the folder of the
 # bench with rig.sh and svc.sh; without it, the folder that PBTOOL lies in.
 #
-# Node nN has the address 10.77.0.N on eth0. Service 1 carries the bench's address, by a launcher of
-# ours, and its script beside it; services 2 to PB_COUNT are flag files.
+# Node nN has the address 10.77.0.N on eth0. Service 1 carries the bench's address, as the recipes
+# write it, and its script beside it; services 2 to PB_COUNT are flag files.
 set -u
 project=$(cd "$(dirname "$(readlink -f "$0")")/../.." && pwd)
 bench=${PB_BENCH:-$(dirname "$PBTOOL")}
@@ -41,20 +41,10 @@ service_head() {
 	printf '[DEFAULT]\nnodes = %s\nclass = address\nmonitor = 10s\ntimeout = 20s\n' "$PB_NODES"
 }
 
-# Compiled where there is a compiler; the shell script costs some 20 ms more at a takeover.
-vip_launcher() {
-	local here=$project/test/bench
-	cc -O2 -o "$PB_DIR/peer-vip" "$here/peer-vip.c" 2> /dev/null && echo "$PB_DIR/peer-vip" || echo "$here/peer-vip.sh"
-}
-
 # The address first, then the script beside it: stopped in the opposite order.
 first_service() {
-	local vip verb
-	vip=$(vip_launcher)
 	service_head
-	printf '[app#0]\n'
-	for verb in start stop; do echo "$verb = $vip $verb 10.77.0.100/24 eth0"; done
-	echo "check = $vip status 10.77.0.100/24 eth0"
+	printf '[ip#1]\naddress = 10.77.0.100/24\niface = eth0\n'
 	printf '[app#1]\nscript = svc\nstart = yes\nstop = yes\ncheck = yes\n'
 }
 
