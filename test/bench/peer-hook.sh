@@ -44,7 +44,7 @@ service_head() {
 # The address first, then the script beside it: stopped in the opposite order.
 first_service() {
 	service_head
-	printf '[ip#1]\naddress = 10.77.0.100/24\niface = eth0\n'
+	printf '[ip#1]\nipname = 10.77.0.100\nipdev = eth0\n'
 	printf '[app#1]\nscript = svc\nstart = yes\nstop = yes\ncheck = yes\n'
 }
 
