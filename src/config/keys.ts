@@ -1,5 +1,6 @@
 /** The keys of cluster.conf and of a service file, except those of resources. */
 
+import {failbackKeys} from './failback.ts';
 import type {KeyTable} from './key-spec.ts';
 import {slotBlockMax, slotBlocksMax} from './limits.ts';
 import {dayMs, hourMs, minuteMs, secondMs} from './spans.ts';
@@ -102,6 +103,7 @@ export const serviceOverrideKeys = {
   restarts: {type: 'integer', min: 0, max: 100, fallback: '1'},
   ...retryKeys,
   ...trackKeys,
+  ...failbackKeys,
   ...leftoverKeys,
 } as const satisfies KeyTable;
 
@@ -127,6 +129,7 @@ export const defaultKeys = {
   restart: {type: 'integer', min: 0, max: 100, fallback: '`restarts`'},
   ...retryKeys,
   ...trackKeys,
+  ...failbackKeys,
   monitor_action: {type: 'choices', choices: monitorActionWords, fallback: '`switch`'},
   disable: {type: 'boolean', fallback: 'no', scoped: true},
   priority: {type: 'integer', min: 0, max: 1000, fallback: '50'},

@@ -13,6 +13,7 @@ import {
   settleMsDefault,
 } from './deadlines.ts';
 import {serviceDigest} from './digest.ts';
+import {readFailback} from './failback.ts';
 import type {Report} from './findings.ts';
 import {serviceOverrideKeys} from './keys.ts';
 import {checkMembers} from './members.ts';
@@ -52,11 +53,12 @@ export function openhaService(
     ...readyCommandOf(values.get('ready', options.ownNode), line.script),
   };
   const monitorMs = values.get('monitor') ?? monitorMsDefault;
+  const orchestrate = values.get('orchestrate') ?? 'ha';
   const service: Omit<ServiceConfig, 'digest'> = {
     name: serviceName(line.name),
     nodes,
     serviceClass: values.get('class') ?? 'exclusive',
-    orchestrate: values.get('orchestrate') ?? 'ha',
+    orchestrate,
     resources: [resource],
     monitorMs: resource.probe === 'none' ? 0 : monitorMs,
     ...readyIntervalOf(values.get('ready_interval')),
@@ -65,6 +67,7 @@ export function openhaService(
     ...readRetries(values, report),
     origin: 'openha',
     placement: plainPlacement,
+    ...readFailback(values, {orchestrate, policy: null}, report),
     ...readTrack({values, node: options.ownNode, resources: [], defaults: options.track}, report),
     drpnodes: [],
     filesCopy: null,

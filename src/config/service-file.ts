@@ -14,6 +14,7 @@ import {
   settleMsDefault,
 } from './deadlines.ts';
 import {serviceDigest, type ServiceVariant} from './digest.ts';
+import {readFailback} from './failback.ts';
 import {readFilesCopy} from './files-copy.ts';
 import type {Report} from './findings.ts';
 import {readIni} from './ini.ts';
@@ -419,10 +420,12 @@ function identity(
   ServiceConfig,
   'serviceClass' | 'resources' | 'digest' | 'drpnodes' | 'filesCopy' | 'placement'
 > {
+  const orchestrate = defaults.get('orchestrate') ?? (isByOrder ? 'no' : 'ha');
   return {
     name: serviceName(source.name),
     nodes,
-    orchestrate: defaults.get('orchestrate') ?? (isByOrder ? 'no' : 'ha'),
+    orchestrate,
+    ...readFailback(defaults, {orchestrate, policy: defaults.get('placement')}, report),
     monitorMs: defaults.get('monitor') ?? defaults.get('monitor_schedule') ?? monitorMsDefault,
     ...readyIntervalOf(defaults.get('ready_interval')),
     restarts: defaults.get('restarts') ?? defaults.get('restart') ?? restartsDefault,

@@ -8,6 +8,7 @@ import type {FilesCopy} from './files-copy.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Place} from './place.ts';
 import type {Trigger} from './resources/base.ts';
+import type {FailbackConfig} from './failback.ts';
 import type {Placement} from './placement.ts';
 import type {ResourceConfig} from './resources/table.ts';
 import type {TrackConfig} from './track.ts';
@@ -325,6 +326,8 @@ export interface ServiceConfig {
   readonly origin: 'openha' | 'service';
   /** Which node starts the service, and its relations to other services. */
   readonly placement: Placement;
+  /** Absent unless the running service returns to a node that it prefers. */
+  readonly failback?: FailbackConfig;
   /**
    * If several services can start at the same time, the lowest number starts first. Absent means
    * 50.

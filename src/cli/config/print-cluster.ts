@@ -6,7 +6,7 @@
 
 import type {TrackConfig} from '../../config/track.ts';
 import type {AlertConfig} from '../../config/alert.ts';
-import type {ClusterConfig, FenceConfig, QuorumConfig} from '../../config/types.ts';
+import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../../config/types.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {hideSecretWords, isHiddenName, isPath} from '../../kernel/secret-names.ts';
@@ -68,8 +68,12 @@ function configText(config: ClusterConfig): string {
     ...fences.map(fenceText),
     ...arrays.map(({name, access, ...rest}) => sectionText(`array#${name}`, {...rest, ...access})),
     ...alerts.map(alertText),
-    ...services.flatMap(({name, resources, track, ...service}) => [
-      sectionText(`service#${name}`, {...service, ...trackWords(track)}),
+    ...services.flatMap(({name, resources, track, failback, ...service}) => [
+      sectionText(`service#${name}`, {
+        ...service,
+        ...trackWords(track),
+        ...failbackWords(failback),
+      }),
       ...resources.map((resource) => sectionText(`service#${name} ${resource.rid}`, resource)),
     ]),
   ].join('\n');
@@ -94,6 +98,15 @@ function trackWords(track: TrackConfig | undefined): object {
   if (track === undefined) return {};
   const {usesPing, devices: trackInterface, delayMs: trackDelayMs} = track;
   return {track: usesPing ? 'yes' : 'interface', trackInterface, trackDelayMs};
+}
+
+function failbackWords(failback: ServiceConfig['failback']): object {
+  if (failback === undefined) return {};
+  const window = failback.window?.entries.map(({text}) => text);
+  const shown = window && {
+    failbackWindow: window.length === 1 ? window[0] : JSON.stringify(window),
+  };
+  return {failback: 'auto', failbackDelayMs: failback.delayMs, ...shown};
 }
 
 /**
