@@ -18,11 +18,12 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {Announcer} from './announce.ts';
-import type {Placement} from '../../os/parts/network.ts';
 import {system} from '../../os/system.ts';
-import {findConflict, probeCount} from './conflict.ts';
+import {announcementOf, commandsFor, describe} from './describe.ts';
 import {actInside, probeInside} from './inside.ts';
-import {dependents, removalByHand, removalOf} from './removal.ts';
+import {probeAddress} from './probe.ts';
+import {removalOf} from './removal.ts';
+import {firstIp, Searches} from './searches.ts';
 import {
   concernsAddress,
   findAddress,
@@ -32,7 +33,7 @@ import {
   type Held,
   type Interface,
 } from './interfaces.ts';
-import {glimpse, ipv6State, listCommand, readInterfaces, type Ipv6Line} from './read-interfaces.ts';
+import {ipv6State, readInterfaces} from './read-interfaces.ts';
 import {Names} from './resolve.ts';
 import type {Readiness} from '../../kernel/readiness.ts';
 import {notReady, ready, unmeasured} from '../ready/answers.ts';
@@ -40,11 +41,6 @@ import {interfaceReady, plainlyReady} from './ready.ts';
 
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
-/**
- * How long the result of an address conflict check is cached, ms. The start of a service's first
- * address checks all of its addresses, and the starts of the other addresses reuse that result.
- */
-const checkedMs = 5_000;
 
 export function createIpDriver(host: DriverHost): Driver<IpResource> {
   const driver = new IpDriver(host);
@@ -62,62 +58,17 @@ export function createIpDriver(host: DriverHost): Driver<IpResource> {
   };
 }
 
-/**
- * The commands of a start or stop, as text. If the configuration has a name instead of an address,
- * the commands contain this name. If the configuration has no prefix, they contain `PREFIX`.
- */
-function describe(resource: IpResource, action: 'start' | 'stop'): readonly string[] {
-  const {name, device, label, prefix} = resource;
-  const address = resource.address ?? {family: 4 as const, text: name, bytes: []};
-  const place = {address, prefix: prefix ?? ('PREFIX' as const), device, label};
-  return [listCommand.join(' '), ...commandsFor(place, action)];
-}
-
-function commandsFor(place: Placement, action: 'start' | 'stop'): readonly string[] {
-  if (action === 'stop') return [system.network.deleteCommand(place).join(' ')];
-  const {address, device} = place;
-  const isIpv4 = address.family === 4;
-  const asks = isIpv4 ? [`# ARP on ${device}: who has ${address.text}? ${probeCount} times`] : [];
-  return [
-    system.network.pingCommand(address, 1).join(' '),
-    ...asks,
-    system.network.addCommand(place).join(' '),
-    `# ${announcementOf(address, device)}`,
-  ];
-}
-
-function announcementOf({family, text}: IpAddress, device: string): string {
-  const what = family === 4 ? 'gratuitous ARP' : 'unsolicited neighbour advertisements';
-  return `${what} for ${text} on ${device}, 5 times`;
-}
-
 interface Found {
   readonly interfaces: readonly Interface[];
   readonly address: IpAddress;
   readonly held: Held | null;
 }
 
-interface Checked {
-  readonly epoch: number;
-  readonly atMs: number;
-  readonly fault: Promise<Refusal | null>;
-}
-
-/**
- * The reason why a service's addresses can not be started. `detail` is the full error message.
- * `brief` is the shorter message that OpenSVC prints in this case.
- */
-interface Refusal {
-  readonly detail: string;
-  readonly brief: string;
-}
-
 class IpDriver {
   readonly #host: DriverHost;
   readonly #names: Names;
   readonly #announcer = new Announcer();
-  /** For each service, the last check for address conflicts. */
-  readonly #checked = new Map<string, Checked>();
+  readonly #searches = new Searches((...asked) => this.#addressOf(...asked));
 
   constructor(host: DriverHost) {
     this.#host = host;
@@ -129,24 +80,7 @@ class IpDriver {
     const address = await this.#addressOf(resource, context);
     if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
-    const ipv6 = address.family === 6 ? await ipv6State(address) : undefined;
-    if (ipv6 === null) return answer('down', `${address.text} is not configured on any interface`);
-    if (ipv6 !== undefined) return ipv6Answer(address, ipv6, resource);
-    const seen = glimpse(address);
-    if (seen !== null) {
-      return {...answer('up', remarks(resource, address, seen)), ...removalByHand(address, seen)};
-    }
-    const interfaces = await readInterfaces();
-    if (typeof interfaces === 'string') return answer('unknown', interfaces);
-    const found = findAddress(interfaces, address);
-    if (found === null) return answer('down', `${address.text} is not configured on any interface`);
-    const {at, held} = found;
-    const text = remarks(resource, address, {device: at.name, prefix: held.prefix});
-    const place = {device: at.name, prefix: held.prefix, leads: dependents(found).length > 0};
-    return {
-      ...answer('up', at.hasCarrier === false ? `${text}, which has no carrier` : text),
-      ...removalByHand(address, place),
-    };
+    return probeAddress(resource, address);
   }
 
   async foresee(
@@ -184,7 +118,7 @@ class IpDriver {
     const seat = seatOf(resource, found);
     if (typeof seat === 'string') return refused(seat);
     const {on, prefix} = seat;
-    const conflict = await this.#conflictIn(resource, context);
+    const conflict = await this.#searches.beforeStart(resource, context);
     if (conflict !== null) return {...refused(conflict.detail), brief: conflict.brief};
     if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
     if (resource.address === null) await this.#names.take(resource.name, address);
@@ -217,7 +151,7 @@ class IpDriver {
         if (typeof seat === 'string') return notReady(seat);
         const conflict = context.isElsewhere
           ? null
-          : await this.#conflictOfAll(context, {isLook: true});
+          : await this.#searches.ofAll(context, {isLook: true});
         if (conflict !== null) return notReady(conflict.detail);
         return ready(
           `${resource.device} is up${seat.on.hasCarrier === true ? ' and has carrier' : ''}`,
@@ -308,63 +242,6 @@ class IpDriver {
   }
 
   /**
-   * Checks all addresses of the service before the first one is started. So if one of them has a
-   * conflict, none is started.
-   */
-  async #conflictIn(resource: IpResource, context: DriverContext): Promise<Refusal | null> {
-    const {service, epoch} = context;
-    const known = this.#checked.get(service.name);
-    const isFresh =
-      known !== undefined &&
-      known.epoch === epoch &&
-      performance.now() - known.atMs < checkedMs &&
-      resource.rid !== firstIp(context)?.rid;
-    if (isFresh) return known.fault;
-    const fault = this.#conflictOfAll(context, {isLook: false});
-    this.#checked.set(service.name, {epoch, atMs: performance.now(), fault});
-    return fault;
-  }
-
-  async #conflictOfAll(
-    context: DriverContext,
-    {isLook}: {readonly isLook: boolean},
-  ): Promise<Refusal | null> {
-    const interfaces = await readInterfaces();
-    if (typeof interfaces === 'string') return plainly(interfaces);
-    const faults = await Promise.all(
-      ipsOf(context).map((resource) => this.#conflictOf({resource, interfaces, context, isLook})),
-    );
-    return faults.find((fault) => fault !== null) ?? null;
-  }
-
-  async #conflictOf({
-    resource,
-    interfaces,
-    context,
-    isLook,
-  }: {
-    readonly resource: IpResource;
-    readonly interfaces: readonly Interface[];
-    readonly context: DriverContext;
-    readonly isLook: boolean;
-  }): Promise<Refusal | null> {
-    const address = await this.#addressOf(resource, context);
-    if (typeof address === 'string') return resource.optional ? null : plainly(address);
-    const on = interfaces.find((one) => one.name === resource.device);
-    if (on === undefined || findAddress(interfaces, address) !== null) return null;
-    context.log(`checking ${address.text} availability`);
-    const {signal, log} = context;
-    const isNear = guessPrefix(on, address) !== null;
-    const conflict = await findConflict({address, on, isNear, isLook, signal, log});
-    if (signal.aborted) return plainly('cancelled during the check for an address conflict');
-    if (conflict === null || resource.optional) return null;
-    const where = `${address.text} is already up on another host: ${conflict}`;
-    log(where);
-    const brief = `start aborted due to resource ${resource.rid} conflict`;
-    return {detail: `${brief}: ${where}`, brief};
-  }
-
-  /**
    * Completes a start after the address was added to the interface. Waits until it is certain that
    * no other host has the address, then announces it.
    */
@@ -404,20 +281,6 @@ class IpDriver {
   }
 }
 
-function plainly(text: string): Refusal {
-  return {detail: text, brief: text};
-}
-
-function ipsOf({service}: DriverContext): readonly IpResource[] {
-  return service.resources.filter(
-    (one): one is IpResource => one.type === 'ip' && !one.disabled && !one.encap,
-  );
-}
-
-function firstIp(context: DriverContext): IpResource | undefined {
-  return ipsOf(context)[0];
-}
-
 /** Returns the interface and prefix for the address, or the reason why it can not be added. */
 function seatOf(
   resource: IpResource,
@@ -428,38 +291,6 @@ function seatOf(
   if (on === undefined || fault !== null) return fault ?? '';
   const prefix = resource.prefix ?? guessPrefix(on, address);
   return prefix === null ? noPrefix : {on, prefix};
-}
-
-function ipv6Answer(address: IpAddress, line: Ipv6Line, resource: IpResource): ProbeOutcome {
-  if (line.state === 'ok') {
-    const seen = remarks(resource, address, {device: line.device, prefix: null});
-    return {...answer('up', seen), ...removalByHand(address, line)};
-  }
-  const why =
-    line.state === 'duplicate'
-      ? 'another host has the same address'
-      : 'duplicate address detection has not finished';
-  return answer('unknown', `${address.text} on ${line.device} is ${line.state}: ${why}`);
-}
-
-/**
- * Builds the status text: the interface that has the address, and any difference from the
- * configured interface or prefix.
- */
-function remarks(
-  resource: IpResource,
-  address: IpAddress,
-  seen: {readonly device: string; readonly prefix: number | null},
-): string {
-  const parts = [`${address.text} on ${seen.device}`];
-  if (seen.device !== resource.device) {
-    parts.push(`current dev ${seen.device}, expected ${resource.device}`);
-  }
-  const isOther = seen.prefix !== null && resource.prefix !== null;
-  if (isOther && seen.prefix !== resource.prefix) {
-    parts.push(`current netmask ${seen.prefix}, expected ${resource.prefix}`);
-  }
-  return parts.join('; ');
 }
 
 async function untilSettled(
