@@ -13,7 +13,7 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
       `Run the next command only if ${node} has no power. Check its power button, its console ` +
       'or its management port. ' +
       `If ${node} still runs a service, that service will run twice. ` +
-      `If ${node} has power, run "systemctl restart ha" on it instead.`,
+      `If ${node} has power, type "service ha restart" there instead.`,
   ],
   [
     /^ha takeover (?<service>\S+) --yes/,

@@ -116,8 +116,8 @@ describe('explain', () => {
     const wanted =
       '  try     Run the next command only if node2 has no power. Check its power\n' +
       '          button, its console or its management port. If node2 still runs a\n' +
-      '          service, that service will run twice. If node2 has power, run\n' +
-      '          "systemctl restart ha" on it instead.\n' +
+      '          service, that service will run twice. If node2 has power, type\n' +
+      '          "service ha restart" there instead.\n' +
       '          ha confirm-dead node2 --i-have-checked\n';
     expect(text(view)).toContain(wanted);
   });

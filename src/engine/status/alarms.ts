@@ -93,7 +93,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
   }
   if (engine.guard.state === 'failed') {
     const text = `no guard enforces the lease of this node: ${engine.guard.detail}`;
-    standing.set('guard', warning('GUARD_FAILED', text, ['journalctl -u ha', 'df -h /run']));
+    standing.set('guard', warning('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
   }
   const targets = engine.config.pings.get(engine.node);
   if (targets !== undefined && pingReachable(engine) === false) {
