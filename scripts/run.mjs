@@ -9,6 +9,7 @@ import {testCleanRoot} from './lib/clean-root.mjs';
 import {fuzz} from './lib/fuzz.mjs';
 import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
+import {installPackages} from './lib/packages.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
 import {
@@ -22,6 +23,11 @@ import {
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
 const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
+
+async function bench(args) {
+  installPackages();
+  return (await build()) || run(['node', 'test/bench/main.ts', ...args]);
+}
 
 const verbs = {
   'start': async (args) => (await build()) || run(['bin/ha', 'demo', ...args]),
@@ -39,7 +45,7 @@ const verbs = {
   'lint': () => lint(),
   'format': () => run(prettier),
   'chaos': async (args) => (await build()) || run(['node', 'test/chaos/main.ts', ...args]),
-  'bench': async (args) => (await build()) || run(['node', 'test/bench/main.ts', ...args]),
+  bench,
   'sim': async (args) => (await build()) || run(['bin/ha', 'simulate', ...args]),
   'sim:planted': (args) => run(['node', 'test/planted/main.ts', ...args]),
   fuzz,

@@ -54,7 +54,14 @@ function judged(): Row {
     }
   });
   const what = 'remote copy groups of an array: read and decided, p50';
-  return row({what, at: `${count} groups`, value: spreadOf(all).p50, unit: 'us', atMost: 1_000});
+  return row({
+    what,
+    at: `${count} groups`,
+    value: spreadOf(all).p50,
+    runs: samples,
+    unit: 'us',
+    atMost: 1_000,
+  });
 }
 
 /** A start at the other site: the arrays take no time of their own. */
@@ -90,5 +97,12 @@ async function turned(): Promise<Row> {
   if (kind !== 'done') throw new Error(detail);
   const value = performance.now() - sinceMs;
   const what = 'relocation to the other array, beyond what the arrays take';
-  return row({what, at: `${arrays.sent.length} commands`, value, unit: 'ms', atMost: 2_000});
+  return row({
+    what,
+    at: `${arrays.sent.length} commands`,
+    value,
+    runs: 1,
+    unit: 'ms',
+    atMost: 2_000,
+  });
 }

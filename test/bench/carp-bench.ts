@@ -69,7 +69,9 @@ export async function carpBench(): Promise<readonly Row[]> {
     }
     const at = `${Math.round(heard.perSecond)} a second`;
     const what = 'advertisements of CARP heard, signatures compared';
-    return [row({what, at, value: heard.share * 100, unit: '% of a core', atMost: percentMax})];
+    return [
+      row({what, at, value: heard.share * 100, runs: 1, unit: '% of a core', atMost: percentMax}),
+    ];
   } finally {
     await cluster.close();
   }

@@ -28,8 +28,15 @@ export function cliBench({environment}: TwoDaemons): readonly Row[] {
   const what = 'command line';
   return [
     row({what, at: 'node -e 0', value: nothingMs, unit: 'ms'}),
-    row({what, at: 'ha status', value: medianOf(samples.status), unit: 'ms'}),
-    row({what, at: 'ha status', value: ratio('status'), unit: 'x node -e 0', atMost: ratioMax}),
+    row({what, at: 'ha status', value: medianOf(samples.status), runs: repetitions, unit: 'ms'}),
+    row({
+      what,
+      at: 'ha status',
+      value: ratio('status'),
+      runs: repetitions,
+      unit: 'x node -e 0',
+      atMost: ratioMax,
+    }),
     row({what, at: 'ha status --json', value: ratio('json'), unit: 'x node -e 0'}),
   ];
 }

@@ -97,12 +97,11 @@ async function manyStarts(
   const tookMs = Math.max(...times) - Math.min(...times);
   const at = `${stage.count} services`;
   const beside = `${(tookMs / bareMs).toFixed(1)} x a shell that calls them one by one`;
-  const what = (
-    text: string,
-  ): {readonly what: string; readonly at: string; readonly unit: 'ms'} => ({
+  const what = (text: string): Pick<Row, 'what' | 'at' | 'unit' | 'runs'> => ({
     what: `crash: ${text}`,
     at,
     unit: 'ms',
+    runs: 1,
   });
   return [
     row({

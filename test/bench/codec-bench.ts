@@ -42,6 +42,7 @@ function rowsOf(count: number, auth: Authenticator): readonly Row[] {
       what: 'frame: encode and sign, p50',
       at,
       value: encode.p50,
+      runs: samples,
       unit: 'us',
       beside: `with decode ${((encode.p50 + decode.p50) / json).toFixed(2)} x JSON there and back`,
     }),

@@ -48,7 +48,7 @@ export async function daemonBench(daemons: TwoDaemons, windowMs: number): Promis
 
 function cpuRow(at: string, value: number, atMost?: number): Row {
   const bound = atMost === undefined ? {} : {atMost};
-  return row({what: 'idle: processor time', at, value, unit: '% of a core', ...bound});
+  return row({what: 'idle: processor time', at, value, runs: 1, unit: '% of a core', ...bound});
 }
 
 function rssRow(
@@ -59,7 +59,15 @@ function rssRow(
   const {bareMb, atMost} = beside;
   const bound = atMost === undefined ? {} : {atMost};
   const text = `${(value / bareMb).toFixed(2)} x a Node that does nothing`;
-  return row({what: 'idle: resident memory', at, value, unit: 'MB', beside: text, ...bound});
+  return row({
+    what: 'idle: resident memory',
+    at,
+    value,
+    runs: 1,
+    unit: 'MB',
+    beside: text,
+    ...bound,
+  });
 }
 
 /** Medians over the groups, for the window. */

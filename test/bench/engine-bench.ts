@@ -90,6 +90,7 @@ function lifeRows(count: number, yardstickUs: number): readonly Row[] {
       what: 'step: all inputs of ordinary life, p99',
       at,
       value: all.p99,
+      runs: lives,
       unit: 'us',
       beside: `of one run alone: ${raw.p99.toFixed(0)} us`,
       ...bound,
@@ -126,7 +127,14 @@ function deathRows(count: number): readonly Row[] {
   const longestMs = Math.max(...steps.map(({us}) => us)) / 1_000;
   const beside = `${((totalMs * 1_000) / count).toFixed(0)} us a service`;
   return [
-    row({what: 'peer death: all steps to the last start', at, value: totalMs, unit: 'ms', beside}),
+    row({
+      what: 'peer death: all steps to the last start',
+      at,
+      value: totalMs,
+      runs: lives,
+      unit: 'ms',
+      beside,
+    }),
     row({what: 'peer death: longest single step', at, value: longestMs, unit: 'ms'}),
   ];
 }

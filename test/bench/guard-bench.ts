@@ -57,8 +57,15 @@ function costRows(count: number, idleMs: number): Promise<readonly Row[]> {
     const beside = `its own PSS: ${mb('Pss').toFixed(1)} MB`;
     const at = servicesText(count);
     return [
-      row({what: 'guard: processor time', at, value: percent, unit: '% of a core', atMost: 0.05}),
-      row({what: 'guard: added PSS', at, value: added, unit: 'MB', beside, atMost: 10}),
+      row({
+        what: 'guard: processor time',
+        at,
+        value: percent,
+        runs: 1,
+        unit: '% of a core',
+        atMost: 0.05,
+      }),
+      row({what: 'guard: added PSS', at, value: added, runs: 1, unit: 'MB', beside, atMost: 10}),
     ];
   });
 }
@@ -89,7 +96,9 @@ async function latenessRows(): Promise<readonly Row[]> {
     const {p50, max} = spreadOf(samples);
     const what = `guard: deadline until the last process is gone, worst of ${runs}`;
     const beside = `median ${p50.toFixed(1)} ms`;
-    rows.push(row({what, at: servicesText(count), value: max, unit: 'ms', beside, atMost: 50}));
+    rows.push(
+      row({what, at: servicesText(count), value: max, runs, unit: 'ms', beside, atMost: 50}),
+    );
   }
   return rows;
 }

@@ -44,11 +44,18 @@ export async function hastBench(): Promise<readonly Row[]> {
     const whole = medianOf(seen.map(({wholeMs}) => wholeMs));
     const ours = medianOf(seen.map(({oursMs}) => oursMs));
     return [
-      row({what: 'switch of HAST, order to running, median', at, value: whole, unit: 'ms'}),
+      row({
+        what: 'switch of HAST, order to running, median',
+        at,
+        value: whole,
+        runs: switches,
+        unit: 'ms',
+      }),
       row({
         what: 'the same, while no program of the system runs',
         at,
         value: ours,
+        runs: switches,
         unit: 'ms',
         atMost: oursMsMax,
       }),

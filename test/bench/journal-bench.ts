@@ -34,6 +34,7 @@ export async function journalBench(): Promise<readonly Row[]> {
       row({
         what: 'journal: one record durable, p50',
         value: single.p50,
+        runs: appends,
         unit: 'ms',
         beside: `${(single.p50 / bareMs).toFixed(2)} x write and fdatasync of the same bytes`,
       }),

@@ -71,6 +71,7 @@ export async function lunsBench(): Promise<readonly Row[]> {
         what: 'dr test: beyond the time of the tools',
         at,
         value: ownMs - shellMs,
+        runs: 1,
         unit: 'ms',
         atMost: beyondMsMax,
       }),

@@ -3,18 +3,22 @@
  * Figures stand beside something measured in the same run where there is such a thing, because
  * machines differ. Run it on a machine that has nothing else to do.
  *
- *   npm run bench -- [--json FILE] [--idle SECONDS]
- *                    [--only engine,codec,journal,cli,daemon,starts,probes,parallel,cluster,many,
- *                            proof,guard,arrays,luns,replication,hast,carp,reload,growth,web,ready]
+ *   npm run bench -- [--json FILE] [--idle SECONDS] [--runs CRASHES]
+ *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
+ *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
+ *                            reload,growth,web,ready]
  *                    [--commands "status,explain SVC"]
  *
  * `growth` and `reload` take long and run only if they are named. `--commands` selects lines of
- * `growth`. If one of their targets is missed, the exit code is 1.
+ * `growth`. If one of their targets is missed, the exit code is 1. With `PUBLISH=1` each part
+ * replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
-import {arch, cpus, loadavg, release, totalmem} from 'node:os';
+import {cpus, loadavg} from 'node:os';
 import {parseArgs} from 'node:util';
+import {clientsBench} from './address/clients-bench.ts';
+import {keepalivedBench} from './address/keepalived-bench.ts';
 import {arraysBench} from './arrays-bench.ts';
 import {carpBench} from './carp-bench.ts';
 import {cliBench} from './cli-bench.ts';
@@ -22,12 +26,14 @@ import {clusterBench, manyBench} from './cluster-bench.ts';
 import {codecBench} from './codec-bench.ts';
 import {daemonBench} from './daemon-bench.ts';
 import {engineBench} from './engine-bench.ts';
+import {isPublishing, machine, publish} from './figures.ts';
 import {growthBench} from './growth/growth-bench.ts';
 import {guardBench} from './guard-bench.ts';
 import {hastBench} from './hast-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
+import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {probesBench} from './probes-bench.ts';
 import {readyBench} from './ready-bench.ts';
@@ -39,6 +45,7 @@ import {startTwoDaemons} from './two-daemons.ts';
 import {webBench} from './web-bench.ts';
 
 const idleSecondsDefault = 60;
+const runsDefault = 30;
 /** Above this share of the cores in use, a figure says more about the others than about us. */
 const busyShare = 0.25;
 
@@ -47,16 +54,23 @@ const {values} = parseArgs({
     json: {type: 'string'},
     only: {type: 'string'},
     idle: {type: 'string'},
+    runs: {type: 'string'},
     commands: {type: 'string'},
   },
 });
 const idleMs = Number(values.idle ?? idleSecondsDefault) * 1_000;
+const runs = Number(values.runs ?? runsDefault);
+
+/** The comparison has much else to do. */
+const idleMsOf = (part: string): number => (part === 'keepalived' ? idleMs / 2 : idleMs);
 
 const long: ReadonlySet<string> = new Set(['growth', 'reload']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
 const benches: Readonly<Record<string, Bench>> = {
+  keepalived: () => keepalivedBench(runs, idleMsOf('keepalived')),
+  clients: () => clientsBench(Math.ceil(runs / 10)),
   engine: engineBench,
   codec: codecBench,
   journal: journalBench,
@@ -93,20 +107,12 @@ async function withDaemons(
   }
 }
 
-function machine(): string {
-  const [first] = cpus();
-  const memory = `${Math.round(totalmem() / 2 ** 30)} GB`;
-  const system = `${process.platform} ${release()} ${arch()}`;
-  const cores = `${cpus().length} x ${first?.model ?? 'unknown processor'}`;
-  return `${cores}, ${memory}, ${system}, Node ${process.versions.node}`;
-}
-
 async function main(): Promise<number> {
   const names = values.only?.split(',') ?? Object.keys(benches).filter((name) => !long.has(name));
   const unknown = names.filter((name) => benches[name] === undefined);
-  if (unknown.length > 0 || !(idleMs > 0)) {
+  if (unknown.length > 0 || !(idleMs > 0) || !(Number.isInteger(runs) && runs > 0)) {
     const known = Object.keys(benches).join(', ');
-    process.stderr.write(`bench: expected --only of ${known} and --idle SECONDS\n`);
+    process.stderr.write(`bench: expected --only of ${known}, --idle SECONDS and --runs CRASHES\n`);
     return 2;
   }
   const load = loadavg()[0] ?? 0;
@@ -121,6 +127,8 @@ async function main(): Promise<number> {
     const found = await benches[name]!();
     isMissed ||= long.has(name) && found.some(({met}) => met === false);
     rows.push(...found);
+    if (isPublishing() && found.length > 0)
+      publish(name, await methodOf(name, idleMsOf(name)), found);
   }
   console.log(table(rows));
   if (values.json !== undefined) {

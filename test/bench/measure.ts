@@ -1,7 +1,17 @@
 /** Durations, percentiles, and the row that every benchmark hands to the table. */
 
+/** What a figure of the manual says beside its value. */
+interface Published {
+  /** How many measurements are behind it. Only a row that says this gets into the manual. */
+  readonly runs?: number;
+  /** The largest of them, where the value is their median. */
+  readonly worst?: number;
+  /** Where the measurement gives up. Beyond it a value is Infinity. */
+  readonly limit?: number;
+}
+
 /** One measured figure. */
-export interface Row {
+export interface Row extends Published {
   /** What was measured, as `step, tick with a beat`. */
   readonly what: string;
   /** Under which condition, as `256 services`; empty: there is only one. */
@@ -50,7 +60,7 @@ export function samplesUs(count: number, work: (index: number) => void): number[
   return samples;
 }
 
-export interface Plain {
+export interface Plain extends Published {
   readonly what: string;
   readonly at?: string;
   readonly value: number;
@@ -60,10 +70,10 @@ export interface Plain {
   readonly atMost?: number;
 }
 
-export function row({what, at = '', value, unit, beside = '', atMost}: Plain): Row {
+export function row({what, at = '', value, unit, beside = '', atMost, ...more}: Plain): Row {
   const target = atMost === undefined ? '' : `<= ${atMost} ${unit}`;
   const met = atMost === undefined ? null : value <= atMost;
-  return {what, at, value, unit, beside, target, met};
+  return {what, at, value, unit, beside, target, met, ...more};
 }
 
 /** The rows of one benchmark as a Markdown table with aligned columns. */
@@ -72,8 +82,8 @@ export function table(rows: readonly Row[]): string {
   const cells = rows.map((one) => [
     one.what,
     one.at,
-    `${figure(one.value)} ${one.unit}`,
-    one.beside,
+    `${upTo(one.value, one.limit)} ${one.unit}`,
+    one.worst === undefined ? one.beside : `worst of ${one.runs}: ${upTo(one.worst, one.limit)}`,
     one.target === '' ? '' : `${one.target}: ${one.met === true ? 'met' : 'MISSED'}`,
   ]);
   const widths = head.map((title, column) =>
@@ -83,6 +93,12 @@ export function table(rows: readonly Row[]): string {
     `| ${texts.map((text, column) => text.padEnd(widths[column]!)).join(' | ')} |`;
   const rule = `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`;
   return [line(head), rule, ...cells.map(line)].join('\n');
+}
+
+/** A value, or that it is beyond the limit of its measurement. */
+export function upTo(value: number | null, limit: number | undefined): string {
+  const isBeyond = value === null || (limit !== undefined && value > limit);
+  return isBeyond ? `over ${figure(limit ?? Number.NaN)}` : figure(value);
 }
 
 /** Three digits that mean something. */

@@ -54,6 +54,7 @@ export async function probesBench(): Promise<readonly Row[]> {
         what: 'probes: one look at all, every 10 s',
         at,
         value: share,
+        runs: rounds,
         unit,
         atMost: coreShareMax,
       }),

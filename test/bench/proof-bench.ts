@@ -60,7 +60,7 @@ async function fenced(stage: Stage): Promise<readonly Row[]> {
     times.push((await crash(stage, index)).tookMs);
   }
   const {p50, p99} = spreadOf(times);
-  const common = {at: `dead ${deadMs} ms, ${fencedCount} times`, unit: 'ms'};
+  const common = {at: `dead ${deadMs} ms, ${fencedCount} times`, runs: fencedCount, unit: 'ms'};
   const what = 'power cut, fence agent of 100 ms, start of the script';
   return [
     row({...common, what: `${what}, median`, value: p50}),
@@ -82,7 +82,7 @@ async function leased(stage: Stage): Promise<readonly Row[]> {
   const {p50, max} = spreadOf(times);
   const at = `I5: wait of ${waitMs} ms`;
   const shareOf = (ms: number): string => `${((ms / waitMs - 1) * 100).toFixed(1)} % above it`;
-  const common = {at, unit: 'ms', atMost: Math.round(waitMs * waitShareMax)};
+  const common = {at, unit: 'ms', runs: leasedCount, atMost: Math.round(waitMs * waitShareMax)};
   const what = 'power cut, disk lease: last renewal seen to start of the script';
   return [
     row({...common, what: `${what}, median`, value: p50, beside: shareOf(p50)}),
@@ -131,9 +131,15 @@ async function memberLoss(): Promise<readonly Row[]> {
     const [whole, follower, leader] = await lossTimes(stage, members);
     const at = `${memberCount} times each`;
     const beyond = (times: readonly number[]): number => spreadOf(times).p50 - spreadOf(whole).p50;
-    const common = {at, unit: 'ms', atMost: memberMsMax};
+    const common = {at, unit: 'ms', runs: memberCount, atMost: memberMsMax};
     return [
-      row({what: 'power cut, etcd whole, median', at, value: spreadOf(whole).p50, unit: 'ms'}),
+      row({
+        what: 'power cut, etcd whole, median',
+        at,
+        value: spreadOf(whole).p50,
+        runs: memberCount,
+        unit: 'ms',
+      }),
       row({...common, what: 'the same without a follower: longer by', value: beyond(follower)}),
       row({...common, what: 'the same without the leader: longer by', value: beyond(leader)}),
     ];

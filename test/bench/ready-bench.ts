@@ -63,7 +63,7 @@ async function shareRow(
   const cpuMs = ((fullMs + plainMs * (fullEvery - 1)) / fullEvery) * (count / services.length);
   const what = `readiness: one check of all every 60 s, ${how}`;
   const value = (100 * cpuMs) / intervalMs;
-  return row({what, at: `${count} services`, value, unit: '% of a core', atMost: 2});
+  return row({what, at: `${count} services`, value, runs: 1, unit: '% of a core', atMost: 2});
 }
 
 function losetup(...words: readonly string[]): string {

@@ -64,7 +64,15 @@ export async function reloadBench(): Promise<readonly Row[]> {
     const {max, p50} = spreadOf(turnsMs);
     const beside = `median ${Math.round(p50)} ms`;
     return [
-      row({what: 'reload, longest turn', at, value: max, unit: 'ms', beside, atMost: turnMsMax}),
+      row({
+        what: 'reload, longest turn',
+        at,
+        value: max,
+        runs: reloads,
+        unit: 'ms',
+        beside,
+        atMost: turnMsMax,
+      }),
       row({what: 'reload, processor time', at, value: spreadOf(costsMs).p50, unit: 'ms'}),
     ];
   } finally {

@@ -63,6 +63,7 @@ function planned(): Row {
     what: 'copy of a dataset planned, processor time: both lists, increment, retention',
     at: `${snapshotCount} snapshots on each side`,
     value: medianOf(samples),
+    runs: planRuns,
     unit: 'ms',
     beside: `the first run of a process ${Math.round(samples[0]!)} ms`,
     atMost: 200,

@@ -47,8 +47,14 @@ export async function startsBench(): Promise<readonly Row[]> {
         unit: 'ms',
       }),
       row({what: 'starts: longest delay of a timer meanwhile', at, value: lagMaxMs, unit: 'ms'}),
-      row({what: 'starts: the last start command', at, value: spreadOf(issued).max, unit: 'ms'}),
-      row({what: 'starts: all seen up', at, value: tookMs, unit: 'ms'}),
+      row({
+        what: 'starts: the last start command',
+        at,
+        value: spreadOf(issued).max,
+        runs: 1,
+        unit: 'ms',
+      }),
+      row({what: 'starts: all seen up', at, value: tookMs, runs: 1, unit: 'ms'}),
     ];
   } finally {
     await rig.runner.close();

@@ -39,11 +39,12 @@ export async function webBench(): Promise<readonly Row[]> {
     const what = `GET /service/NAME, ${perSecond} a second`;
     return [
       row({what, at: 'median', value: p50, unit: 'ms'}),
-      row({what, at: '99th percentile', value: p99, unit: 'ms', atMost: 5}),
+      row({what, at: '99th percentile', value: p99, runs: 1, unit: 'ms', atMost: 5}),
       row({
         what: 'processor time',
         at: 'both processes of ha web',
         value: web!,
+        runs: 1,
         unit: '% of a core',
       }),
       row({what: 'processor time', at: 'the daemon', value: own!, unit: '% of a core'}),

@@ -3,11 +3,13 @@
  * the active node, while a client writes. `CRASHES=20` plays twenty instead of one, without the
  * pause that the nodes make between two takeovers, and prints how long the client had to wait.
  * `LONG=1` goes on after the failover, and `BARE=1` hides the programs that the page does not
- * install. `npm run test:recipes` sets both.
+ * install. `npm run test:recipes` sets both. `PUBLISH=1` writes the gaps into docs/figures.json.
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect, vi} from 'vitest';
+import {isPublishing, publish} from '../../bench/figures.ts';
+import {row} from '../../bench/measure.ts';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
 import {packagesOf} from './bare.ts';
@@ -63,9 +65,18 @@ export function recipeTest(name: string, recipe: Recipe): void {
   describe(`docs/recipes/${name}.md`, () => {
     const options = {...recipe.machines, disk: 'none'} as const;
     clusterTest('leads to a service that survives a power cut', options, (cluster) =>
-      new Play(cluster, recipe).run(blocksOf(name)),
+      new Play(cluster, recipe).run(name),
     );
   });
+}
+
+/** `gaps`: of the power cuts, the shortest first. */
+function publishGaps(page: string, plannedMs: number, gaps: readonly number[]): void {
+  const cuts = {value: gaps[gaps.length >> 1]!, worst: gaps.at(-1)!, runs: gaps.length};
+  publish(`recipes/${page}`, 'The page, typed on two nodes. A client writes every 200 ms.', [
+    row({what: 'the rehearsal with `ha switch`', value: plannedMs, unit: 'ms', runs: 1}),
+    row({what: 'power cuts of the active node', unit: 'ms', ...cuts}),
+  ]);
 }
 
 async function shutDown(machine: Machine): Promise<void> {
@@ -83,7 +94,8 @@ class Play {
     this.#recipe = recipe;
   }
 
-  async run(blocks: readonly PageBlock[]): Promise<void> {
+  async run(page: string): Promise<void> {
+    const blocks = blocksOf(page);
     const {disks, boot, packages = []} = this.#recipe;
     const made = typeof disks === 'function' ? await disks(this.#cluster) : disks;
     this.#machines = await Machine.install(this.#cluster, made ?? {}, {
@@ -120,6 +132,7 @@ class Play {
     const figures = {planned, shortest, median, longest};
     const words = Object.entries(figures).map(([word, ms]) => `${word} ${ms?.toFixed(0)} ms`);
     console.info(`${gaps.length} power cuts, ${count} writes, none lost; ${words.join(', ')}`);
+    if (isPublishing()) publishGaps(page, planned, gaps);
   }
 
   /** Cuts the power of the active node; how long the client waited. Then the node is repaired. */

@@ -1,0 +1,78 @@
+/**
+ * docs/figures.json: every measured figure of the README and the manual. With `PUBLISH=1` the
+ * benchmark and the recipes write into it; test/docs/figures.test.ts fills the pages from it.
+ */
+
+import {readFileSync, renameSync, writeFileSync} from 'node:fs';
+import {arch, cpus, release, totalmem} from 'node:os';
+import {join} from 'node:path';
+import {projectRoot} from '../tidy/files.ts';
+import type {Row} from './measure.ts';
+
+export interface Figure {
+  readonly what: string;
+  readonly at: string;
+  /** Of several runs the median, unless `what` says otherwise. null: above `limit`. */
+  readonly value: number | null;
+  readonly worst?: number | null;
+  /** Where the measurement gives up. */
+  readonly limit?: number;
+  readonly unit: string;
+  /** null: the page from which it was taken did not say. */
+  readonly runs: number | null;
+}
+
+/** The figures that one run of a part has measured, and what holds for each of them. */
+export interface Part {
+  readonly method: string;
+  readonly machine: string;
+  /** null: the page from which it was taken did not say. */
+  readonly date: string | null;
+  /** Only where the figures were copied into the file: from where. The next run removes it. */
+  readonly origin?: string;
+  readonly figures: readonly Figure[];
+}
+
+/** By the name of the part. That of a recipe is `recipes/PAGE`. */
+export type Figures = Readonly<Record<string, Part>>;
+
+const file = join(projectRoot, 'docs/figures.json');
+
+export const isPublishing = (): boolean => process.env['PUBLISH'] === '1';
+
+export const readFigures = (path = file): Figures =>
+  JSON.parse(readFileSync(path, 'utf8')) as Figures;
+
+export function machine(): string {
+  const [first] = cpus();
+  const memory = `${Math.round(totalmem() / 2 ** 30)} GB`;
+  const system = `${process.platform} ${/^[\d.]*/.exec(release())?.[0]} ${arch()}`;
+  const cores = `${cpus().length} x ${first?.model ?? 'unknown processor'}`;
+  return `${cores}, ${memory}, ${system}, Node ${process.versions.node}`;
+}
+
+function stored(value: number): number | null {
+  if (Number.isNaN(value)) throw new Error('expected a figure, found that none was measured');
+  return Number.isFinite(value) ? Number(value.toFixed(3)) : null;
+}
+
+/**
+ * Replaces the figures of one part by those of its rows that say their runs. A part that could not
+ * run here has no rows, and changes nothing.
+ */
+export function publish(name: string, method: string, rows: readonly Row[], path = file): void {
+  const figures = rows.flatMap(({what, at, value, worst, limit, unit, runs}): Figure[] => {
+    if (runs === undefined) return [];
+    const more = {
+      ...(worst !== undefined && {worst: stored(worst)}),
+      ...(limit !== undefined && {limit}),
+    };
+    return [{what, at, value: stored(value), ...more, unit, runs}];
+  });
+  if (figures.length === 0) return;
+  const date = new Date().toISOString().slice(0, 10);
+  const all: Figures = {...readFigures(path), [name]: {method, machine: machine(), date, figures}};
+  const draft = `${path}.${process.pid}.tmp`;
+  writeFileSync(draft, `${JSON.stringify(all, null, 2)}\n`);
+  renameSync(draft, path);
+}

@@ -1,0 +1,42 @@
+/** How each part measures, as the manual says it beside its figures. */
+
+import {ageMs} from './address/clients-bench.ts';
+import {keepalivedVersion} from './address/site.ts';
+
+const fixed: Readonly<Record<string, string>> = {
+  engine: 'Two engines in memory. Each step counts with its shortest time of all runs.',
+  codec: 'Single calls in one process, after a warm-up.',
+  journal: 'Appends to a journal in the temporary folder, each with its sync.',
+  cli: 'The command and `node -e 0` by turns, beside two idle daemons.',
+  starts: 'The runner and the drivers, with scripts that do next to nothing.',
+  probes: 'Processor time of the drivers. Each service has an address and a file system.',
+  ready: 'Processor time of the drivers and their programs, for `ip`, `fs` and `app`.',
+  many: 'Two nodes in namespaces, class `address`, one shell script for each service.',
+  proof: 'Two nodes in namespaces, `profile = fast`, one service.',
+  guard: 'The first configuration of the README. Added PSS is shared with no other process.',
+  arrays: 'Emulated arrays that answer at once.',
+  luns: 'A real tgtd serves the disks.',
+  replication: 'The plan of one copy, in memory.',
+  hast: 'Two nodes in namespaces, with emulated programs of FreeBSD.',
+  carp: 'Signed advertisements of 250 groups, in namespaces.',
+  reload: 'Every file has changed before each reload.',
+  web: 'Each request has a new connection.',
+};
+
+/** `idleMs`: for how long the part has watched idle daemons. */
+export async function methodOf(part: string, idleMs: number): Promise<string> {
+  const idle = `${idleMs / 1_000} s`;
+  switch (part) {
+    case 'keepalived':
+      return (
+        `By turns with keepalived ${await keepalivedVersion()}. A client polls every 1 ms. ` +
+        `Idle: all processes of the product, for ${idle} soon after their start.`
+      );
+    case 'clients':
+      return `The connections have waited for at least ${ageMs / 1_000} s at the crash.`;
+    case 'daemon':
+      return `Default times, two links and a disk, for ${idle}.`;
+    default:
+      return fixed[part] ?? '';
+  }
+}

@@ -1,0 +1,116 @@
+/** The measured figures of the pages are those of docs/figures.json, and there are no others. */
+
+import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {describe, expect, onTestFinished, test} from 'vitest';
+import {clusterConf, keepalivedConf, serviceConf} from '../bench/address/files.ts';
+import {publish, readFigures} from '../bench/figures.ts';
+import {row} from '../bench/measure.ts';
+import {parse, render} from '../config/support.ts';
+import {lineAt, type Check} from '../tidy/files.ts';
+import {gapOf, madeParts} from './figure-parts.ts';
+import {expectPart, expectTable} from './made.ts';
+import {blocksOf, page, pages, withoutBlocks} from './pages.ts';
+
+const figures = readFigures();
+const made = madeParts(figures);
+const marked = /<!-- figures: (\S+) -->\n[\s\S]*?<!-- end -->/g;
+
+const number = String.raw`(?<![\w.#-])\d[\d,]*(?:\.\d+)?`;
+const quantity = new RegExp(String.raw`${number} (?:[mun]?s|seconds?|[kKMG]B|%|x)(?![\w-])`);
+/** What tells a result from a setting or a limit. */
+const ofResults =
+  /\b(?:measured (?:at|with|on)|took|median|average|percentile|p50|p99|of a core|faster|slower|bench|idle|interruption|gaps? (?:is|was|of)|longest \d)/i;
+/** On these pages every quantity would be read as a result. */
+const strict = new Set(['README.md', 'docs/benchmarks.md']);
+
+const blank = (text: string): string => text.replaceAll(/[^\n]/g, ' ');
+
+/** Sentences and rows with a result, outside of the made parts. Code is a setting. */
+const checkStrays: Check = (files) =>
+  files.flatMap(({path, text}) => {
+    const isMade = (name: string): boolean =>
+      made.some((part) => part.page === path && part.name === name);
+    const prose = withoutBlocks(text)
+      .replaceAll(marked, (part, name: string) => (isMade(name) ? blank(part) : part))
+      .replaceAll(/`[^`]*`/g, (code) => (code.includes('run bench') ? code : blank(code)));
+    return [...prose.matchAll(/^\|.*|[^\s|](?:[^.\n]|\.(?=\S)|\n(?![\n|]))*/gm)]
+      .map(({0: words, index}) => ({words: words.replaceAll(/\s+/g, ' '), index}))
+      .filter(({words}) => quantity.test(words) && (strict.has(path) || ofResults.test(words)))
+      .map(({words, index}) => `${path}:${lineAt(prose, index)}: not from figures.json: ${words}`);
+  });
+
+describe('the pages', () => {
+  test.each(made)('$page has the figures of $name', ({page: path, name, text}) => {
+    expectPart({page: path, after: `<!-- figures: ${name} -->\n\n`, before: '<!-- end -->'}, text);
+  });
+
+  test('the list of the recipes has their gaps', () => {
+    const path = 'docs/recipes/index.md';
+    const rows = [...page(path).text.matchAll(/^\| (\[([\w-]+)\.md\].*) \|[^|]*\|$/gm)];
+    const cells = rows.map(([, rest = '', name = '']) => [rest, gapOf(figures, name)]);
+    expectTable(path, '| page | needs | proof | gap |', cells);
+  });
+
+  test('state no other measured figure', () => {
+    expect(checkStrays(pages.filter(({path}) => path !== 'CHANGELOG.md'))).toEqual([]);
+  });
+
+  test('show the files with which the comparison runs', () => {
+    const address = '10.50.0.100';
+    const files = [clusterConf, serviceConf(address), keepalivedConf(address, 200)];
+    expect(blocksOf(page('docs/benchmarks.md').text)).toEqual(expect.arrayContaining(files));
+    const {findings} = parse({'cluster.conf': clusterConf, 'site.conf': serviceConf(address)});
+    expect(render(findings)).not.toContain('error');
+  });
+});
+
+test.each([
+  ['README.md', 'A switch needs 25 ms.', 1],
+  ['README.md', 'With `dead = 1 s` and 2 nodes.', 0],
+  ['docs/a.md', 'The checks take 0.9 %\nof a core.', 1],
+  ['docs/a.md', '| 20 power cuts | median 3.7 s |', 1],
+  ['docs/a.md', 'It needs 3.5 ms (`npm run bench`).', 1],
+  ['docs/a.md', '<!-- figures: mine -->\n\nIt took 3 s.\n\n<!-- end -->', 1],
+  ['docs/a.md', 'It is tried again after 30 s. The median is used.', 0],
+])('in %s, %j has %i stray figures', (path, text, count) => {
+  expect(checkStrays([{path, text}])).toHaveLength(count);
+});
+
+describe('the file', () => {
+  test.each(Object.entries(figures))('says how %s was measured', (_name, part) => {
+    expect([part.method, part.machine]).not.toContain('');
+    const isWhole = part.date !== null && part.figures.every(({runs}) => runs !== null);
+    expect(isWhole || part.origin !== undefined).toBe(true);
+  });
+
+  function copy(): string {
+    const folder = mkdtempSync(join(tmpdir(), 'ha-figures-'));
+    onTestFinished(() => rmSync(folder, {recursive: true}));
+    const old = {...figures, clients: {...figures['clients'], origin: 'a page'}};
+    writeFileSync(join(folder, 'figures.json'), JSON.stringify(old));
+    return join(folder, 'figures.json');
+  }
+
+  test('gets the rows of a part that say their runs, and keeps all other parts', () => {
+    const path = copy();
+    const waits = {what: 'waits', at: 'keepalived', unit: 'ms', limit: 2_000, runs: 3};
+    const rows = [row({...waits, value: Infinity}), row({what: 'aside', value: 1, unit: 'ms'})];
+    publish('clients', 'So.', rows, path);
+    const now = readFigures(path);
+    const [machine, date] = [expect.any(String), expect.any(String)];
+    const clients = {method: 'So.', machine, date, figures: [{...waits, value: null}]};
+    expect(now).toEqual({...figures, clients});
+    expect(madeParts(now).find(({name}) => name === 'clients')?.text).toContain('over 2,000 ms');
+  });
+
+  test('is not changed by a part that could not run, or that measured nothing', () => {
+    const path = copy();
+    const before = readFigures(path);
+    publish('clients', 'So.', [], path);
+    const rows = [row({what: 'waits', value: Number.NaN, unit: 'ms', runs: 1})];
+    expect(() => publish('clients', 'So.', rows, path)).toThrow('none was measured');
+    expect(readFigures(path)).toEqual(before);
+  });
+});
