@@ -75,8 +75,8 @@ export interface RunResult {
    */
   readonly ended: boolean;
   /**
-   * The error message, if `kind` is `spawn-failed`, or if the time ran out while the program's file
-   * was being checked before the start (its file system does not answer). Otherwise empty.
+   * The error message, if `kind` is `spawn-failed`, or if the time ran out before the program's
+   * file was checked (no time was left, or its file system does not answer). Otherwise empty.
    */
   readonly fault: string;
   /** True if nothing ran because this node has no such program. */
@@ -115,6 +115,8 @@ export function run(options: RunOptions): Promise<RunResult> {
   return overseers.getStore()?.(options, runHere) ?? runHere(options);
 }
 
+const noTimeLeft = 'not run, because earlier steps have used up the timeout';
+
 async function runHere(options: RunOptions): Promise<RunResult> {
   const startedMs = performance.now();
   const finish = finisher(startedMs);
@@ -124,7 +126,8 @@ async function runHere(options: RunOptions): Promise<RunResult> {
     const checked = await Promise.race([checkBoth(options), deadline.reached]);
     if (checked === 'aborted') return finish({kind: 'aborted'});
     if (checked === 'timed-out') {
-      return finish({kind: 'timed-out', fault: `${program}: its file system does not answer`});
+      const why = options.deadlineMs > 0 ? 'its file system does not answer' : noTimeLeft;
+      return finish({kind: 'timed-out', fault: `${program}: ${why}`});
     }
     if (!checked.ok) {
       const missing = checked.missing === true ? {missing: true as const} : {};
