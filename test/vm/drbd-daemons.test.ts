@@ -10,7 +10,8 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {naming} from '../naming.ts';
-import {MachinePair, type Name, type PairOptions} from './harness/pair.ts';
+import type {Name} from './harness/between.ts';
+import {MachinePair, type PairOptions} from './harness/pair.ts';
 
 /** Python takes its time in such a machine. */
 const fence = (node: Name): readonly string[] =>

@@ -11,6 +11,7 @@ import type {Grounds} from '../../src/failover/grounds.ts';
 import {nodeName} from '../../src/kernel/ids.ts';
 import type {Answer} from '../cluster/kit/drive.ts';
 import {naming} from '../naming.ts';
+import {cable, type Name} from './harness/between.ts';
 import {DrivenMachine} from './harness/driven.ts';
 import {prepareImage, type Image} from './harness/image.ts';
 
@@ -27,22 +28,9 @@ resource r0 {
   on node2 { address 10.0.9.2:7789; }
 }`;
 
-type Name = 'node1' | 'node2';
-
-/** A cable of two sockets in the folder of the test: nothing else is on it. */
 function boot(image: Image, folder: string, name: Name): Promise<DrivenMachine> {
-  const other = name === 'node1' ? 'node2' : 'node1';
-  const ends = [
-    `local.type=unix,local.path=${folder}/${name}.net`,
-    `remote.type=unix,remote.path=${folder}/${other}.net`,
-  ];
-  const mac = `52:54:00:00:00:0${name.at(-1)}`;
-  const setup = [
-    `ip addr add 10.0.9.${name.at(-1)}/24 dev eth0 && ip link set eth0 up`,
-    `cat >/etc/drbd.conf <<'END'\n${drbdConf}\nEND`,
-  ];
-  const devices = ['-netdev', `dgram,id=net,${ends.join(',')}`];
-  devices.push('-device', `virtio-net-pci,netdev=net,mac=${mac}`);
+  const {devices, setup: wired} = cable(folder, name);
+  const setup = [...wired, `cat >/etc/drbd.conf <<'END'\n${drbdConf}\nEND`];
   return DrivenMachine.boot(image, {name, folder, disks: 1, setup, devices});
 }
 

@@ -19,15 +19,13 @@ import {
   type WitnessedService,
 } from '../../cluster/harness/witnessed-service.ts';
 import {readStatus, type Status} from '../../cluster/kit/status.ts';
+import {sharedDisk, type Name} from './between.ts';
 import {DrivenMachine} from './driven.ts';
 import {prepareImage, type Image} from './image.ts';
 
 const diskBytes = 8 * 1_048_576;
-/** Both machines write to it, and neither keeps any of it in memory. */
-const sharedDisk = 'format=raw,if=none,id=disk,cache=none,file.locking=off';
 const patienceMs = 240_000;
 
-export type Name = 'node1' | 'node2';
 const names: readonly Name[] = ['node1', 'node2'];
 
 export interface PairOptions {
@@ -116,10 +114,7 @@ export class MachinePair {
       `tap,id=net,ifname=${name}.0,script=no,downscript=no`,
       '-device',
       `virtio-net-pci,netdev=net,mac=52:54:00:00:00:0${number}`,
-      '-drive',
-      `file=${directory}/disk,${sharedDisk}`,
-      '-device',
-      'virtio-blk-pci,drive=disk,share-rw=on',
+      ...sharedDisk(join(directory, 'disk')),
       '-fsdev',
       `local,id=shared,path=${shared},security_model=none`,
       '-device',
