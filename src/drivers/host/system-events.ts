@@ -9,6 +9,7 @@ import {createInterface} from 'node:readline';
 import type {Readable} from 'node:stream';
 import type {Hint} from '../../kernel/hint.ts';
 import {fixedPath} from './fixed-path.ts';
+import type {EventSource} from '../../os/parts/events.ts';
 import {system} from '../../os/system.ts';
 
 /** The delay before reopening an event source that has closed or does not exist, ms. */
@@ -40,14 +41,29 @@ export class SystemEvents {
   constructor(heed: (hint: Hint) => void, sources = system.events) {
     this.#heed = heed;
     for (const one of sources) {
-      this.#follow('pipe' in one ? pipe(one.hintOf, one.pipe) : monitor(one.hintOf, one.argv));
+      const source = 'pipe' in one ? pipe(one.hintOf, one.pipe) : monitor(one.hintOf, one.argv);
+      if (one.listen === undefined) this.#follow(source);
+      else void this.#listen(one.listen, source);
     }
   }
 
   close(): void {
     this.#isOver = true;
     for (const end of this.#ends.values()) end();
+    this.#ends.clear();
     if (this.#telling !== null) clearTimeout(this.#telling);
+  }
+
+  /** Follows `instead` if the kernel can not be heard directly. */
+  async #listen(listen: NonNullable<EventSource['listen']>, instead: Source): Promise<void> {
+    const over = (): void => {
+      this.#ends.delete(instead);
+      if (!this.#isOver) this.#follow(instead);
+    };
+    const close = await listen((hint) => this.#gather(hint), over).catch(() => null);
+    if (close === null) over();
+    else if (this.#isOver) close();
+    else this.#ends.set(instead, close);
   }
 
   #follow(source: Source): void {

@@ -36,6 +36,21 @@ export function guessPrefix(on: Interface, address: IpAddress): number | null {
   return around?.prefix ?? null;
 }
 
+/**
+ * True if one of the host's own addresses has a wider network around that of the new address. The
+ * route of the narrower network would win, and make the new address the source of connections.
+ */
+export function isCoveredOn(
+  on: Interface,
+  {address, prefix}: Pick<InterfaceAddress, 'address' | 'prefix'>,
+  ofServices: ReadonlySet<string>,
+): boolean {
+  if (address.family !== 4 || prefix === 32) return false;
+  return on.addresses
+    .filter((one) => one.prefix < prefix && !ofServices.has(one.address.text))
+    .some((one) => sameNetwork(one.address, address, one.prefix));
+}
+
 /** Returns OpenSVC's error message if no address can be added to the interface, otherwise null. */
 export function interfaceFault(
   {device, checkCarrier}: {readonly device: string; readonly checkCarrier: boolean},

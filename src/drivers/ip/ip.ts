@@ -5,30 +5,24 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';
-import type {
-  Driver,
-  DriverContext,
-  ReadyContext,
-  ProbeOutcome,
-  StepOutcome,
-} from '../../failover/types.ts';
+import type {Driver, DriverContext, ReadyContext, ProbeOutcome} from '../../failover/types.ts';
 import {noGrip, type Grip} from '../../kernel/grip.ts';
 import type {IpAddress} from '../../kernel/ip-address.ts';
-import {call, withRest, type DriverHost} from '../call.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
+import {withRest, type DriverHost} from '../call.ts';
+import {refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {Announcer} from './announce.ts';
-import {system} from '../../os/system.ts';
+import {addAddress, removeHeld} from './change.ts';
 import {announcementOf, commandsFor, describe} from './describe.ts';
 import {actInside, probeInside} from './inside.ts';
 import {probeAddress} from './probe.ts';
-import {removalOf} from './removal.ts';
 import {firstIp, Searches} from './searches.ts';
 import {
   concernsAddress,
   findAddress,
   guessPrefix,
   interfaceFault,
+  isCoveredOn,
   noPrefix,
   type Held,
   type Interface,
@@ -41,6 +35,7 @@ import {interfaceReady, plainlyReady} from './ready.ts';
 
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
+const ofServicesMax = 16_384;
 
 export function createIpDriver(host: DriverHost): Driver<IpResource> {
   const driver = new IpDriver(host);
@@ -69,6 +64,8 @@ class IpDriver {
   readonly #names: Names;
   readonly #announcer = new Announcer();
   readonly #searches = new Searches((...asked) => this.#addressOf(...asked));
+  /** The addresses that were probed. They come and go, so no other may rely on their routes. */
+  readonly #ofServices = new Set<string>();
 
   constructor(host: DriverHost) {
     this.#host = host;
@@ -80,6 +77,7 @@ class IpDriver {
     const address = await this.#addressOf(resource, context);
     if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
+    if (this.#ofServices.size < ofServicesMax) this.#ofServices.add(address.text);
     return probeAddress(resource, address);
   }
 
@@ -103,7 +101,8 @@ class IpDriver {
     if (on === undefined || fault !== null) return [`# ${fault ?? ''}`];
     const prefix = resource.prefix ?? guessPrefix(on, address);
     if (prefix === null) return [`# ${noPrefix}`];
-    return commandsFor({address, prefix, device, label}, action);
+    const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
+    return commandsFor({address, prefix, device, label, isCovered}, action);
   }
 
   async start(resource: IpResource, context: DriverContext): Promise<Untimed> {
@@ -123,10 +122,9 @@ class IpDriver {
     if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
-    const argv = system.network.addCommand({address, prefix, device, label});
-    const rest = withRest(context, sinceMs);
-    const result = await call({host: this.#host, resource, context: rest, action: 'start', argv});
-    const added = outcomeOf({program: argv.join(' '), result, deadlineMs: context.deadlineMs});
+    const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
+    const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
+    const added = await addAddress(order, on, {address, prefix, device, label, isCovered});
     if (added.kind !== 'done') return added;
     return this.#settle(resource, {address, on, prefix}, withRest(context, sinceMs));
   }
@@ -232,13 +230,8 @@ class IpDriver {
     return actInside({host: this.#host, resource: {...resource, address}, context: rest}, 'start');
   }
 
-  async #remove(resource: IpResource, context: DriverContext, found: Held): Promise<StepOutcome> {
-    const sinceMs = performance.now();
-    const {argv, input} = await removalOf(found, context.log);
-    const rest = withRest(context, sinceMs);
-    const order = {host: this.#host, resource, context: rest, action: 'stop', argv} as const;
-    const result = await call(input === undefined ? order : {...order, input});
-    return outcomeOf({program: argv.join(' '), result, deadlineMs: rest.deadlineMs});
+  #remove(resource: IpResource, context: DriverContext, found: Held): Promise<Untimed> {
+    return removeHeld({host: this.#host, resource, context}, found);
   }
 
   /**

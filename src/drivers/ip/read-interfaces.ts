@@ -1,8 +1,7 @@
 /**
- * Finds out which addresses this node has. Usually this needs no program: Node.js lists the
- * addresses of interfaces that are up and have carrier, and Linux lists all IPv6 addresses in
- * /proc. An address that is in neither list may be on an interface without carrier. Only then is
- * `ip` or `ifconfig` called.
+ * Finds out which addresses this node has. Node.js lists the addresses of interfaces that are up
+ * and have carrier, and Linux lists all IPv6 addresses in /proc. The whole list comes from the
+ * kernel, or else from `ip` or `ifconfig`.
  */
 
 import {readFile} from 'node:fs/promises';
@@ -14,6 +13,7 @@ import {run} from '../host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
 import {system} from '../../os/system.ts';
+import type {KernelAddresses} from '../../os/parts/sockets.ts';
 import {netFile} from '../../os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
@@ -24,8 +24,17 @@ const listMs = 5_000;
 
 export const {listCommand} = system.network;
 
-/** Lists all interfaces, by calling a program. */
+let opened: Promise<KernelAddresses | null> | null = null;
+
+/** Null if only programs can list and change addresses. */
+export function kernelAddresses(): Promise<KernelAddresses | null> {
+  return (opened ??= system.network.openAddresses());
+}
+
+/** Lists all interfaces. */
 export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
+  const listed = (await kernelAddresses())?.interfaces() ?? null;
+  if (listed !== null) return listed;
   const [program = ''] = listCommand;
   const asked = {argv: listCommand, deadlineMs: listMs, outputBytesMax: listBytesMax};
   const result = await run(asked);

@@ -2,9 +2,10 @@
 
 import type {Hint} from '../../kernel/hint.ts';
 import type {EventSource} from '../parts/events.ts';
+import {listenToLinks} from './link-events.ts';
 
 export const events: readonly EventSource[] = [
-  {argv: ['ip', '-o', 'monitor', 'link', 'address'], hintOf: hintOfIp},
+  {argv: ['ip', '-o', 'monitor', 'link', 'address'], hintOf: hintOfIp, listen: listenToLinks},
   {argv: ['udevadm', 'monitor', '--kernel', '--subsystem-match=block/disk'], hintOf: hintOfUdev},
 ];
 

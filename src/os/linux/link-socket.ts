@@ -35,8 +35,8 @@ export async function openArp(
 ): Promise<LinkSocket | string | null> {
   const calls = await loadSocketCalls();
   if (calls === null) return null;
-  const protocol = ((ethernetArp & 0xff) << 8) | (ethernetArp >> 8);
-  const fd = calls.socket(afPacket, sockDgram | closeOnExec, protocol);
+  // With protocol 0 the socket receives nothing yet, so `bind` need not wait for the kernel.
+  const fd = calls.socket(afPacket, sockDgram | closeOnExec, 0);
   if (fd < 0) return `a packet socket could not be opened (errno ${calls.errno()})`;
   const address = packetAddress(interfaceIndex, ethernetArp, everybody);
   if (calls.bind(fd, address, address.length) !== 0) {
@@ -113,7 +113,7 @@ function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {
       const count = calls.recv(fd, buffer, buffer.length, dontWait);
       return count > 0 ? Uint8Array.from(buffer.subarray(0, count)) : null;
     },
-    close: () => void calls.close(fd),
+    close: () => calls.closeAside(fd),
   };
 }
 

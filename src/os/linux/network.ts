@@ -8,18 +8,19 @@ import {Uplink} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
 import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
+import {broadcastPrefixMax} from './netlink-messages.ts';
 import {icmpDialect} from './sockets.ts';
-
-/** The longest prefix with which an IPv4 network has a broadcast address (RFC 3021). */
-const broadcastPrefixMax = 30;
 
 export const network: Network = {
   listCommand: ['ip', '-j', 'addr', 'show'],
   parseList: parseIpJson,
-  addCommand: ({address, prefix, device, label}) => {
+  addCommand: ({address, prefix, device, label, isCovered, isAlone}) => {
     const isWide = prefix === 'PREFIX' || prefix <= broadcastPrefixMax;
     const broadcast = address.family === 4 && isWide ? ['brd', '+'] : [];
     const labels = address.family === 4 && label !== null ? ['label', label] : [];
+    // The host prefers every other address to one that is not preferred, for its own connections.
+    const ipv6 = ['preferred_lft', '0', ...(isAlone === true ? ['nodad'] : [])];
+    const ipv4 = isCovered === true ? ['noprefixroute'] : [];
     return [
       'ip',
       'addr',
@@ -29,6 +30,7 @@ export const network: Network = {
       'dev',
       device,
       ...labels,
+      ...(address.family === 6 ? ipv6 : ipv4),
     ];
   },
   deleteCommand: ({address, prefix, device}) => [

@@ -4,4 +4,9 @@ import type {Hint} from '../../kernel/hint.ts';
 export type EventSource = ({readonly pipe: string} | {readonly argv: readonly string[]}) & {
   /** Null if the event does not concern a service. */
   readonly hintOf: (line: string) => Hint | null;
+  /**
+   * Hears the same events from the kernel itself, and calls `over` if that ends. Returns how to
+   * stop listening. Null if the program is needed.
+   */
+  readonly listen?: (tell: (hint: Hint) => void, over: () => void) => Promise<(() => void) | null>;
 };

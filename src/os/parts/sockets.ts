@@ -1,5 +1,7 @@
 /** Sockets that Node.js does not offer. Their functions never wait. */
 
+import type {Interface, InterfaceAddress, KnownPlacement} from './interfaces.ts';
+
 export interface IcmpSocket {
   /** Sends a packet. Returns null if it was sent, else the reason why not. */
   send(address: string, bytes: Uint8Array): string | null;
@@ -31,6 +33,11 @@ export interface KernelAddress {
 export interface KernelAddresses {
   /** Null if they are unknown. */
   list(): readonly KernelAddress[] | null;
+  /** What `listCommand` shows. Null if that is unknown. */
+  interfaces(): readonly Interface[] | null;
+  /** These do what `addCommand` and `deleteCommand` do. They return null, or why they failed. */
+  add(index: number, place: KnownPlacement): string | null;
+  delete(index: number, held: InterfaceAddress): string | null;
   /** True if the kernel confirms it. */
   remove(address: KernelAddress): boolean;
   /** Afterwards no removal on this interface takes other addresses with it. */

@@ -1,4 +1,4 @@
-/** Hints from the system itself: from a real `ip monitor`, and from a pipe as devd has one. */
+/** Hints from the system itself: from the kernel of Linux, and from a pipe as devd has one. */
 
 import {execFileSync, spawn} from 'node:child_process';
 import {once} from 'node:events';
@@ -103,6 +103,15 @@ describe('the events of the system', () => {
     );
   });
 
+  it('come from the program where the kernel can not be heard directly', async () => {
+    const hints: Hint[] = [];
+    const argv = ['echo', '3: v0    inet 10.9.0.100/32 scope global v0'];
+    const source = {argv, hintOf: hintOfIp, listen: async () => null};
+    const events = new SystemEvents((hint) => hints.push(hint), [source]);
+    onTestFinished(() => events.close());
+    await eventually(() => expect(hints.map(worded)).toEqual(['ADDRESS v0 10.9.0.100']));
+  });
+
   it('are done without where no process can be made', () => {
     const source = new URL('../../../src/drivers/host/system-events.ts', import.meta.url);
     const story = `
@@ -133,11 +142,11 @@ describe('the events of the system', () => {
     onTestFinished(() => void parent.kill('SIGKILL'));
     const programs = await eventually(() => {
       const found = childrenOf(parent.pid!).flatMap(childrenOf);
-      expect(found.map((pid) => nameOf(pid) ?? 'gone').toSorted()).toEqual(['ip', 'udevadm']);
+      expect(found.map((pid) => nameOf(pid) ?? 'gone').toSorted()).toEqual(['udevadm']);
       return found;
     });
     parent.kill('SIGKILL');
-    await eventually(() => expect(programs.map(nameOf)).toEqual([null, null]));
+    await eventually(() => expect(programs.map(nameOf)).toEqual([null]));
   });
 
   it.runIf(process.getuid?.() === 0)('come from the kernel of Linux', async () => {
