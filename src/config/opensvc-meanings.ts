@@ -62,6 +62,17 @@ function entryOf(
   return entries.find(({key}) => keys.includes(key));
 }
 
+/** False if none of the keys is written, or only for some nodes, as `key@NODE`. */
+function isSetEverywhere(written: Written, section: IniSection, keys: readonly string[]): boolean {
+  const entries = [...section.entries, ...(written.sections.find(isHead)?.entries ?? [])];
+  const scopes = entries
+    .filter(({key}) => keys.includes(key))
+    .map(({scope}) => scope?.toLowerCase() ?? 'nodes');
+  const nodes = wordsOf(entryOf(written, null, 'nodes'));
+  const hasEach = nodes.length > 0 && nodes.every((node) => scopes.includes(node));
+  return hasEach || scopes.includes('nodes');
+}
+
 const headKeys = /^(?:id|app|env|service_type|autostart_node|topology|mode|rollback|\w+_schedule)$/;
 /** Keys by which OpenSVC creates or shares a resource. */
 const makingKeys = /^(?:size|shared|mkfs_opt|always_on|\w+_on|pg_\w+)$|provision/;
@@ -121,7 +132,13 @@ function reportHead(reading: Reading): void {
   const scale = entryOf(reading, null, 'scale');
   if (wordsOf(scale)[0] === '0') {
     const message = `${service.name} can run here; with scale = 0, OpenSVC ran no instance of it`;
-    warn(scale!, message, 'Remove the key. To keep the service off, write disable = yes.');
+    warn(scale!, message, 'Remove the key. To keep the service off, write orchestrate = no.');
+  }
+  const disable = entryOf(reading, null, 'disable');
+  const isOff = service.resources.every(({disabled}) => disabled);
+  if (disable !== undefined && isOff && service.orchestrate !== 'no') {
+    const message = `${service.name} is disabled but automatic, so it will be START_FAILED here`;
+    warn(disable, message, 'Also write orchestrate = no, or remove this node from "nodes".');
   }
   const data = reading.sections
     .flatMap(({entries}) => entries)
@@ -152,7 +169,7 @@ export function containersWithoutNetwork(written: Written): readonly IniSection[
     return (
       (family === 'container' || family === 'task') &&
       hadOne &&
-      entryOf(written, section, 'netns', 'net') === undefined &&
+      !isSetEverywhere(written, section, ['netns', 'net']) &&
       !/(?:^|\s)["']?--net/.test(entryOf(written, section, 'run_args')?.raw ?? '') &&
       !addressed.includes(section.name.toLowerCase())
     );

@@ -82,9 +82,16 @@ async function obstacle({argv, before = []}: RunOptions, host: Host): Promise<Ve
 
 const notRun = {kind: 'spawn-failed', code: null, signal: null, stdout: '', stderr: ''} as const;
 
+/** A driver may tell a state without such a program, but the program has not answered. */
+const abnormalEnds: Partial<Record<RunResult['kind'], string>> = {
+  'timed-out': 'did not answer in time',
+  'signalled': 'was ended by a signal',
+};
+
 export async function tryOne(trial: Trial, host: Host): Promise<Tried> {
   const calls: Called[] = [];
   const obstacles: Verdict[] = [];
+  const unfinished: Verdict[] = [];
   const work = overseeRuns(
     async (options, runHere) => {
       const met = await obstacle(options, host);
@@ -96,6 +103,8 @@ export async function tryOne(trial: Trial, host: Host): Promise<Tried> {
       const stdout = isPrivate(options.argv) ? '(left out)\n' : result.stdout;
       const answer = `${result.fault}${result.stderr}${stdout}`;
       calls.push({command: commandLine(options.argv), exit: result.code, answer});
+      const end = abnormalEnds[result.kind];
+      if (end !== undefined) unfinished.push(verdict(false, `${options.argv[0]} ${end}`));
       return result;
     },
     () => trial.attempt(calls),
@@ -104,6 +113,6 @@ export async function tryOne(trial: Trial, host: Host): Promise<Tried> {
   const own = await orLate({deadlineMs: trialMs, late}, work);
   const mayLackRights = !host.isRoot && own[0] === 'differs' && calls.some(({exit}) => exit !== 0);
   const asUser: Verdict = ['not-tried', `it may need root: ${own[1]}`];
-  const [result, found] = obstacles[0] ?? (mayLackRights ? asUser : own);
+  const [result, found] = obstacles[0] ?? unfinished[0] ?? (mayLackRights ? asUser : own);
   return {name: trial.name, expected: trial.expected, result, found, calls};
 }

@@ -95,6 +95,14 @@ describe('a trial', () => {
     expect([(await tryOne(trials.get('zfs')!, host)).result, host.ran]).toEqual([expected, []]);
   });
 
+  test.each(['timed-out', 'signalled'] as const)('differs if a program is %s', async (kind) => {
+    const usual = machine();
+    const answer: Host['answer'] = async (options) => ({...(await usual.answer!(options)), kind});
+    const attempt: Trial['attempt'] = async () => verdict(true, (await ask(['vgs', 'a'])).stdout);
+    const {result} = await tryOne({name: '', expected: '', attempt}, {...usual, answer});
+    expect(result).toBe('differs');
+  });
+
   test('shows a limited piece of the answer, without secrets and control characters', async () => {
     const text = `${' '.repeat(60)}.\npassword=pa55word\n\u001b[2J\n${'x\n'.repeat(9_000)}`;
     const tried = await tryOne(trials.get('ctladm')!, machine('ctladm', text));

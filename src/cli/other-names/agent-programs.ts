@@ -34,6 +34,8 @@ export async function nodeAction(
     const scope = subject === 'cluster' ? ['--all'] : ['--node', nodeName ?? hostname()];
     return program.run(world, [verb, ...scope, ...rest.filter((word) => word !== '--local')]);
   }
+  if (verb === 'print' && rest.join(' ') === 'config')
+    return program.run(world, ['config', 'print']);
   if (verb === 'set' || verb === 'unset' || verb === 'edit') {
     const advice =
       `Heartbeats and other settings are in ${conf}/cluster.conf, which "ha init" creates with ` +

@@ -35,7 +35,9 @@ export async function reportPlatform({world, paths, flags}: Invocation): Promise
     trials.push(shareable(await tryOne(trial, thisHost)));
     say(textOf(trials.at(-1)!));
   }
-  if (configured === null) say('No valid configuration, so no resource or array was asked.\n');
+  if (configured === null) {
+    say('No valid configuration, so no resource or array was asked. To see why: ha check\n');
+  }
   if (flags['json'] === true) printJson(world, {...about, configured: configured !== null, trials});
   return trials.some(({result}) => result === 'differs') ? exitCodes.failed : exitCodes.done;
 }

@@ -3,10 +3,11 @@
  * is OpenSVC's `SERVICE.cluster`, the service file beside that script is imported too.
  */
 
-import {dirname, join} from 'node:path';
+import {basename, dirname, join} from 'node:path';
 import type {Bundle} from '../../config/bundle.ts';
 import {silent} from '../../config/findings.ts';
 import {readServices} from '../../config/openha-lines.ts';
+import {isName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';
 import {readOpensvc} from './read-opensvc.ts';
@@ -36,7 +37,9 @@ export async function readOpenha(options: SourceOptions): Promise<Result<Importe
   const notes = new Map<string, ImportNote>();
   const add = (note: ImportNote): void => void notes.set(note.text, note);
   const folders = new Map<string, Imported>();
-  for (const {name, script} of readServices(copies.at(-1)!.text, silent)) {
+  const list = copies.at(-1)!;
+  list.text = await withOpensvcNames(list.text, add);
+  for (const {name, script} of readServices(list.text, silent)) {
     if (!script.endsWith(`/${name}.cluster`)) {
       const how = `if it knows "status", write probe = status in [service#${name}] of cluster.conf`;
       add(changed(`${name} is not monitored. Its script is ${script}: ${how}`));
@@ -55,4 +58,29 @@ export async function readOpenha(options: SourceOptions): Promise<Result<Importe
     add(changed(`${service} is not in OpenHA's services. To import it too: ha import opensvc`));
   }
   return ok({cluster, copies, services, notes: [...always, ...notes.values()]});
+}
+
+/**
+ * OpenHA may know a service by another name than OpenSVC does. Its line then gets OpenSVC's name.
+ * Otherwise the line and the service file would be two services that start the same resources.
+ */
+async function withOpensvcNames(text: string, add: (note: ImportNote) => void): Promise<string> {
+  const lines = text.split('\n');
+  const services = readServices(text, silent);
+  const taken = new Set<string>(services.map(({name}) => name));
+  for (const {name, script, line} of services) {
+    const own = basename(script, '.cluster');
+    if (!script.endsWith('.cluster') || own === name || !isName(own)) continue;
+    const files = ['env', 'conf'].map((end) => readText(join(dirname(script), `${own}.${end}`)));
+    if (!(await Promise.all(files)).some((file) => file.ok)) continue;
+    if (taken.has(own)) {
+      const how = 'remove one of the two lines of "services", or rename it';
+      add(missing(`${name} calls OpenSVC's service ${own}, but that name is taken: ${how}`));
+      continue;
+    }
+    taken.add(own);
+    lines[line - 1] = lines[line - 1]!.replace(name, own);
+    add(changed(`${name} is now called ${own}, as in OpenSVC: change scripts that use the name`));
+  }
+  return lines.join('\n');
 }

@@ -74,7 +74,12 @@ function orchestrationOf(
   const head = headOf(file);
   const written = file.get(head, 'orchestrate');
   const automatic = `For automatic ${written === 'start' ? 'starts' : 'takeovers'}, write`;
-  const hasManager = file.family('hb').length > 0;
+  const isDisabled = (section: string): boolean =>
+    /^(?:y|yes|t|true|on|1)$/i.test(file.get(section, 'disable') ?? '');
+  const hasManager = file.family('hb').some(({section}) => !isDisabled(section.name));
+  if (isDisabled(head) && written !== 'no') {
+    return {value: 'no', why: 'it is disabled, so it gets orchestrate = no'};
+  }
   if (frozenBy !== null && written !== 'no' && (written !== null || hasManager)) {
     const why = `it is frozen (${frozenBy}), so it gets orchestrate = no`;
     return {value: 'no', why: `${why}. ${automatic} orchestrate = ${written ?? 'ha'}`};

@@ -20,16 +20,27 @@ test.each([
   expect((await place.ha(['check'])).stdout.includes('HA_CONF_VALUE_REPLACED')).toBe(warns);
 });
 
-test("ha import openha copies the files, and OpenSVC's file of a service", async () => {
+// OpenHA may have another name for it. Two services would then start the same resources.
+test.each(['web', 'shop'])("ha import openha joins its %s with OpenSVC's web", async (name) => {
+  const rest = (folder: string): string => ` ${folder}/web.cluster node1 node2 /bin/true\r\n`;
   const opensvc = folderOf({'web.env': head + app});
   const old = folderOf({
     nodes: 'node1\nnode2\n',
     monitor: 'node1 net lo 239.1.1.1 1234 10\nnode2 net lo 239.1.1.1 4321 10\n',
-    services: `web ${opensvc}/web.cluster node1 node2 /bin/true\n`,
+    services: `# shop\r\n${name}${rest(opensvc)}`,
   });
   const place = new Place();
   expect((await place.ha(['import', 'openha', old])).exit).toBe(0);
-  expect(readFileSync(join(place.env['HA_CONF']!, 'web.env'), 'utf8')).toBe(head + app);
+  const written = (file: string): string => readFileSync(join(place.env['HA_CONF']!, file), 'utf8');
+  expect(written('web.env')).toBe(head + app);
+  expect(written('services')).toBe(`# shop\r\nweb${rest(opensvc)}`);
+});
+
+test('om cluster print config prints the settings', async () => {
+  const place = new Place();
+  await place.ha(['init', '--nodes', 'node1,node2']);
+  const {exit, stdout} = await place.ha(['cluster', 'print', 'config'], {programName: 'om'});
+  expect([exit, stdout.split('\n')[0]]).toEqual([0, '[cluster]']);
 });
 
 test('nodemgr set says what to type', async () => {
