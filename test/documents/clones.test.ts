@@ -163,7 +163,9 @@ async function moveIn(node: ClusterNode): Promise<void> {
     Array.from({length: 16}, () => expect.stringMatching(/provision$|_sync_(?:nodes|drp)$/)),
   );
   await node.start(['ha', 'daemon'], 'daemon');
-  await untilStates(node, service, {node1: 'STARTED'});
+  // As in OpenSVC, a file without `orchestrate` starts only on command.
+  await untilStates(node, service, {node1: 'STOPPED'});
+  await done(node, `${svcmgr} start`);
 }
 
 async function untilShows(node: ClusterNode, rid: string, word: string): Promise<void> {
