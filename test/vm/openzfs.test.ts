@@ -1,9 +1,12 @@
 /**
  * The drivers on real OpenZFS, on two machines: Debian's module on one, and the newer one of its
- * backports on the other. The data moves from the first to the second, and copies come back.
+ * backports on the other. Everything is done in both directions, so each version has each part.
  */
 
-import {beforeAll, describe, expect, test} from 'vitest';
+import {beforeAll, describe, expect, onTestFinished, test} from 'vitest';
+import {accountFaults, type Ask} from '../../src/cli/disaster-recovery/account-faults.ts';
+import {copyUser, receiverScript} from '../../src/cli/disaster-recovery/copy-account.ts';
+import {nodeName} from '../../src/kernel/ids.ts';
 import type {Name} from './harness/between.ts';
 import {bootZfsPair, buildMs, commonDisk, createPool, type ZfsPair} from './harness/zfs-pair.ts';
 
@@ -13,7 +16,10 @@ beforeAll(async () => {
   return () => pair.close();
 }, buildMs);
 
-const [here, there] = ['node1', 'node2'] as const;
+const ways = [
+  ['node1', 'node2'],
+  ['node2', 'node1'],
+] as const;
 
 const sh = (name: Name, ...lines: readonly string[]) => pair[name].sh(lines.join(' && '));
 
@@ -62,8 +68,8 @@ const got = (device: string): string => `head -c 512 ${device} | tr -d '\\0'`;
 
 const poolConf = '[disk#1]\ntype = zpool\nname = shared\nmultihost = yes\n';
 
-describe('a pool', () => {
-  const number = 1;
+describe.each(ways)('a pool of %s and %s', (here, there) => {
+  const number = Number(here.at(-1));
   const conf = `${poolConf}${lunConf('shared/safe/lun', number)}`;
   const up = ['start disk#1', 'start share#1', 'probe disk#1', 'probe share#1'];
   const down = ['stop share#1', 'stop disk#1', 'probe disk#1'];
@@ -122,8 +128,22 @@ async function onBrokenLine(name: Name, work: () => Promise<string>): Promise<st
   return work().finally(() => sh(name, 'rm /run/broken'));
 }
 
-describe('a copy', () => {
-  const number = 3;
+/**
+ * Makes the account of `ha dr setup-user`, and returns what `ha dr check-user` would find. Its key
+ * gets a shell here: `ha dr serve` would take many seconds for each command.
+ */
+async function setUpAccount(name: Name, dataset: string): Promise<readonly string[]> {
+  const lines = receiverScript(
+    [{node: nodeName('sender'), datasets: [dataset], keys: []}],
+    'linux',
+  );
+  await sh(name, `echo ${btoa(lines.join('\n'))} | base64 -d | sh`);
+  const ask: Ask = async (words) => ({kind: 'exited', ...(await pair[name].exec(words))});
+  return accountFaults([dataset], {ask, user: copyUser, platform: 'linux'});
+}
+
+describe.each(ways)('a copy from %s to %s', (here, there) => {
+  const number = Number(here.at(-1)) + 2;
   const data = `tank/web${number}`;
   const conf = `${copyConf(data)}${lunConf(`${data}/lun`, number)}`;
   const copy = `copy sync#1 ${there}`;
@@ -171,6 +191,18 @@ describe('a copy', () => {
     expect(await drive(there, conf, {epoch: 2}, `copy sync#1 ${here}`)).toBe('done');
   });
 
+  test('returns without the last writes only by force, which also ends the split', async () => {
+    await sh(there, `echo lost >>${file}`);
+    expect(await drive(there, conf, {}, 'stop share#1', 'stop fs#1')).toBe('done, done');
+    expect(await drive(here, conf, {epoch: 3}, 'start sync#1src')).toMatch(/^failed: .*--force/);
+    const forced = {epoch: 3, forced: true};
+    expect(await drive(here, conf, forced, ...up)).toBe('done, done, done');
+    expect(await sh(here, `cat ${file}`)).toBe('one\ntwo\nthree\nfour');
+    expect(await drive(here, conf, {epoch: 3}, copy)).toMatch(/^failed: .*zfs rollback/);
+    expect(await drive(here, conf, forced, copy)).toBe('done');
+    expect(await sh(there, `zfs get -H -o value readonly,written ${data}`)).toBe('on\n0');
+  });
+
   test('of encrypted data needs no key, but its start does', async () => {
     const safe = `tank/safe${number}`;
     const own = copyConf(safe);
@@ -185,19 +217,57 @@ describe('a copy', () => {
     expect(keyless).toMatch(/^failed: .*keylocation/);
     expect(await drive(there, own, {epoch: 2}, 'start sync#1src', 'start fs#1')).toBe('done, done');
     expect(await sh(there, `cat /run/${safe}/file`)).toBe('secret');
+    expect(await drive(there, own, {epoch: 2}, `copy sync#1 ${here}`)).toBe('done');
   });
 
-  test('below an encrypted parent is encrypted, and its increments go on', async () => {
-    const below = copyConf('tank/plain', 'tank/vault/copy');
-    await sh(there, `zfs create ${keyed} tank/vault`);
-    await sh(here, 'zfs create -o mountpoint=/run/plain tank/plain && echo one >/run/plain/file');
-    expect(await drive(here, below, {}, copy)).toBe('done');
-    expect(await sh(there, 'zfs get -H -o value encryptionroot tank/vault/copy')).toBe(
-      'tank/vault',
+  test('below an encrypted parent is encrypted, also without root, and comes back', async () => {
+    const [plain, below] = [`tank/plain${number}`, `tank/vault${number}/copy`];
+    const [out, back] = [copyConf(plain, below), copyConf(below, plain)];
+    await sh(there, `zfs create ${keyed} tank/vault${number}`);
+    expect(await setUpAccount(there, below)).toEqual([]);
+    onTestFinished(async () => void (await sh(here, 'rm -f /root/.ssh/config')));
+    await sh(
+      here,
+      `echo User ${copyUser} >/root/.ssh/config`,
+      `zfs create -o compression=on -o mountpoint=/run/${plain} ${plain} && cd /run/${plain}`,
+      'head -c 2M /dev/urandom >big && echo one >file',
     );
-    await sh(here, 'echo two >>/run/plain/file');
-    expect(await drive(here, below, {}, copy)).toBe('done');
-    const mount = 'mkdir /run/look && mount -t zfs -o ro,zfsutil tank/vault/copy /run/look';
-    expect(await sh(there, mount, 'cat /run/look/file')).toBe('one\ntwo');
+    const first = () => drive(here, out, {}, 'start sync#1src', copy);
+    expect(await onBrokenLine(here, first)).toMatch(/^done, failed: .*interrupted/);
+    expect(await drive(here, out, {}, copy)).toBe('done');
+    expect(await setUpAccount(there, below)).toEqual([]);
+    await sh(here, `echo two >>/run/${plain}/file`);
+    expect(await drive(here, out, {}, 'stop fs#1', 'stop sync#1src')).toBe('done, done');
+    const key = `zfs get -H -o value encryptionroot ${below}`;
+    expect(await sh(there, key)).toBe(`tank/vault${number}`);
+    expect(await sh(there, `zfs get -H -o value readonly,mountpoint ${below}`)).toBe('on\nnone');
+
+    expect(await drive(there, back, {epoch: 2}, ...up.slice(0, 2))).toBe('done, done');
+    await sh(there, `echo three >>/run/${below}/file`);
+    expect(await drive(there, back, {epoch: 2}, ...down.slice(1))).toBe('done, done');
+    expect(await drive(here, out, {epoch: 3}, ...up.slice(0, 2))).toBe('done, done');
+    expect(await sh(here, `cat /run/${plain}/file`)).toBe('one\ntwo\nthree');
   });
+});
+
+/** This comes last, because it cuts the power of both machines. */
+test('multihost keeps a pool from a second host until the first one is off', async () => {
+  const proved = {proof: 'P4', epoch: 3} as const;
+  const start = (name: Name, order: Order) => drive(name, poolConf, order, 'start disk#1');
+  const [file, isUsed] = ['/run/pool/safe/file', /^failed: .*in use on node/];
+  expect(await start('node1', proved)).toBe('done');
+  await sh('node1', `echo first >${file} && zpool sync shared`);
+  expect(await start('node2', proved)).toMatch(isUsed);
+
+  await pair.node1.kill();
+  const booting = pair.boot('node1');
+  expect(await start('node2', {epoch: 3})).toMatch(/^failed: .*confirm-dead node1/);
+  expect(await start('node2', proved)).toBe('done');
+  await sh('node2', `echo second >>${file} && zpool sync shared`);
+  await booting;
+  expect(await start('node1', proved)).toMatch(isUsed);
+
+  await pair.node2.kill();
+  expect(await start('node1', proved)).toBe('done');
+  expect(await sh('node1', `cat ${file}`)).toBe('first\nsecond');
 });

@@ -29,6 +29,8 @@ const zfs = (built: string): readonly string[] => [
   'mkdir /run/rules && cp /lib/udev/rules.d/60-zvol.rules /run/rules',
   `echo 'KERNEL=="vd*", SYMLINK+="disk/by-id/%k"' >/run/rules/60-disks.rules`,
   'mount --bind /run/rules /lib/udev/rules.d && /lib/systemd/systemd-udevd --daemon',
+  // As another rule of the package does.
+  'chmod 666 /dev/zfs',
 ];
 
 const iscsi = [
@@ -66,6 +68,8 @@ async function boot(image: Image, folder: string, name: Name): Promise<DrivenMac
 }
 
 export interface ZfsPair extends Record<Name, DrivenMachine> {
+  /** Boots a machine that is off. Only the common disk has kept its content. */
+  boot(name: Name): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -83,5 +87,15 @@ export async function bootZfsPair(): Promise<ZfsPair> {
     await close();
     throw error;
   });
-  return {node1: node1!, node2: node2!, close};
+  const pair: ZfsPair = {
+    node1: node1!,
+    node2: node2!,
+    async boot(name) {
+      const booting = boot(image, folder, name);
+      boots.push(booting);
+      pair[name] = await booting;
+    },
+    close,
+  };
+  return pair;
 }
