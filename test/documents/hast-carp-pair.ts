@@ -66,7 +66,10 @@ esac`;
 
 const file = (path: string, text: string): string => `cat >${path} <<'END'\n${text}\nEND\n`;
 
-/** It runs on both machines, as the guide's sshd does, and stores each number in the pool. */
+/**
+ * It runs on both machines, as the guide's sshd does, and stores each number in the pool. A stop
+ * ends it if it holds the file at that moment, so a loop starts it again.
+ */
 const server = `const {constants, readFileSync, writeFileSync} = require('node:fs');
 require('node:http').createServer(({url}, reply) => {
   try {
@@ -82,7 +85,8 @@ export const boot = [
   // The kit writes /etc/hosts at each boot.
   file('/etc/hosts', hosts),
   file('/run/server.cjs', server),
-  `setsid ${process.execPath} /run/server.cjs >/run/server.log 2>&1 </dev/null &`,
+  `serve='while :; do ${process.execPath} /run/server.cjs; sleep 1; done'`,
+  'setsid sh -c "$serve" >/run/server.log 2>&1 </dev/null &',
 ];
 
 export function untilComplete(machine: Machine): Promise<boolean> {
