@@ -21,13 +21,30 @@ const fields: readonly Field[] = [
 /** A run may begin for this long, s. It is below a minute, so that late runs do not add up. */
 const windowS = 30;
 
+const nicknames: ReadonlyMap<string, string> = new Map([
+  ['@hourly', '0 * * * *'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@monthly', '0 0 1 * *'],
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+]);
+const monthLengths = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+const timeField = /^[\d*,/?-]+$/;
+
 /** True if the words begin like a line of cron. An entry of OpenSVC has at most four. */
 export function isCron(words: readonly string[]): boolean {
-  return words.length >= fields.length && words.slice(0, 3).every((one) => /^[\d*,/-]+$/.test(one));
+  if (words.length === 1) return nicknames.has(words[0]!);
+  return words.length >= fields.length && words.slice(0, 3).every((one) => timeField.test(one));
 }
 
-export function parseCron(text: string, words: readonly string[]): Result<ScheduleEntry, string> {
+export function parseCron(text: string, line: readonly string[]): Result<ScheduleEntry, string> {
+  const words = nicknames.get(line[0]!)?.split(' ') ?? line;
   if (words.length > fields.length) {
+    if (timeField.test(words[fields.length]!)) {
+      return err('expected the five fields of crontab(5), without seconds and without a year');
+    }
     const times = words.slice(0, fields.length).join(' ').slice(0, 60);
     return err(`expected a line of cron without its command: write only "${times}"`);
   }
@@ -50,6 +67,9 @@ export function parseCron(text: string, words: readonly string[]): Result<Schedu
   const weekdays = new Set(days.map((day) => day || 7));
   // As in cron: if both kinds of days are restricted, a day needs to match only one of them.
   const isEither = !words[2]!.startsWith('*') && !words[4]!.startsWith('*');
+  if (!isEither && months.every((month) => monthLengths[month - 1]! < Math.min(...monthDays))) {
+    return err(`expected a day that these months have, found "${words[2]!.slice(0, 60)}"`);
+  }
   const rules: readonly DayRule[] = [
     ...monthDays.map((monthDay) => ({monthDay, weekdays: isEither ? null : weekdays})),
     ...(isEither ? [{monthDay: null, weekdays}] : []),

@@ -32,6 +32,9 @@ describe('a line of cron', () => {
     ['0 0 15 * fri', '2015-03-06 00:00:00'],
     ['0 0 */2 * fri', '2015-03-13 00:00:00'],
     ['5 4 1 jan,jun *', '2015-06-01 04:05:00'],
+    ['@daily', '2015-03-03 00:00:00'],
+    ['@monthly', '2015-04-01 00:00:00'],
+    ['0 0 31 2,3 *', '2015-03-31 00:00:00'],
   ])('%s', (text, expected) => {
     expect(next(text, '2015-03-02 00:30')).toBe(expected);
   });
@@ -44,6 +47,13 @@ describe('a line of cron', () => {
     'is not %s',
     (text) => expect(parseSchedule(text).ok).toBe(false),
   );
+
+  it.each([
+    ['0 0 31 2 *', '"31"'],
+    ['0 0 3 * * *', 'seconds'],
+  ])('is not %s, and says why', (text, word) => {
+    expect(JSON.stringify(parseSchedule(text)).replaceAll('\\', '')).toContain(word);
+  });
 });
 
 describe('once in each window', () => {
