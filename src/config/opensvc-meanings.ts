@@ -62,12 +62,14 @@ function entryOf(
   return entries.find(({key}) => keys.includes(key));
 }
 
-/** False if none of the keys is written, or only for some nodes, as `key@NODE`. */
-function isSetEverywhere(written: Written, section: IniSection, keys: readonly string[]): boolean {
+/** False if no such entry is written, or only for some nodes, as `key@NODE`. */
+function isSetEverywhere(
+  written: Written,
+  section: IniSection,
+  isMeant: (entry: IniEntry) => boolean,
+): boolean {
   const entries = [...section.entries, ...(written.sections.find(isHead)?.entries ?? [])];
-  const scopes = entries
-    .filter(({key}) => keys.includes(key))
-    .map(({scope}) => scope?.toLowerCase() ?? 'nodes');
+  const scopes = entries.filter(isMeant).map(({scope}) => scope?.toLowerCase() ?? 'nodes');
   const nodes = wordsOf(entryOf(written, null, 'nodes'));
   const hasEach = nodes.length > 0 && nodes.every((node) => scopes.includes(node));
   return hasEach || scopes.includes('nodes');
@@ -151,6 +153,9 @@ function reportHead(reading: Reading): void {
   }
 }
 
+const namesNetwork = ({key, raw}: IniEntry): boolean =>
+  key === 'netns' || key === 'net' || (key === 'run_args' && /(?:^|\s)["']?--net/.test(raw));
+
 /**
  * The containers that had their engine's default network in OpenSVC and have none here: those of
  * podman, and those of docker up to OpenSVC 1.8. One that gets an address by `[ip#N]` is left out.
@@ -169,8 +174,7 @@ export function containersWithoutNetwork(written: Written): readonly IniSection[
     return (
       (family === 'container' || family === 'task') &&
       hadOne &&
-      !isSetEverywhere(written, section, ['netns', 'net']) &&
-      !/(?:^|\s)["']?--net/.test(entryOf(written, section, 'run_args')?.raw ?? '') &&
+      !isSetEverywhere(written, section, namesNetwork) &&
       !addressed.includes(section.name.toLowerCase())
     );
   });

@@ -110,6 +110,7 @@ export const setupCommands: readonly CommandSpec[] = [
         'ha import opensvc',
         'convert the files in /etc/opensvc; existing files are not overwritten',
       ],
+      ['ha import openha', 'convert the files of OpenHA'],
       ['ha import keepalived --nodes node1,node2', 'convert /etc/keepalived/keepalived.conf'],
     ],
     load: async () => (await import('../verbs/import.ts')).importFrom,

@@ -28,7 +28,9 @@ export function rewritesOf(file: IniView): readonly Rewrite[] {
 export function keptMeanings(name: string, file: IniView, hadDaemon: boolean): readonly Rewrite[] {
   const written = {file: name, sections: file.sections};
   return [
-    ...containersWithoutNetwork(written).flatMap(({name: section}) => {
+    ...containersWithoutNetwork(written).flatMap(({name: section, entries}) => {
+      // netns would contradict it on the nodes that have it. The warning of `ha check` stays.
+      if (entries.some(({key, raw}) => key === 'run_args' && raw.includes('--net'))) return [];
       const type = file.get(section, 'type');
       // The engine of `oci` is not known, so the warning of `ha check` stays.
       if (type !== 'docker' && type !== 'podman') return [];

@@ -70,6 +70,7 @@ it.each([
   [`${container('podman')}netns@node1 = host\nnetns@node2 = none\n`, 'web.conf', ''],
   [`${container('docker')}netns = none\n`, 'web.env', ''],
   [`${container('podman')}run_args = --net=host\n`, 'web.conf', ''],
+  [`${container('podman')}run_args@node1 = --net=host\n`, 'web.conf', '4 NO_NETWORK'],
   [container('podman') + address, 'web.conf', ''],
   [`${container('podman')}${address}tags = dedicated\n`, 'web.conf', '7 VALUE_REPLACED'],
   [`${container('docker')}docker_data_dir = /srv/a\n`, 'web.conf', '7 VALUE_REPLACED'],
