@@ -6,6 +6,7 @@ import {spawn, spawnSync} from 'node:child_process';
 import {createInterface} from 'node:readline';
 import {expect, it, onTestFinished} from 'vitest';
 import {hintOfIp} from '../../src/os/linux/events.ts';
+import {noForwarding} from '../no-forwarding.ts';
 
 const can = process.getuid?.() === 0 && spawnSync('ip', ['-V']).status === 0;
 const [here, there] = [`ha-mon-${process.pid}-a`, `ha-mon-${process.pid}-b`];
@@ -16,6 +17,7 @@ it.skipIf(!can)('ip monitor prints a line when the carrier goes, and when it com
     for (const one of [here, there]) ip('netns', 'del', one);
   });
   for (const one of [here, there]) ip('netns', 'add', one);
+  for (const one of [here, there]) ip('netns', 'exec', one, 'sh', '-c', noForwarding);
   ip('-n', here, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', there);
   ip('-n', here, 'link', 'set', 'eth0', 'up');
   const words = ['-n', here, '-o', 'monitor', 'link', 'address'];

@@ -8,6 +8,7 @@ import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {naming} from '../naming.ts';
+import {noForwarding} from '../no-forwarding.ts';
 
 const missing = ['ip', 'dnsmasq', 'unshare'].filter(
   (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
@@ -40,6 +41,7 @@ function ask(name: string, server = '10.99.0.2', timeoutMs = 10_000): readonly s
 beforeAll(async () => {
   if (!isRoot || missing.length > 0) return;
   for (const one of [here, there]) spawnSync('ip', ['netns', 'add', one]);
+  for (const one of [here, there]) sh(one, noForwarding);
   sh(here, `ip link add eth0 type veth peer name eth0 netns ${there}`);
   sh(here, 'ip addr add 10.99.0.1/24 dev eth0; ip link set eth0 up; ip link set lo up');
   sh(there, 'ip addr add 10.99.0.2/24 dev eth0; ip link set eth0 up; ip link set lo up');

@@ -12,6 +12,7 @@ import type {Answer} from '../cluster/kit/drive.ts';
 import {quickNode} from '../quick-node.ts';
 import {inShort} from './in-short.ts';
 import type {Folder} from './scripts.ts';
+import {noForwarding} from '../no-forwarding.ts';
 
 const call = promisify(execFile);
 const program = fileURLToPath(new URL('../cluster/kit/drive-process.ts', import.meta.url));
@@ -89,6 +90,7 @@ export class EmulatedHost {
       `hostname ${this.name}`,
       'mount -t tmpfs -o mode=755 none /usr/local/sbin',
       ...shims,
+      ...(this.#emulation.network === undefined ? [] : [noForwarding]),
       ...network,
       ...(hidesDisks === true ? [`mount --bind ${this.root}/block /sys/block`] : []),
       ...own.map((path) => `mount --bind ${this.root}${path} ${path}`),

@@ -9,6 +9,7 @@ import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {promisify} from 'node:util';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {noForwarding} from '../no-forwarding.ts';
 
 const call = promisify(execFile);
 const outputMax = 32 * 1024 * 1024;
@@ -173,6 +174,7 @@ function networkScript(net: string): string {
   return `set -e
 net=${net}
 ip netns add $net
+ip netns exec $net sh -c '${noForwarding}'
 for link in 0 1; do
   ip -n $net link add br$link type bridge
   ip -n $net link set br$link up
@@ -180,6 +182,7 @@ done
 for node in 1 2; do
   own=$net-node$node
   ip netns add $own
+  ip netns exec $own sh -c '${noForwarding}'
   ip -n $own link set lo up
   for link in 0 1; do
     ip -n $net link add n$node.$link type veth peer name eth$link netns $own

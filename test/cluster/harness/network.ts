@@ -6,6 +6,7 @@
  * link L is 10.50.L.<number>.
  */
 
+import {noForwarding} from '../../no-forwarding.ts';
 import {must} from './command.ts';
 
 /** What happens to packets between two ports, each way on its own. */
@@ -29,6 +30,11 @@ const duplicates = 'table netdev duplicates';
 const quoted = (ports: readonly string[]): string =>
   `{ ${ports.map((port) => `"${port}"`).join(', ')} }`;
 
+async function addNamespace(name: string): Promise<void> {
+  await must(['ip', 'netns', 'add', name]);
+  await must(['ip', 'netns', 'exec', name, 'sh', '-c', noForwarding]);
+}
+
 export class Network {
   /** Links are numbered from 0. */
   readonly links: readonly number[];
@@ -44,7 +50,7 @@ export class Network {
   /** Makes the switch with its bridges. It is removed by the sweep of the run. */
   static async create(tag: string, linkCount: number): Promise<Network> {
     const network = new Network(tag, linkCount);
-    await must(['ip', 'netns', 'add', network.namespaceOf('sw')]);
+    await addNamespace(network.namespaceOf('sw'));
     await network.#batch([
       'link set lo up',
       ...network.links.flatMap((link) => [
@@ -64,7 +70,7 @@ export class Network {
   /** Makes the station's namespace and its cables. */
   async plug(station: string, number: number): Promise<void> {
     const namespace = this.namespaceOf(station);
-    await must(['ip', 'netns', 'add', namespace]);
+    await addNamespace(namespace);
     this.#stations.push(station);
     await this.#batch(
       this.links.flatMap((link) => [

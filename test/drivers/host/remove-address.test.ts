@@ -6,6 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {devicesIn} from '../../../src/drivers/host/address-programs.ts';
 import {parseAddress} from '../../../src/kernel/ip-address.ts';
+import {noForwarding} from '../../no-forwarding.ts';
 
 const canUnshare = spawnSync('unshare', ['--net', 'true']).status === 0;
 const module = fileURLToPath(
@@ -28,6 +29,7 @@ function remove(addresses: readonly string[], {setup = '', isPrepared = true} = 
     all.forEach(removeAddress);
     console.log(JSON.stringify({before, atOnce: all.map(hasAddress)}));`;
   const script = `set -e
+    ${noForwarding}
     ip link add d0 type veth peer name d1; ip link set d0 up; ip link set d1 up
     echo 0 >/proc/sys/net/ipv4/conf/all/promote_secondaries
     echo 0 >/proc/sys/net/ipv4/conf/d0/promote_secondaries

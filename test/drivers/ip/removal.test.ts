@@ -3,6 +3,7 @@
 import {execFileSync, spawnSync} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
+import {noForwarding} from '../../no-forwarding.ts';
 
 const canUnshare = spawnSync('unshare', ['--net', 'true']).status === 0;
 const module = fileURLToPath(new URL('../../../src/drivers/ip/', import.meta.url));
@@ -26,6 +27,7 @@ function leftAfter(setup: string): string {
 /** What the program prints in a network of its own, and then its addresses. */
 function inNetwork(setup: string, code: string): string {
   const script = `
+    ${noForwarding}
     ip link add d0 type veth peer name d1; ip link set d0 up; ip link set d1 up
     echo 0 >/proc/sys/net/ipv4/conf/all/promote_secondaries
     echo 0 >/proc/sys/net/ipv4/conf/d0/promote_secondaries

@@ -5,6 +5,7 @@ import {createInterface} from 'node:readline';
 import {fileURLToPath} from 'node:url';
 import {afterEach, describe, expect, test} from 'vitest';
 import {until} from './until.ts';
+import {noForwarding} from '../../no-forwarding.ts';
 
 const agentPath = fileURLToPath(new URL('udp-agent.ts', import.meta.url));
 
@@ -15,7 +16,7 @@ class Agent {
   /** `any`: the first end takes whatever address its interface has. */
   constructor(address: 'given' | 'any' = 'given') {
     // /sys shows the interfaces of the network it was mounted in: it needs a mount of its own.
-    const inside = 'mount -t sysfs none /sys && exec "$0" "$@"';
+    const inside = `${noForwarding} && mount -t sysfs none /sys && exec "$0" "$@"`;
     this.#child = spawn(
       'unshare',
       ['--net', '--mount', 'sh', '-c', inside, process.execPath, agentPath, address],
