@@ -91,6 +91,7 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
     takeover: cluster.get('takeover') ?? 'proven',
     stopFailed: cluster.get('stop_failed') ?? 'fence',
     ...neverReset(cluster, nodes),
+    ...announceInterval(cluster.get('announce_interval')),
     timing,
     links,
     disks: media.disks.map((disk) => disk.config),
@@ -158,6 +159,9 @@ function readMedia(sources: MediaSources): MediaDraft {
   const kept = links.slice(0, mediaMax);
   return {links: kept, disks: disks.slice(0, mediaMax - kept.length)};
 }
+
+const announceInterval = (ms: number | null): Pick<ClusterConfig, 'announceIntervalMs'> =>
+  ms === null ? {} : {announceIntervalMs: ms};
 
 function neverReset(
   cluster: Section<typeof clusterKeys>,

@@ -29,6 +29,7 @@ export const clusterKeys = {
   startup_fencing: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '15m'},
   hold_down: {type: 'duration', minMs: 0, maxMs: hourMs, fallback: '1m'},
   ...clusterTrackKeys,
+  announce_interval: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '1m'},
   peer_port: {type: 'integer', min: 0, max: 65_535, fallback: '7717', scoped: true},
   freeze_secondary_on_start: {type: 'boolean', fallback: 'no'},
 } as const satisfies KeyTable;

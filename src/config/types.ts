@@ -415,6 +415,8 @@ export interface ClusterConfig {
   readonly arbiter: ArbiterConfig | null;
   /** The quorum settings. Null if services do not depend on a majority. */
   readonly quorum: QuorumConfig | null;
+  /** The time between regular announcements of an address; 0 for none. Absent if not written. */
+  readonly announceIntervalMs?: number;
   /** The nodes with `guard_reset = no`. Absent if there are none. */
   readonly neverReset?: readonly NodeName[];
   /** Only in forecasts: the services that are known to be unguarded on a node. */

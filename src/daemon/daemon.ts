@@ -24,7 +24,6 @@ import type {GuardReport} from '../guard/types.ts';
 import {watchOf} from './guard/watch-order.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
-import type {Hint} from '../kernel/hint.ts';
 import type {NodeName, ServiceName} from '../kernel/ids.ts';
 import type {NewNames} from '../kernel/new-names.ts';
 import {ok, type Result} from '../kernel/result.ts';
@@ -124,8 +123,10 @@ export class Daemon {
       log: (line) => log.warn({reason: 'fencing'}, line),
       give,
     });
-    const heed = (hint: Hint): unknown => this.#requests.heed(hint);
-    this.#senses = new Senses(this.#node, give, heed);
+    this.#senses = new Senses(this.#node, give, (hint) => {
+      this.#services.announcements.announcer.heed(hint);
+      this.#requests.heed(hint);
+    });
     this.#sideProcesses = new SideProcesses({node: this.#node, options, log});
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
     this.#executor = createExecutor(prepared, this.#effectPorts());
@@ -258,6 +259,7 @@ export class Daemon {
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#services.runner.hold();
     this.#executor.submit(effects, done);
+    this.#services.announcements.follow();
     apart('following the readiness of the peers', () => this.#requests.checks.heed());
     for (const effect of effects) {
       if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);

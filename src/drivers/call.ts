@@ -15,6 +15,7 @@ import type {LastRun} from '../kernel/copy-readiness.ts';
 import type {Readiness} from '../kernel/readiness.ts';
 import {containerOf, entryFault, wordsInside} from './container/enter.ts';
 import type {StartChild} from './host/child.ts';
+import type {Announcer} from './ip/announce.ts';
 import type {Platform} from './ip/commands.ts';
 import {markName} from './host/action-records.ts';
 import type {ActionRecord, ActionRecords} from './host/action-records.ts';
@@ -64,6 +65,8 @@ export interface DriverHost {
   readonly lastRun?: (service: ServiceName) => LastRun | null;
   /** Asks another node for the UUIDs of a service's storage. Null if it does not answer. */
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
+  /** Repeats the announcements of addresses. If absent, each start sends only its own series. */
+  readonly announcer?: Announcer;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

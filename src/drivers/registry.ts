@@ -30,6 +30,7 @@ import {ChangedResources} from './changed-resource.ts';
 import {createFlagDriver} from './fs/flag.ts';
 import {createFsDriver} from './fs/fs.ts';
 import {createHastDriver} from './hast/hast.ts';
+import {withAdoption} from './ip/announce.ts';
 import {createContainerAddressDriver} from './ip/container-address.ts';
 import {createIpDriver} from './ip/ip.ts';
 import {createOcfDriver} from './ocf.ts';
@@ -164,7 +165,7 @@ function registryOf(
   const copiers = createCopiers(host);
   const drivers: Drivers = {
     'script': createScriptDriver(host),
-    'ip': createIpDriver(host),
+    'ip': withAdoption(createIpDriver(host), host.announcer),
     'ip.carp': createCarpDriver(host),
     'ip.netns': createContainerAddressDriver(host),
     'sync.hp3par': groups,

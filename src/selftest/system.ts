@@ -80,6 +80,18 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     },
   },
   {
+    name: 'announcements',
+    part: 'network',
+    expected: 'a socket that can send on any interface',
+    async attempt() {
+      const sender = await system.network.packets?.openSender();
+      if (sender === undefined) return ['not-tried', 'only the kernel announces addresses here'];
+      if (sender === null) return ['not-tried', 'koffi is not installed'];
+      if (typeof sender !== 'string') return verdict(true, 'the socket is open');
+      return process.getuid?.() === 0 ? verdict(false, sender) : ['not-tried', 'it needs root'];
+    },
+  },
+  {
     name: 'mounts',
     part: 'storage',
     expected: 'a table with the root file system',

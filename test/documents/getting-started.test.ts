@@ -195,7 +195,7 @@ describe("OpenSVC's getting started guide", () => {
       '       ip#0: ping -n -q -c 1 -w 1 10.50.0.126',
       naming('ip#0: # ARP', 'eth0', '10.50.0.126', 3),
       '       ip#0: ip addr add 10.50.0.126/24 brd + dev eth0',
-      naming('ip#0: # gratuitous ARP', '10.50.0.126', 'eth0', 5),
+      naming('ip#0: # gratuitous ARP', '10.50.0.126', 'eth0'),
       '       vg#0: vgchange --addtag @node1 vgsvc1',
       '       vg#0: vgchange -a y vgsvc1',
       '       fs#0: e2fsck -p /dev/mapper/vgsvc1-lvappsvc1',
@@ -213,7 +213,7 @@ describe("OpenSVC's getting started guide", () => {
         0,
         "INFO    P26.OPENSVC.COM.IP#0    checking 10.50.0.126 availability
       INFO    P26.OPENSVC.COM.IP#0    ip addr add 10.50.0.126/24 brd + dev eth0
-      INFO    P26.OPENSVC.COM.IP#0    gratuitous ARP for 10.50.0.126 on eth0, 5 times
+      INFO    P26.OPENSVC.COM.IP#0    gratuitous ARP for 10.50.0.126 on eth0
       INFO    P26.OPENSVC.COM.VG#0    vgchange --addtag @node2 vgsvc1
       INFO    P26.OPENSVC.COM.VG#0    output: Volume group "vgsvc1" successfully changed
       INFO    P26.OPENSVC.COM.VG#0    vgchange -a y vgsvc1

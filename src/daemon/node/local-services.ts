@@ -19,6 +19,7 @@ import type {Log} from '../log/log.ts';
 import {closeInTurn} from '../process/in-turn.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Prepared} from '../start/prepare.ts';
+import {Announcements} from './announcements.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
@@ -44,6 +45,7 @@ export interface LocalServices {
   readonly runner: Runner;
   readonly guard: GuardKeeper;
   readonly known: KnownServices;
+  readonly announcements: Announcements;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
@@ -65,7 +67,9 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const known = knownServices(config(), ports.engine);
   let labels: ResourceLabels | null = null;
   const environment = {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run};
+  const announcements = new Announcements(ports);
   const registry = createRegistry({
+    announcer: announcements.announcer,
     node,
     environment,
     actions,
@@ -108,7 +112,9 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     runner,
     guard,
     known,
+    announcements,
     apply(next) {
+      announcements.apply(next);
       known.apply(next);
       labels = null;
     },
@@ -121,7 +127,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       apart('a probe before a start', () => runner.lookAhead(plan, service));
     },
     async endActions() {
-      await closeInTurn([leftovers, news]);
+      await closeInTurn([announcements.announcer, leftovers, news]);
       // A start in progress is rolled back: no daemon would manage the half-started service.
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },

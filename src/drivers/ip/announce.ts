@@ -1,81 +1,218 @@
 /**
- * Tells the other hosts in the network that an address is now on this node: gratuitous ARP for
- * IPv4, unsolicited neighbour advertisements for IPv6. The message is repeated for a few seconds,
- * because a switch or host may miss the first one. The repetition ends early if the address is
- * removed.
+ * Tells the other hosts in the network that an address is on this node: gratuitous ARP for IPv4,
+ * unsolicited neighbour advertisements for IPv6. The first announcement is sent at once. Before
+ * each later one the interfaces are read again, so that it is about an address that is there, and
+ * has the present hardware address.
  */
 
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import type {Interface} from './interfaces.ts';
-import {arpAnnouncements, neighbourAdvertisement} from './neighbour-packets.ts';
-import {neighboursOn} from './neighbours.ts';
-import {glimpse} from './read-interfaces.ts';
+import type {IpResource} from '../../config/resources/ip.ts';
+import type {Driver} from '../../failover/types.ts';
+import type {Hint} from '../../kernel/hint.ts';
+import type {ServiceName} from '../../kernel/ids.ts';
+import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
+import type {LinkSender} from '../../os/parts/sockets.ts';
 import {system} from '../../os/system.ts';
-import type {LinkSocket} from '../../os/parts/sockets.ts';
+import {apart} from '../host/faults.ts';
+import {Schedule} from './announce-schedule.ts';
+import type {Held as Seat, Interface} from './interfaces.ts';
+import {announcementFrames} from './neighbour-packets.ts';
+import {neighboursOn} from './neighbours.ts';
+import {readInterfaces} from './read-interfaces.ts';
 
-/** When to repeat the announcement, in ms after the first one. */
-const repeatsMs = [100, 500, 2_000, 5_000] as const;
-/** The time needed to send an announcement and all its repetitions, ms. */
-export const announcedMs = repeatsMs.at(-1)! + 500;
+export interface AnnouncerPorts {
+  /** False while this node must not draw the clients of the service to itself. */
+  readonly mayHold: (service: ServiceName) => boolean;
+  /** Gets the reason why a repetition has failed, once. */
+  readonly warn: (text: string) => void;
+  readonly interfaces: typeof readInterfaces;
+  /** Null where the kernel announces, and ha can not. */
+  readonly openSender: (() => Promise<LinkSender | string | null>) | null;
+}
+
+interface Held {
+  readonly address: IpAddress;
+  readonly service: ServiceName;
+  device: string;
+  /** The last failure that was reported. */
+  fault: string | null;
+}
 
 export class Announcer {
-  readonly #timers = new Map<string, NodeJS.Timeout[]>();
+  readonly #ports: AnnouncerPorts;
+  readonly #schedule = new Schedule<Held>();
+  #timer: {readonly atMs: number; readonly id: NodeJS.Timeout} | null = null;
+  #isInRound = false;
+  #isClosed = false;
 
-  /**
-   * Sends the first announcement and schedules the repetitions. Returns an error message, or null
-   * on success.
-   */
-  async announce(address: IpAddress, on: Interface): Promise<string | null> {
-    this.cancel(address);
-    const fault = await announceOnce(address, on);
-    if (fault !== null) return fault;
-    const timers = repeatsMs.map((ms) =>
-      setTimeout(() => {
-        // Repeat only while the address is still on the interface. A failed repetition is ignored,
-        // because the first announcement was sent.
-        if (glimpse(address)?.device === on.name) void announceOnce(address, on);
-      }, ms).unref(),
-    );
-    this.#timers.set(address.text, timers);
-    setTimeout(() => this.#forget(address, timers), repeatsMs.at(-1)! + 1).unref();
-    return null;
+  constructor(ports: Partial<AnnouncerPorts> = {}) {
+    const {announcesItself, packets} = system.network;
+    this.#ports = {
+      mayHold: () => true,
+      warn: () => undefined,
+      interfaces: readInterfaces,
+      openSender: announcesItself || packets === null ? null : () => packets.openSender(),
+      ...ports,
+    };
   }
 
-  /**
-   * Cancels the pending repetitions. Call this BEFORE the address is removed. Otherwise a late
-   * announcement could claim the address again.
-   */
+  /** Sets the time between regular announcements. 0: there are none. */
+  repeatEvery(intervalMs: number): void {
+    this.#schedule.setInterval(intervalMs);
+    this.#plan();
+  }
+
+  /** Announces an address that was just added. Returns null, or why nothing was sent. */
+  async announce(address: IpAddress, on: Interface, service: ServiceName): Promise<string | null> {
+    if (this.#ports.openSender === null) return null;
+    const fault = send(await this.#ports.openSender(), address, on);
+    this.#schedule.forget(address.text);
+    this.#schedule.keep(address.text, {address, service, device: on.name, fault}, 0);
+    this.#schedule.sent(address.text, performance.now());
+    this.#plan();
+    return fault;
+  }
+
+  /** Notes an address that a probe has found. An earlier daemon may have added it. */
+  found(address: IpAddress, device: string, service: ServiceName): void {
+    const known = this.#schedule.get(address.text);
+    if (this.#ports.openSender === null || known?.service === service) return;
+    // Two services may share an address, of which only one runs.
+    if (known !== undefined && this.#ports.mayHold(known.service)) return;
+    this.#schedule.keep(address.text, {address, service, device, fault: null}, performance.now());
+    this.#plan();
+  }
+
+  /** Call this BEFORE the address is removed. A late announcement would claim it again. */
   cancel(address: IpAddress): void {
-    for (const timer of this.#timers.get(address.text) ?? []) clearTimeout(timer);
-    this.#timers.delete(address.text);
+    this.#schedule.forget(address.text);
   }
 
-  #forget(address: IpAddress, timers: readonly NodeJS.Timeout[]): void {
-    if (this.#timers.get(address.text) === timers) this.#timers.delete(address.text);
+  /** Begins a new series for the addresses of these services. */
+  again(concerns: (service: ServiceName) => boolean): void {
+    this.#restart(({service}) => concerns(service));
+  }
+
+  /**
+   * Begins a new series after any event of a link or of one of its ports: carrier, a new hardware
+   * address, the failover of a bond.
+   */
+  heed({source, words: [what, link, , master]}: Hint): void {
+    if (source !== 'ip' || what !== 'LINK') return;
+    this.#restart(({device}) => device === link || device === master);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer?.id);
+  }
+
+  #restart(concerns: (held: Held) => boolean): void {
+    this.#schedule.restart(concerns, performance.now());
+    this.#plan();
+  }
+
+  #plan(): void {
+    if (this.#isClosed || this.#isInRound) return;
+    const atMs = this.#schedule.nextMs();
+    if (atMs >= (this.#timer?.atMs ?? Infinity)) return;
+    clearTimeout(this.#timer?.id);
+    const round = (): void => apart('announcing addresses', () => this.#round(atMs));
+    this.#timer = {atMs, id: setTimeout(round, Math.max(0, atMs - performance.now())).unref()};
+  }
+
+  async #round(dueMs: number): Promise<void> {
+    this.#timer = null;
+    this.#isInRound = true;
+    try {
+      // A timer may fire a little early.
+      const nowMs = Math.max(dueMs, performance.now());
+      const due = this.#schedule.take(nowMs, ({service}) => this.#ports.mayHold(service));
+      if (due.length === 0) return;
+      const sender = (await this.#ports.openSender?.()) ?? null;
+      const seats = sender === null || typeof sender === 'string' ? sender : await this.#seats();
+      if (!this.#isClosed) for (const held of due) this.#repeat(held, sender, seats);
+    } finally {
+      this.#isInRound = false;
+      this.#plan();
+    }
+  }
+
+  /** The interface of each address, or why they are unknown. */
+  async #seats(): Promise<ReadonlyMap<string, Seat> | string> {
+    const interfaces = await this.#ports.interfaces();
+    if (typeof interfaces === 'string') return interfaces;
+    const pairs = interfaces.flatMap((at) =>
+      at.addresses.map((held) => [held.address.text, {at, held}] as const),
+    );
+    return new Map(pairs);
+  }
+
+  #repeat(
+    held: Held,
+    sender: LinkSender | string | null,
+    seats: ReadonlyMap<string, Seat> | string | null,
+  ): void {
+    const nowMs = performance.now();
+    const key = held.address.text;
+    // A stop or a start has come while the interfaces were read.
+    if (this.#schedule.get(key) !== held) return;
+    if (!this.#ports.mayHold(held.service)) return this.#schedule.postpone(key, nowMs);
+    if (seats === null || typeof seats === 'string') {
+      this.#note(held, seats ?? noKoffi);
+      return this.#schedule.sent(key, nowMs);
+    }
+    const seat = seats.get(key);
+    // If it comes back, a start or a probe tells of it.
+    if (seat === undefined) return this.#schedule.forget(key);
+    const on = seat.at;
+    held.device = on.name;
+    if (!on.isUp || on.hasCarrier === false) return this.#schedule.skip(key, nowMs);
+    if (seat.held.state !== 'ok') return this.#schedule.postpone(key, nowMs);
+    if (on.hasNeighbours) this.#note(held, send(sender, held.address, on));
+    this.#schedule.sent(key, nowMs);
+  }
+
+  #note(held: Held, fault: string | null): void {
+    if (fault !== null && fault !== held.fault) {
+      this.#ports.warn(`${held.service}: ${held.address.text} is not announced: ${fault}`);
+    }
+    held.fault = fault;
   }
 }
 
-async function announceOnce(address: IpAddress, on: Interface): Promise<string | null> {
-  if (system.network.announcesItself) return null;
+const noKoffi = 'the Node.js package koffi is not installed';
+
+function send(
+  sender: LinkSender | string | null,
+  address: IpAddress,
+  on: Interface,
+): string | null {
   const there = neighboursOn(on);
   if (typeof there === 'string') return there;
-  const {index, own, everybody} = there;
-  const isIpv4 = address.family === 4;
-  const socket = await (isIpv4
-    ? (system.network.packets?.openArp(index, everybody) ?? null)
-    : (system.network.packets?.openIcmpv6(index, address.bytes) ?? null));
-  if (socket === null) return 'the Node.js package koffi is not installed';
-  if (typeof socket === 'string') return socket;
-  const packets = isIpv4
-    ? arpAnnouncements(own, address.bytes)
-    : [neighbourAdvertisement(own, address.bytes)];
-  return sendAll(socket, packets);
+  if (sender === null || typeof sender === 'string') return sender ?? noKoffi;
+  const isRouter = address.family === 6 && sender.routesIpv6(on.name);
+  const frames = announcementFrames(there, address.bytes, isRouter);
+  return frames.reduce<string | null>((fault, one) => sender.send(there.index, one) ?? fault, null);
 }
 
-function sendAll(socket: LinkSocket, packets: readonly Uint8Array[]): string | null {
-  try {
-    return packets.reduce<string | null>((fault, one) => socket.send(one) ?? fault, null);
-  } finally {
-    socket.close();
-  }
+/** Tells the announcer of each address that a probe finds up. */
+export function withAdoption(
+  driver: Driver<IpResource>,
+  announcer: Announcer | undefined,
+): Driver<IpResource> {
+  if (announcer === undefined) return driver;
+  return {
+    ...driver,
+    async probe(resource, context) {
+      const seen = await driver.probe(resource, context);
+      if (seen.state !== 'up' || resource.encap) return seen;
+      apart('noting an address to announce', async () => {
+        const gripped = async (): Promise<string> =>
+          (await driver.grip?.(resource, context))?.addresses?.[0]?.address ?? '';
+        const address = resource.address ?? parseAddress(await gripped());
+        if (address !== null) announcer.found(address, resource.device, context.service.name);
+      });
+      return seen;
+    },
+  };
 }

@@ -33,5 +33,5 @@ export function commandsFor(place: Placement, action: 'start' | 'stop'): readonl
 
 export function announcementOf({family, text}: IpAddress, device: string): string {
   const what = family === 4 ? 'gratuitous ARP' : 'unsolicited neighbour advertisements';
-  return `${what} for ${text} on ${device}, 5 times`;
+  return `${what} for ${text} on ${device}`;
 }

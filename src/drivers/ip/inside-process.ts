@@ -5,10 +5,13 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';
 import {nodeName} from '../../kernel/ids.ts';
-import {announcedMs, Announcer} from './announce.ts';
+import {Announcer} from './announce.ts';
 import {insideCodes, taskVariable, type InsideTask} from './inside.ts';
 import {createIpDriver} from './ip.ts';
 import {readInterfaces} from './read-interfaces.ts';
+
+/** A process is too dear for a whole series: it ends after the first five announcements. */
+const announcedMs = 6_000;
 
 const task = JSON.parse(process.env[taskVariable] ?? '') as InsideTask;
 const {action, node, resource, ...rest} = task;
@@ -28,6 +31,6 @@ async function announce({address, device}: IpResource): Promise<void> {
   if (address === null || typeof interfaces === 'string') return;
   const on = interfaces.find((one) => one.name === device);
   if (on === undefined) return;
-  await new Announcer().announce(address, on);
+  await new Announcer().announce(address, on, rest.service.name);
   await sleep(announcedMs);
 }

@@ -62,13 +62,14 @@ interface Found {
 class IpDriver {
   readonly #host: DriverHost;
   readonly #names: Names;
-  readonly #announcer = new Announcer();
+  readonly #announcer: Announcer;
   readonly #searches = new Searches((...asked) => this.#addressOf(...asked));
   /** The addresses that were probed. They come and go, so no other may rely on their routes. */
   readonly #ofServices = new Set<string>();
 
   constructor(host: DriverHost) {
     this.#host = host;
+    this.#announcer = host.announcer ?? new Announcer();
     const state = host.environment?.['HA_STATE'];
     this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
   }
@@ -265,7 +266,7 @@ class IpDriver {
         ? {kind: 'failed', detail, brief}
         : {...removed, detail, brief};
     }
-    const unsaid = await this.#announcer.announce(address, on);
+    const unsaid = await this.#announcer.announce(address, on, context.service.name);
     const isSaid = unsaid === null;
     const skipped = `announcement of ${address.text} skipped: ${unsaid}`;
     context.log(isSaid ? announcementOf(address, on.name) : skipped);

@@ -1,8 +1,11 @@
 /**
  * Creates and reads packets for other hosts in the same network: ARP for IPv4 (RFC 826, RFC 5227)
  * and neighbour advertisements for IPv6 (RFC 4861). Supports Ethernet and InfiniBand, whose
- * addresses have 20 bytes (RFC 4391). The sockets are in drivers/host.
+ * addresses have 20 bytes (RFC 4391). The sockets are in src/os.
  */
+
+import {internetChecksum} from '../../kernel/internet-checksum.ts';
+import type {LinkFrame} from '../../os/parts/sockets.ts';
 
 export type Bytes = readonly number[];
 
@@ -62,15 +65,58 @@ export function claimant(packet: Uint8Array, own: Bytes, address: Bytes): string
 
 /**
  * Builds an unsolicited neighbour advertisement with the override flag. Its fields are type, code,
- * checksum, flags, address and our hardware address. The kernel fills in the checksum.
+ * checksum, flags, address and our hardware address. The checksum is left empty. A host that gets
+ * one without the router flag stops using the address as its gateway (RFC 4861, 7.2.5).
  */
-export function neighbourAdvertisement(own: Bytes, address: Bytes): Uint8Array {
-  const override = 0x20;
+export function neighbourAdvertisement(own: Bytes, address: Bytes, isRouter = false): Uint8Array {
+  const flags = isRouter ? 0xa0 : 0x20;
   // The packet ends with an option that contains our hardware address. An option's size must be a
   // multiple of 8 bytes, so pad with zeros before the address.
   const length = Math.ceil((2 + own.length) / 8);
   const gap = Array.from({length: length * 8 - 2 - own.length}, () => 0);
-  return Uint8Array.from([136, 0, 0, 0, override, 0, 0, 0, ...address, 2, length, ...gap, ...own]);
+  return Uint8Array.from([136, 0, 0, 0, flags, 0, 0, 0, ...address, 2, length, ...gap, ...own]);
+}
+
+/** The packets that announce an address of 4 or 16 bytes on a link. */
+export function announcementFrames(
+  {own, everybody}: {readonly own: Bytes; readonly everybody: Bytes},
+  address: Bytes,
+  isRouter: boolean,
+): readonly LinkFrame[] {
+  if (address.length === 4) {
+    return arpAnnouncements(own, address).map((bytes) => ({type: 0x0806, to: everybody, bytes}));
+  }
+  const bytes = toAllNodes(address, neighbourAdvertisement(own, address, isRouter));
+  // The hardware address of the group: RFC 2464, 7 for Ethernet, and RFC 4391, 4 for InfiniBand.
+  const to =
+    everybody.length === 6
+      ? [0x33, 0x33, ...allNodes.slice(12)]
+      : [...everybody.slice(0, 6), 0x60, 0x1b, ...everybody.slice(8, 10), ...allNodes.slice(6)];
+  return [{type: 0x86dd, to, bytes}];
+}
+
+/** ff02::1 */
+const allNodes = [0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
+
+/** Puts an ICMPv6 message into an IPv6 packet. Neighbours accept only the hop limit 255. */
+function toAllNodes(source: Bytes, message: Uint8Array): Uint8Array {
+  const icmp = 58;
+  const ends = [...source, ...allNodes];
+  const summed = Uint8Array.from([...ends, 0, 0, 0, message.length, 0, 0, 0, icmp, ...message]);
+  const packet = Uint8Array.from([
+    0x60,
+    0,
+    0,
+    0,
+    0,
+    message.length,
+    icmp,
+    255,
+    ...ends,
+    ...message,
+  ]);
+  new DataView(packet.buffer).setUint16(42, internetChecksum(summed));
+  return packet;
 }
 
 /** Converts `02:00:0a:32:00:01` to bytes. Null if it is not an Ethernet or InfiniBand address. */

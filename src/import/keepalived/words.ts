@@ -4,7 +4,7 @@
  */
 
 const vrrp = 'understudy does not use VRRP';
-const announce = 'ha always announces a new address to the network five times within 5 s';
+const announce = 'ha repeats its announcements by itself: see "announce_interval"';
 const process = 'these settings only concern the keepalived daemon itself';
 
 /** For each keyword, why understudy does not need it. */

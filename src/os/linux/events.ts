@@ -19,7 +19,9 @@ export function hintOfIp(line: string): Hint | null {
   const link = /^(?:Deleted )?\d+: ([^:@\s]+)(?:@\S+)?: <([^>]*)>/.exec(line);
   if (link === null) return null;
   const hasCarrier = link[2]!.split(',').includes('LOWER_UP') && !line.startsWith('Deleted');
-  return {source: 'ip', words: ['LINK', link[1]!, hasCarrier ? 'UP' : 'DOWN']};
+  // A port also names its bridge or bond.
+  const master = / master (\S+)/.exec(line)?.slice(1) ?? [];
+  return {source: 'ip', words: ['LINK', link[1]!, hasCarrier ? 'UP' : 'DOWN', ...master]};
 }
 
 /**

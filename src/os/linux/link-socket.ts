@@ -122,7 +122,7 @@ function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {
  * address length and address. The address field nominally has 8 bytes, but the kernel accepts
  * longer addresses, which InfiniBand needs.
  */
-function packetAddress(
+export function packetAddress(
   interfaceIndex: number,
   protocol: number,
   everybody: readonly number[] = ethernetBroadcast,

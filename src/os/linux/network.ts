@@ -9,6 +9,7 @@ import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
 import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
+import {openSender} from './link-sender.ts';
 import {icmpDialect} from './sockets.ts';
 
 export const network: Network = {
@@ -60,7 +61,7 @@ export const network: Network = {
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
   },
-  packets: {openArp, openIcmpv6, openIpv4Tap},
+  packets: {openArp, openIcmpv6, openIpv4Tap, openSender},
   openIcmp: () => openIcmp(icmpDialect),
   openAddresses: openAddressNetlink,
 };

@@ -18,6 +18,21 @@ export interface LinkSocket {
   close(): void;
 }
 
+/** A packet with its Ethernet type and the hardware address that it goes to. */
+export interface LinkFrame {
+  readonly type: number;
+  readonly to: readonly number[];
+  readonly bytes: Uint8Array;
+}
+
+/** One socket for all interfaces, which lasts as long as the process. */
+export interface LinkSender {
+  /** Returns null if the packet was sent, else the reason why not. */
+  send(interfaceIndex: number, frame: LinkFrame): string | null;
+  /** True if this host is an IPv6 router on the interface. */
+  routesIpv6(device: string): boolean;
+}
+
 export interface KernelAddress {
   /** The 4 or 16 bytes of the address, in hexadecimal. */
   readonly hex: string;
@@ -46,6 +61,7 @@ export interface KernelAddresses {
 
 /** Each returns null without koffi, or a message if the system refuses the socket. */
 export interface Packets {
+  openSender(): Promise<LinkSender | string | null>;
   openArp(
     interfaceIndex: number,
     everybody?: readonly number[],
