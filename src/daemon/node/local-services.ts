@@ -93,18 +93,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     stopper: {node, environment},
     driverFor: registry.driverFor,
   });
-  const runner = createRunner({
-    driverFor: (resource) => registry.driverFor(resource),
-    runTriggers: (call) => registry.runTriggers(call),
-    leftovers,
-    onProgress: (progress) => {
-      news.step(known.renamed(progress));
-      guard.step(progress);
-      give({type: 'plan-progress', progress});
-    },
-    onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
-    onLog: (line) => news.line(known.renamed(line)),
-  });
+  const runner = runnerOf({registry, leftovers, news, guard, known}, give);
   return {
     registry: {...registry, processesOf: (one) => registry.processesOf(known.asStarted(one))},
     leftovers,
@@ -132,6 +121,25 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },
   };
+}
+
+function runnerOf(
+  parts: Pick<LocalServices, 'registry' | 'leftovers' | 'news' | 'guard' | 'known'>,
+  give: LocalServicesPorts['give'],
+): Runner {
+  const {registry, leftovers, news, guard, known} = parts;
+  return createRunner({
+    driverFor: (resource) => registry.driverFor(resource),
+    runTriggers: (call) => registry.runTriggers(call),
+    leftovers,
+    onProgress: (progress) => {
+      news.step(known.renamed(progress));
+      guard.step(progress);
+      give({type: 'plan-progress', progress});
+    },
+    onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
+    onLog: (line) => news.line(known.renamed(line)),
+  });
 }
 
 async function passOn(

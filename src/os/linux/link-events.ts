@@ -3,7 +3,8 @@
 import type {Hint} from '../../kernel/hint.ts';
 import {loadSocketCalls} from '../libc-socket.ts';
 import {openRouteSocket} from './address-netlink.ts';
-import {addressIn, linkIn, messagesIn, partBytes, sizes, types, words} from './netlink-messages.ts';
+import {addressIn, linkIn, masterIn, messagesIn} from './netlink-messages.ts';
+import {partBytes, sizes, types, words} from './netlink-messages.ts';
 import {dontWait} from './sockets.ts';
 
 /** struct sockaddr_nl with the groups of links, of IPv4 addresses and of IPv6 addresses. */
@@ -55,7 +56,10 @@ function wordsOf(message: Buffer, nameOf: (index: number) => string | null): str
   if (type === types.link || type === types.deleteLink) {
     const link = linkIn(body);
     const isUp = type === types.link && link?.hasCarrier === true;
-    return link === null ? null : ['LINK', link.name, isUp ? 'UP' : 'DOWN'];
+    const index = masterIn(body);
+    const master = index === null ? null : nameOf(index);
+    if (link === null) return null;
+    return ['LINK', link.name, isUp ? 'UP' : 'DOWN', ...(master === null ? [] : [master])];
   }
   if (type !== types.address && type !== types.deleteAddress) return null;
   const [held, name] = [addressIn(body), nameOf(body.readUInt32LE(4))];

@@ -27,7 +27,7 @@ export const broadcastPrefixMax = 30;
 /** From linux/if_addr.h, linux/if_link.h and linux/if.h. */
 const ofAddress = {address: 1, local: 2, label: 3, broadcast: 4, lifetimes: 6, flags: 8};
 const addressFlags = {secondary: 0x1, noDad: 0x2, duplicate: 0x8, tentative: 0x40, noRoute: 0x200};
-const ofLink = {hardware: 1, broadcast: 2, name: 3};
+const ofLink = {hardware: 1, broadcast: 2, name: 3, master: 10};
 const linkFlags = {up: 0x1, loopback: 0x8, noArp: 0x80, carrier: 0x1_0000};
 const hostScope = 254;
 
@@ -56,6 +56,11 @@ export function linkIn(body: Buffer): (Omit<Interface, 'addresses'> & {index: nu
     hasCarrier: has(linkFlags.carrier),
     hasNeighbours: !has(linkFlags.noArp | linkFlags.loopback),
   };
+}
+
+/** The index of the bridge or bond of which the link is a port, or null. */
+export function masterIn(body: Buffer): number | null {
+  return valueIn(body, sizes.link, ofLink.master)?.readUInt32LE(0) ?? null;
 }
 
 /** The bytes of the address. Null if it is neither of IPv4 nor of IPv6. */

@@ -7,7 +7,7 @@ import {parseIpJson} from './parse-ip-json.ts';
 import {Uplink} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
-import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
+import {openArp, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
 import {openSender} from './link-sender.ts';
 import {icmpDialect} from './sockets.ts';
@@ -61,7 +61,7 @@ export const network: Network = {
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
   },
-  packets: {openArp, openIcmpv6, openIpv4Tap, openSender},
+  packets: {openArp, openIpv4Tap, openSender},
   openIcmp: () => openIcmp(icmpDialect),
   openAddresses: openAddressNetlink,
 };

@@ -70,8 +70,4 @@ export interface Packets {
     device: string,
     wanted: {readonly protocol: number; readonly group: readonly number[]},
   ): Promise<LinkSocket | string | null>;
-  openIcmpv6(
-    interfaceIndex: number,
-    source: readonly number[],
-  ): Promise<LinkSocket | string | null>;
 }
