@@ -1,5 +1,5 @@
 /**
- * Encodes the ICMP echo request to a ping target, and decodes the reply (RFC 792). Each request
+ * Encodes the ICMP echo request to a ping target, and decodes the reply (RFC 792, 4443). Each request
  * contains a random token, and the reply repeats it. So a host that did not receive the request
  * cannot forge a reply.
  */
@@ -21,6 +21,8 @@ export interface Echo {
 
 const echoReply = 0;
 const echoRequest = 8;
+const echoRequest6 = 128;
+const echoReply6 = 129;
 const headerBytes = 8;
 const ipHeaderBytesMin = 20;
 
@@ -33,6 +35,21 @@ export function encodeEcho({id, sequence, token}: Echo): Uint8Array {
   bytes.set(token.subarray(0, echoTokenBytes), headerBytes);
   view.setUint16(2, internetChecksum(bytes));
   return bytes;
+}
+
+/** The kernel fills in the checksum, which covers the addresses too. */
+export function encodeEcho6(echo: Echo): Uint8Array {
+  const bytes = encodeEcho(echo);
+  bytes.set([echoRequest6, 0, 0, 0]);
+  return bytes;
+}
+
+/** A raw socket of IPv6 returns no header, and only packets with a right checksum. */
+export function decodeReply6(bytes: Uint8Array): Echo | null {
+  if (bytes.length !== headerBytes + echoTokenBytes) return null;
+  if (bytes[0] !== echoReply6 || bytes[1] !== 0) return null;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return {id: view.getUint16(4), sequence: view.getUint16(6), token: bytes.slice(headerBytes)};
 }
 
 /**

@@ -4,6 +4,8 @@
  */
 
 import type {NodeName} from '../kernel/ids.ts';
+import {familyOf} from '../kernel/ip-address.ts';
+import {ipv6GroupOf} from './address-values.ts';
 import {launchKey} from '../kernel/run-as.ts';
 import type {Steps} from '../kernel/steps.ts';
 import {checkArrayHost} from './array-host.ts';
@@ -46,6 +48,7 @@ export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Repo
   checkArbiterHost(draft.config.arbiter, own, {facts: files.facts, report});
   checkArrayHost(draft.config.arrays, files.facts, report);
   checkInterfaces(draft, own, {facts: files.facts, report});
+  checkIpv4(draft, own, {facts: files.facts, report});
   const services = resourcesOn(draft, own);
   yield* checkNeeds(services, files, report);
   checkAddresses(services.flat(), {facts: files.facts, report});
@@ -180,6 +183,20 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
       `it ends at byte ${endBytes}, but the device has only ${device.bytes} bytes`;
     const hint = `Configure a lower start block for the slot on ${path}, or use a larger device.`;
     report('HA_CONF_SLOT_BEYOND_END', slotPlace, message, hint);
+  }
+}
+
+/** Reports a heartbeat over IPv4 on an interface, or a host, that has only IPv6. */
+function checkIpv4(draft: ClusterDraft, own: NodeName, {facts, report}: Judged): void {
+  for (const {config, places} of draft.media.links) {
+    const end = config.ends.get(own);
+    if (end === undefined || config.kind !== 'multicast' || config.loopback) continue;
+    if (end.address !== null || end.listen.some(({address}) => familyOf(address) === 6)) continue;
+    const there = [...(facts.addresses ?? [])].filter(([name]) => name === (end.iface ?? name));
+    if (there.length === 0 || there.some(([, address]) => familyOf(address) === 4)) continue;
+    const message = `${config.id} uses IPv4, but ${end.iface ?? 'this host'} has only IPv6`;
+    const hint = `Add an IPv4 address, or write iface and a group such as ${ipv6GroupOf(1)}.`;
+    report('HA_CONF_INTERFACE_MISSING', places.get(own) ?? config.place, message, hint);
   }
 }
 

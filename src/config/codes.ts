@@ -219,8 +219,8 @@ const mediaCodes = {
     'No action is needed. Unlike OpenHA, ha can tell which node sent a packet.',
   ),
   HA_CONF_INTERFACE_MISSING: warning(
-    'The interface of a heartbeat does not exist on this host, so that link stays down.',
-    'Correct the name, or connect the interface.',
+    'The interface of a heartbeat does not exist here or lacks IPv4, so that link stays down.',
+    'Correct the name, connect the interface, or write an IPv6 group.',
   ),
   HA_CONF_SLOT_OVERLAP: error(
     'Two slots (the blocks that a node writes on a heartbeat disk) overlap, so the nodes would ' +

@@ -1,6 +1,8 @@
 /** Reads the sections `[hb#N]` of cluster.conf. */
 
 import {diskId, linkId, nodeName, type NodeName} from '../kernel/ids.ts';
+import {familyOf, isLinkLocal} from '../kernel/ip-address.ts';
+import {ipv6GroupOf} from './address-values.ts';
 import {diskConfig} from './disk-lease.ts';
 import type {DiskDraft, LinkDraft, MediaDraft} from './drafts.ts';
 import {quote, type Report} from './findings.ts';
@@ -109,11 +111,13 @@ function everyNode<Value>(
 
 function multicastLink(section: IniSection, number: number, options: HbOptions): LinkDraft {
   const values = sectionOf(section, multicastKeys, options);
-  const group = values.get('group') ?? `239.192.71.${number}`;
+  const seats = everyNode(options, (node) => seatOf(values, node, options.report));
+  const isIpv6 = [...seats.values()].some(({address}) => familyOf(address ?? '') === 6);
+  const group = values.get('group') ?? (isIpv6 ? ipv6GroupOf(number) : `239.192.71.${number}`);
+  checkFamily(values, {seats, leader: group}, options.report);
   const endpoints = [{address: group, port: values.get('port') ?? portDefault(number)}];
   const ends = everyNode(options, (node): LinkEnd => {
-    const iface = values.get('iface', node);
-    return {iface, address: values.get('address', node), listen: endpoints, sendTo: endpoints};
+    return {...seats.get(node)!, listen: endpoints, sendTo: endpoints};
   });
   const onLoopback = [...ends.values()].every((end) => isLoopback(end.iface));
   return {
@@ -136,16 +140,18 @@ function unicastLink(
   options: HbOptions,
 ): readonly LinkDraft[] {
   const values = sectionOf(section, unicastKeys, options);
+  const seats = everyNode(options, (node) => seatOf(values, node, options.report));
   const own = everyNode(options, (node) => {
-    const address = values.get('address', node);
+    const {address} = seats.get(node)!;
     if (!values.has('address', node)) missing(section, `address@${node}`, options.report);
     return {address: address ?? '', port: values.get('port', node) ?? portDefault(number)};
   });
   if ([...own.values()].some((end) => end.address === '')) return [];
+  checkFamily(values, {seats, leader: [...own.values()][0]?.address ?? ''}, options.report);
   const ends = everyNode(options, (node): LinkEnd => {
     const end = own.get(node)!;
     const others = [...own].filter(([other]) => other !== node).map(([, other]) => other);
-    const iface = values.get('iface', node);
+    const {iface} = seats.get(node)!;
     return {iface, address: end.address, listen: [end], sendTo: others};
   });
   const config = {
@@ -158,6 +164,48 @@ function unicastLink(
     place: values.place,
   };
   return [{config, places: everyNode(options, (node) => values.placeOf('address', node))}];
+}
+
+type Seat = Pick<LinkEnd, 'iface' | 'address'>;
+
+interface SeatValues {
+  get(key: keyof Seat, node: NodeName): string | null;
+  placeOf(key: 'address', node: NodeName): Place;
+}
+
+/**
+ * The interface and the address of a node. The scope of a link-local address becomes the interface,
+ * because the other nodes reach that address through interfaces of their own.
+ */
+function seatOf(values: SeatValues, node: NodeName, report: Report): Seat {
+  const [address = null, scope = null] = values.get('address', node)?.split('%') ?? [];
+  const iface = values.get('iface', node) ?? scope;
+  if (scope !== null && scope !== iface) {
+    const message = `the address of ${node} is on ${scope}, but its "iface" is ${iface}`;
+    report('HA_CONF_BAD_VALUE', values.placeOf('address', node), message, 'Name one interface.');
+  }
+  return {iface, address};
+}
+
+/** Checks that all addresses of a link are of the family of `leader`, and have their interface. */
+function checkFamily(
+  values: SeatValues,
+  {seats, leader}: {readonly seats: ReadonlyMap<NodeName, Seat>; readonly leader: string},
+  report: Report,
+): void {
+  for (const [node, {iface, address}] of seats) {
+    const place = values.placeOf('address', node);
+    if (address !== null && familyOf(address) !== familyOf(leader)) {
+      const message = `one link can not use both ${leader} and ${address}`;
+      report('HA_CONF_BAD_VALUE', place, message, 'Use either IPv4 or IPv6 in each [hb#N].');
+      return;
+    }
+    const needsOne = address === null ? familyOf(leader) === 6 : isLinkLocal(address);
+    if (iface !== null || !needsOne) continue;
+    const message = `${address ?? leader} needs the key "iface" for ${node}`;
+    report('HA_CONF_MISSING_KEY', place, message, 'Write iface = eth0.');
+    return;
+  }
 }
 
 function missing(section: IniSection, key: string, report: Report): void {

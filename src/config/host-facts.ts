@@ -108,6 +108,8 @@ export interface HostFacts {
   readonly credentials?: ReadonlyMap<string, {readonly mode: number} | null>;
   /** Interfaces of this host; null: not known. */
   readonly interfaces: readonly string[] | null;
+  /** One address of each working interface, IPv4 if it has one. Absent if this was not checked. */
+  readonly addresses?: ReadonlyMap<string, string>;
   /**
    * Maps the path of each script to its fault, such as `missing` or `not executable`. A script
    * without a fault maps to the empty string.

@@ -3,6 +3,8 @@
  * its options in comments.
  */
 
+import {ipv6GroupOf} from './address-values.ts';
+
 export interface InitialChoice {
   /** The names of the nodes, in order of preference. `isName` must accept them. */
   readonly nodes: readonly string[];
@@ -11,6 +13,8 @@ export interface InitialChoice {
    * interface that the routing table selects.
    */
   readonly interfaces?: readonly string[];
+  /** Those of them that have no IPv4 address. */
+  readonly ipv6?: readonly string[];
   /** Path of a disk that all nodes share. */
   readonly disk?: string | null;
   /**
@@ -77,7 +81,7 @@ function heartbeats(choice: InitialChoice): string {
     ? [`# The heartbeats are read from OpenHA's file "monitor". You can add more here.\n`]
     : [
         '# Heartbeats. Use at least two. They must not share a cable, switch or power supply.\n',
-        ...networks(interfaces),
+        ...networks(interfaces, choice.ipv6 ?? []),
       ];
   const second = `# A second network. Use unicast if the switches drop multicast.
 # [hb#2]
@@ -93,18 +97,21 @@ ${nodes.map((node, rank) => `# address@${node} = 192.168.100.${rank + 1}`).join(
 ${interfaces.length > 1 ? '' : second}${proofs}${lease}`;
 }
 
-function networks(interfaces: readonly string[]): readonly string[] {
+function networks(interfaces: readonly string[], ipv6: readonly string[]): readonly string[] {
   const [first, ...others] = interfaces;
   const iface = first === undefined ? '# iface = eth0' : `iface = ${first}`;
   return [
     `[hb#1]
 type = multicast
-group = 239.192.71.1
+group = ${ipv6.includes(first ?? '') ? ipv6GroupOf(1) : '239.192.71.1'}
 port = 10000
 # Without iface, the routing table decides. If the name differs on a node: iface@node1 = bond0
 ${iface}
 `,
-    ...others.map((name, index) => `\n[hb#${index + 2}]\ntype = multicast\niface = ${name}\n`),
+    ...others.map((name, index) => {
+      const group = ipv6.includes(name) ? `group = ${ipv6GroupOf(index + 2)}\n` : '';
+      return `\n[hb#${index + 2}]\ntype = multicast\n${group}iface = ${name}\n`;
+    }),
   ];
 }
 

@@ -78,8 +78,9 @@ interface BooleanKey extends KeyBase {
  * - `name`, `names`: names of nodes or services
  * - `instances`: names of services, with or without `@NODE`
  * - `inside`: a boolean, or the section of a container
- * - `address`, `addresses`: IPv4
- * - `group`: IPv4 multicast
+ * - `address`: IPv4
+ * - `ip`, `addresses`: IPv4 or IPv6, a link-local one also with `%INTERFACE`
+ * - `group`: IPv4 or IPv6 multicast
  * - `path`: absolute
  * - `file`: a path, or the name of a file in SERVICE.d
  * - `word`: anything without blanks
@@ -92,6 +93,7 @@ interface TextKey extends KeyBase {
     | 'names'
     | 'instances'
     | 'address'
+    | 'ip'
     | 'addresses'
     | 'group'
     | 'path'
@@ -232,8 +234,9 @@ export function unitOf(spec: KeySpec): string {
     names: 'names',
     instances: 'names, or `NAME@NODE`',
     address: 'IPv4 address',
-    addresses: 'IPv4 addresses',
-    group: 'IPv4 group',
+    ip: 'IP address',
+    addresses: 'IP addresses',
+    group: 'multicast group',
     path: 'path',
     paths: 'paths',
     file: 'path or file name',
@@ -267,7 +270,7 @@ export function rangeOf(spec: KeySpec): string {
     case 'choices':
       return spec.choices.map((choice) => `\`${choice}\``).join(', ');
     case 'group':
-      return '224.0.1.0 to 239.255.255.255';
+      return '224.0.1.0 to 239.255.255.255, or an IPv6 group';
     default:
       return '-';
   }

@@ -38,8 +38,8 @@ export const clusterKeys = {
 export const multicastKeys = {
   type: {type: 'choice', choices: ['multicast', 'unicast', 'disk'], fallback: '-'},
   iface: {type: 'word', fallback: 'as the routing table says', scoped: true},
-  address: {type: 'address', fallback: 'address of the interface', scoped: true},
-  group: {type: 'group', fallback: '239.192.71.N'},
+  address: {type: 'ip', fallback: 'address of the interface', scoped: true},
+  group: {type: 'group', fallback: '239.192.71.N; ff12::71:N if `address` is IPv6'},
   port: {type: 'integer', min: 1, max: 65_535, fallback: '10000 + N - 1'},
   ttl: {type: 'integer', min: 1, max: 255, fallback: '1'},
   loopback: {type: 'boolean', fallback: 'yes on `lo`, else no'},
@@ -50,7 +50,7 @@ export const multicastKeys = {
 export const unicastKeys = {
   type: multicastKeys.type,
   iface: multicastKeys.iface,
-  address: {type: 'address', fallback: '-', scoped: true},
+  address: {type: 'ip', fallback: '-', scoped: true},
   port: {type: 'integer', min: 1, max: 65_535, fallback: '10000 + N - 1', scoped: true},
   dead: multicastKeys.dead,
 } as const satisfies KeyTable;

@@ -358,7 +358,7 @@ export interface ServiceConfig {
  * External addresses that a node pings to detect whether it has lost its own network connection.
  */
 export interface PingConfig {
-  /** The addresses that are pinged: 1 to 8 different IPv4 addresses. */
+  /** The addresses that are pinged: 1 to 8 different IP addresses. */
   readonly targets: readonly string[];
   /** The number of targets that must answer. If fewer answer, this node counts as cut off. */
   readonly needed: number;

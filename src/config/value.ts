@@ -1,5 +1,6 @@
 /** Validates one value according to its key's type. Every invalid value is reported. */
 
+import {ipText, ipv6GroupText, targetText} from './address-values.ts';
 import {durationMsMax, formatDuration, parseDuration} from '../kernel/duration.ts';
 import {isName} from '../kernel/ids.ts';
 import {parseSchedule} from '../kernel/schedule/parse.ts';
@@ -291,9 +292,9 @@ function checkNames(
 }
 
 function checkAddresses(entry: IniEntry, report: Report): readonly string[] | null {
-  const words = entry.raw.split(/\s+/).filter((word) => word !== '');
-  if (words.length > 0 && words.every((word) => isAddress(word))) return words;
-  return bad(entry, 'IPv4 addresses separated by blanks', report);
+  const words = entry.raw.match(/\S+/g)?.map(targetText);
+  if (words?.every((word) => word !== null) === true) return words;
+  return bad(entry, 'IP addresses such as 192.0.2.1, 2001:db8::1 or fe80::1%eth0', report);
 }
 
 function checkPaths(entry: IniEntry, report: Report): readonly string[] | null {
@@ -446,9 +447,12 @@ function checkText(entry: IniEntry, type: string, report: Report): string | null
       return null;
     case 'address':
       return isAddress(text) ? text : bad(entry, 'an IPv4 address such as 192.168.1.10', report);
+    case 'ip':
+      return ipText(text) ?? bad(entry, 'an IP address such as 192.168.1.10 or fd00::10', report);
     case 'group': {
-      const hint = 'Write an address in 239.0.0.0/8, such as 239.192.71.1.';
-      return isGroup(text) ? text : bad(entry, 'an IPv4 multicast group', report, hint);
+      const hint = 'Write a group such as 239.192.71.1, or ff12::71:1 for IPv6.';
+      const group = isGroup(text) ? text : ipv6GroupText(text);
+      return group ?? bad(entry, 'a multicast group', report, hint);
     }
     case 'path':
       if (isPath(text)) return text;

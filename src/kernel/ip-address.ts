@@ -18,6 +18,33 @@ export function parseAddress(text: string): IpAddress | null {
   return bytes === null ? null : {family: 4, text: bytes.join('.'), bytes};
 }
 
+/** An address, and for a link-local one the interface that was written after `%`. */
+export interface ScopedAddress {
+  readonly address: IpAddress;
+  readonly scope: string | null;
+}
+
+/** Reads `192.0.2.1`, `2001:db8::1` or `fe80::1%eth0`. Only a link-local address has a scope. */
+export function parseScoped(text: string): ScopedAddress | null {
+  const [, bare = '', scope = null] = /^([^%]+)(?:%([\w.-]{1,15}))?$/.exec(text) ?? [];
+  const address = parseAddress(bare);
+  if (address === null || (scope !== null && !isLinkLocal(address.text))) return null;
+  return {address, scope};
+}
+
+/** True for fe80::/10. Such an address means something only together with an interface. */
+export function isLinkLocal(text: string): boolean {
+  return /^fe[89ab][\da-f]:/i.test(text);
+}
+
+/** Adds the interface to an IPv6 address or group that is valid on one link only. */
+export function withScope(text: string, iface: string | null): string {
+  const needsOne = isLinkLocal(text) || /^ff[\da-f]2:/i.test(text);
+  return needsOne && iface !== null && !text.includes('%') ? `${text}%${iface}` : text;
+}
+
+export const familyOf = (text: string): 4 | 6 => (text.includes(':') ? 6 : 4);
+
 export function sameAddress(left: IpAddress, right: IpAddress): boolean {
   return left.family === right.family && left.text === right.text;
 }

@@ -46,6 +46,7 @@ export function ifconfigNetwork(words: IfconfigWords): Omit<Network, 'parseList'
     files: null,
     packets: null,
     openIcmp: nothing,
+    openIcmp6: nothing,
     openAddresses: nothing,
   };
 }

@@ -92,6 +92,19 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     },
   },
   {
+    name: 'pings over IPv6',
+    part: 'network',
+    expected: 'a raw socket',
+    async attempt() {
+      const socket = await system.network.openIcmp6();
+      if (socket === null || typeof socket === 'string') {
+        return ['not-tried', `the program ping is used${socket === null ? '' : `: ${socket}`}`];
+      }
+      socket.close();
+      return verdict(true, 'the socket is open');
+    },
+  },
+  {
     name: 'mounts',
     part: 'storage',
     expected: 'a table with the root file system',

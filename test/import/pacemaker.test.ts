@@ -305,7 +305,7 @@ describe('a dependency', () => {
     expect(result.cluster).toContain('[ping]\ntargets = 10.0.0.1 10.0.0.2\n');
     expect(notesOf(result, 'needless')).toContain('a rule on pingd');
     expect(notesOf(result, 'missing')).toBe(
-      'cib.xml:5: p host_list=gw.example.com: [ping] needs IPv4 addresses',
+      'cib.xml:5: p host_list=gw.example.com: [ping] needs IP addresses',
     );
   });
 });

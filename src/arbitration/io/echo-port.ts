@@ -2,7 +2,9 @@
 
 import {randomBytes} from 'node:crypto';
 import {run} from '../../drivers/host/run.ts';
-import {decodeReply, echoTokenBytes, encodeEcho} from '../icmp-echo.ts';
+import {familyOf} from '../../kernel/ip-address.ts';
+import {decodeReply, decodeReply6, echoTokenBytes, encodeEcho, encodeEcho6} from '../icmp-echo.ts';
+import type {Echo} from '../icmp-echo.ts';
 import {system} from '../../os/system.ts';
 import type {IcmpSocket} from '../../os/parts/sockets.ts';
 
@@ -29,26 +31,42 @@ export interface EchoPort {
  */
 const packetsMax = 256;
 
-export async function openEcho(intervalMs: number): Promise<EchoPort> {
-  const socket = await system.network.openIcmp();
-  return socket === null || typeof socket === 'string'
-    ? programPort(intervalMs)
-    : socketPort(socket);
+/** Opens what these targets need. */
+export async function openEcho(intervalMs: number, targets: readonly string[]): Promise<EchoPort> {
+  const ports = new Map<4 | 6, EchoPort>();
+  for (const family of new Set(targets.map(familyOf))) {
+    const socket = await (family === 4 ? system.network.openIcmp() : system.network.openIcmp6());
+    const isMissing = socket === null || typeof socket === 'string';
+    ports.set(family, isMissing ? programPort(intervalMs) : socketPort(socket, family));
+  }
+  return {
+    ask: (target, sequence) => ports.get(familyOf(target))!.ask(target, sequence),
+    take: () => [...ports.values()].flatMap((port) => port.take()),
+    close: () => ports.forEach((port) => port.close()),
+  };
 }
 
-function socketPort(socket: IcmpSocket): EchoPort {
-  const token = new Uint8Array(randomBytes(echoTokenBytes));
+/** Each target has its own token, so the token of a reply says who has answered. */
+function socketPort(socket: IcmpSocket, family: 4 | 6): EchoPort {
+  const tokens = new Map<string, Buffer>();
   const id = randomBytes(2).readUInt16BE();
+  const [encode, decode] = family === 4 ? [encodeEcho, decodeReply] : [encodeEcho6, decodeReply6];
   return {
-    ask: (target, sequence) => socket.send(target, encodeEcho({id, sequence, token})),
+    ask: (target, sequence) => {
+      const token = tokens.get(target) ?? randomBytes(echoTokenBytes);
+      tokens.set(target, token);
+      return socket.send(target, encode({id, sequence, token}));
+    },
     take: () => {
       const answers: Answer[] = [];
       for (let count = 0; count < packetsMax; count += 1) {
         const packet = socket.receive();
         if (packet === null) break;
-        const reply = decodeReply(packet);
-        if (reply === null || reply.id !== id || Buffer.compare(reply.token, token) !== 0) continue;
-        answers.push({target: reply.from, sequence: reply.sequence});
+        const reply: (Echo & {readonly from?: string}) | null = decode(packet);
+        if (reply?.id !== id) continue;
+        const [target] = [...tokens].find(([, token]) => token.equals(reply.token)) ?? [];
+        if (target === undefined || (reply.from ?? target) !== target) continue;
+        answers.push({target, sequence: reply.sequence});
       }
       return answers;
     },
@@ -67,7 +85,7 @@ export function programPort(intervalMs: number): EchoPort {
   const seconds = Math.max(1, Math.ceil(intervalMs / 1_000));
   let fault: string | null = null;
   const ask = async (target: string, sequence: number): Promise<void> => {
-    const argv = system.network.pingCommand({family: 4, text: target}, seconds);
+    const argv = system.network.pingCommand({family: familyOf(target), text: target}, seconds);
     const result = await run({argv, deadlineMs: (seconds + 1) * 1_000, signal: stop.signal});
     running.delete(target);
     fault = result.kind === 'spawn-failed' ? result.fault : null;

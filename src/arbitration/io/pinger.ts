@@ -19,7 +19,7 @@ export interface PingerPorts {
   /** The monotonic clock, ms. */
   readonly nowMs: () => number;
   /** Opens the object that sends the pings. Tests replace it with a fake. */
-  readonly open?: (intervalMs: number) => Promise<EchoPort>;
+  readonly open?: typeof openEcho;
 }
 
 /** A reply counts only if its request was sent within this many ping intervals. */
@@ -29,7 +29,7 @@ const sequenceModulus = 0x10000;
 
 export class Pinger {
   readonly #ports: PingerPorts;
-  readonly #open: (intervalMs: number) => Promise<EchoPort>;
+  readonly #open: typeof openEcho;
   /** The times when the last requests were sent, by sequence number. */
   readonly #askedMs = new Map<number, number>();
   #config: PingConfig | null = null;
@@ -65,7 +65,7 @@ export class Pinger {
     const {intervalMs} = config;
     const port = await settled(
       'opening a socket for ping',
-      () => this.#open(intervalMs),
+      () => this.#open(intervalMs, config.targets),
       () => programPort(intervalMs),
     );
     if (this.#config !== config) return port.close();

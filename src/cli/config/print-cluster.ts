@@ -211,7 +211,7 @@ function valueText(key: string, value: unknown): string {
   if (value === null || value === '') return 'none';
   if (isCondition(value)) return `${value.rid ?? 'impossible'}(${value.states.join(',')})`;
   if (typeof value === 'number' && /Ms(?:Max)?$/.test(key)) return formatDuration(value);
-  if (isEndpoint(value)) return `${value.address}:${value.port}`;
+  if (isEndpoint(value)) return `${value.address.replace(/.*:.*/, '[$&]')}:${value.port}`;
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

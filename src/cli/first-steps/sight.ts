@@ -4,8 +4,10 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {networkInterfaces} from 'node:os';
+import type {InitialChoice} from '../../config/initial.ts';
+import {ownAddresses} from '../../drivers/host/own-addresses.ts';
 import {isName} from '../../kernel/ids.ts';
+import {familyOf, isLinkLocal} from '../../kernel/ip-address.ts';
 import {emptyDisks} from './empty-disk.ts';
 import {system} from '../../os/system.ts';
 
@@ -29,11 +31,22 @@ export async function lookAround(): Promise<Sight> {
   return {interfaces: interfaces(), disks, neighbours: knownNeighbours(hosts, neighbours)};
 }
 
-export function interfaces(): Sight['interfaces'] {
-  return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {
-    const own = addresses.find(({family, internal}) => family === 'IPv4' && !internal);
-    return own === undefined || inside.test(name) ? [] : [{name, address: own.address}];
-  });
+/** Nearly every interface has a link-local address, so these count only without any IPv4. */
+export function interfaces(own = ownAddresses()): Sight['interfaces'] {
+  const all = [...own].flatMap(([name, address]) => (inside.test(name) ? [] : [{name, address}]));
+  const hasIpv4 = all.some(({address}) => familyOf(address) === 4);
+  return hasIpv4 ? all.filter(({address}) => !isLinkLocal(address)) : all;
+}
+
+/** Notes which of the chosen interfaces have only IPv6. Without any IPv4, one must be named. */
+export function withFamilies(choice: InitialChoice, own = ownAddresses()): InitialChoice {
+  const seen = interfaces(own);
+  const hasIpv4 = seen.some(({address}) => familyOf(address) === 4);
+  const first = seen.find(({address}) => !isLinkLocal(address)) ?? seen[0];
+  const {interfaces: named = []} = choice;
+  const chosen = named.length > 0 || hasIpv4 || first === undefined ? named : [first.name];
+  const ipv6 = chosen.filter((name) => familyOf(own.get(name) ?? '') === 6);
+  return {...choice, interfaces: chosen, ipv6};
 }
 
 /**

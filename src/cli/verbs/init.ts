@@ -16,7 +16,7 @@ import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {askForRest, chooseByOptions} from '../first-steps/choose.ts';
-import {lookAround} from '../first-steps/sight.ts';
+import {lookAround, withFamilies} from '../first-steps/sight.ts';
 
 const keyBytes = 32;
 
@@ -31,7 +31,8 @@ export async function init(invocation: Invocation): Promise<number> {
     }
     await mkdir(paths.conf, {recursive: true, mode: 0o755});
     const key = await createFile(`${paths.conf}/secret.key`, keyText(), 0o600);
-    const conf = await createFile(`${paths.conf}/cluster.conf`, initialClusterConf(choice), 0o644);
+    const text = initialClusterConf(withFamilies(choice));
+    const conf = await createFile(`${paths.conf}/cluster.conf`, text, 0o644);
     world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);
     world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'made' : 'exists, not changed'}\n`);
     world.stdout.write(nextSteps);

@@ -2,7 +2,8 @@
 
 import {existsSync, readFileSync} from 'node:fs';
 import {mkdir, readFile} from 'node:fs/promises';
-import {isIPv6} from 'node:net';
+import {isIP} from 'node:net';
+import {networkInterfaces} from 'node:os';
 import {join, resolve} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {run} from '../../drivers/host/run.ts';
@@ -95,7 +96,12 @@ async function writeFiles(
   await put('password', `${password}\n`);
   await put('authority.pem', authority.cert);
   await put('ended', ended.map((pass) => `${pass}\n`).join(''));
-  const any = isIPv6(address) ? `:::${witnessPort} v4v6` : `*:${witnessPort}`;
+  // A name may stand for an address of either family.
+  const hasIpv6 = Object.values(networkInterfaces()).some((all) =>
+    all?.some(({family}) => family === 'IPv6'),
+  );
+  const isBoth = isIP(address) === 6 || (isIP(address) === 0 && hasIpv6);
+  const any = isBoth ? `:::${witnessPort} v4v6` : `*:${witnessPort}`;
   await put('haproxy.cfg', shipped('haproxy.cfg').replace(`*:${witnessPort}`, any));
   if (!renewsPort && existsSync(`${folder}/server.pem`)) return;
   const {cert, key} = portIdentity(authority, address, Date.now());

@@ -3,6 +3,7 @@
 import {randomBytes} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../kernel/exit-codes.ts';
+import {familyOf, isLinkLocal} from '../../kernel/ip-address.ts';
 import {plural} from '../../kernel/plural.ts';
 import {printable} from '../../status/text.ts';
 import {table} from '../../status/table.ts';
@@ -49,7 +50,9 @@ async function known(invocation: Invocation): Promise<WitnessRecord | number> {
 }
 
 function newRecord(typed: string | undefined): WitnessRecord | string {
-  const own = interfaces().map(({address}) => address);
+  const all = interfaces().flatMap(({address}) => (isLinkLocal(address) ? [] : [address]));
+  const ipv4 = all.filter((address) => familyOf(address) === 4);
+  const own = ipv4.length > 0 ? ipv4 : all;
   const [address = '', ...others] = typed === undefined ? own : [typed];
   if (!isAddress(address) || others.length > 0) {
     const found = typed ?? (own.length === 0 ? 'no address' : own.join(', '));

@@ -40,6 +40,7 @@ import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
 import {system} from '../../os/system.ts';
 import {interfaceNames} from '../../drivers/host/interface-state.ts';
+import {ownAddresses} from '../../drivers/host/own-addresses.ts';
 import {platform} from '../../os/platform.ts';
 
 export interface ReadOptions {
@@ -395,6 +396,7 @@ async function readFacts(
     credentials,
     devices,
     interfaces: (await within(deadlineMs, interfaceNames())) ?? null,
+    addresses: ownAddresses(),
     scripts,
     programs,
     texts,

@@ -14,6 +14,7 @@ import {apart} from '../../drivers/host/faults.ts';
 import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../kernel/ids.ts';
+import {withScope} from '../../kernel/ip-address.ts';
 import type {Log} from '../log/log.ts';
 
 /** The pause before the next attempt to open the port, ms. */
@@ -139,7 +140,8 @@ export class Peers {
     const hosts = new Set(this.#options.heard(node)?.addresses.values());
     for (const link of this.#config.links) {
       const address = link.ends.get(node)?.address;
-      if (address) hosts.add(address);
+      const iface = link.ends.get(this.#options.identity.node)?.iface ?? null;
+      if (address) hosts.add(withScope(address, iface));
     }
     return [...hosts].map((host) => ({host, port}));
   }

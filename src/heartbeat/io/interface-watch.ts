@@ -9,6 +9,7 @@ import {networkInterfaces} from 'node:os';
 import type {NetworkInterfaceInfo} from 'node:os';
 import {watchCarrier} from '../../drivers/host/interface-state.ts';
 import {settled} from '../../drivers/host/faults.ts';
+import {isLinkLocal} from '../../kernel/ip-address.ts';
 
 /** The state of the interface. `address` is null if the interface has no suitable address. */
 export interface InterfaceState {
@@ -21,9 +22,11 @@ export interface InterfaceState {
 export interface InterfaceWatchOptions {
   /** The name of the interface. Null if the interface is found by its address. */
   readonly iface: string | null;
-  /** The address that the interface must have. If null, the interface's first address is used. */
+  /** The address that the interface must have. If null, one of its addresses is chosen. */
   readonly address: string | null;
   readonly family: 4 | 6;
+  /** True if packets must pass routers, which they can not do from a link-local address. */
+  readonly isRouted?: boolean;
   /** The interval between two checks, ms. */
   readonly watchMs: number;
   /** Called after each change. */
@@ -78,7 +81,7 @@ export class InterfaceWatch {
   constructor(options: InterfaceWatchOptions) {
     this.#options = options;
     const found = interfaces();
-    this.#state = findAddress(options, found);
+    this.#state = findAddress(options, found, null);
     void this.#look(found);
     Round.join(options.watchMs, this.#onRound);
   }
@@ -97,7 +100,7 @@ export class InterfaceWatch {
   async #look(interfacesNow: Interfaces): Promise<void> {
     if (this.#looking) return;
     this.#looking = true;
-    const found = findAddress(this.#options, interfacesNow);
+    const found = findAddress(this.#options, interfacesNow, this.#state.address);
     // The system does not list an interface that has no carrier. So if our address was not found,
     // the cause may be a lost carrier. To find out, check the interface that last had the address.
     const iface = found.iface ?? this.#state.iface;
@@ -120,16 +123,36 @@ export class InterfaceWatch {
   }
 }
 
-function findAddress(wanted: InterfaceWatchOptions, found: Interfaces): InterfaceState {
+function findAddress(
+  wanted: InterfaceWatchOptions,
+  found: Interfaces,
+  last: string | null,
+): InterfaceState {
   const family = wanted.family === 4 ? 'IPv4' : 'IPv6';
   for (const [name, addresses] of Object.entries(found)) {
     if (wanted.iface !== null && wanted.iface !== name) continue;
-    for (const {address, family: ofAddress} of addresses ?? []) {
+    const fitting = (addresses ?? []).flatMap(({address, family: ofAddress}) => {
       const fits = wanted.address === null ? wanted.iface !== null : wanted.address === address;
-      if (fits && ofAddress === family) return {iface: name, address, fault: null};
-    }
+      return fits && ofAddress === family ? [address] : [];
+    });
+    const address = wanted.family === 4 ? fitting[0] : ownIpv6(fitting, wanted, last);
+    if (address !== undefined) return {iface: name, address, fault: null};
   }
   return {iface: wanted.iface, address: null, fault: addressFault(wanted)};
+}
+
+/**
+ * Chooses an IPv6 address that is the node's own, and not that of a service. Linux lists the newest
+ * first, so this is the one in use, or else the last.
+ */
+function ownIpv6(
+  addresses: readonly string[],
+  {isRouted = false}: InterfaceWatchOptions,
+  last: string | null,
+): string | undefined {
+  const suited = addresses.filter((address) => isLinkLocal(address) !== isRouted);
+  const choice = suited.length > 0 ? suited : addresses;
+  return choice.find((address) => address === last) ?? choice.at(-1);
 }
 
 function interfaces(): Interfaces {
@@ -148,7 +171,7 @@ function addressFault(wanted: InterfaceWatchOptions): string | null {
     const where = iface === null ? 'this host' : iface;
     return isAny(address) ? null : `${where} does not have the address ${address}`;
   }
-  return iface === null ? null : `${iface} has no address`;
+  return iface === null ? null : `${iface} has no IPv${wanted.family} address`;
 }
 
 /** True for 0.0.0.0 and ::, which stand for all addresses of the host. */

@@ -14,6 +14,7 @@ import type {Endpoint, LinkConfig, LinkEnd} from '../../config/types.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {assert} from '../../kernel/assert.ts';
 import type {NodeName} from '../../kernel/ids.ts';
+import {withScope} from '../../kernel/ip-address.ts';
 import {nodesMax} from '../../kernel/limits.ts';
 import {InterfaceWatch} from './interface-watch.ts';
 import type {InterfaceState} from './interface-watch.ts';
@@ -94,6 +95,7 @@ export class UdpLink {
       iface: end.iface,
       address: end.address,
       family: this.#family,
+      isRouted: link.ttl > 1,
       watchMs: options.watchMs ?? watchMsDefault,
       onChange: (now, before) => this.#interfaceChanged(now, before),
     });
@@ -150,7 +152,7 @@ export class UdpLink {
       return;
     }
     this.#end.sendTo.forEach((endpoint, index) => {
-      sender.send(bytes, endpoint, (errorCode) => this.#sent(index, errorCode));
+      sender.send(bytes, this.#scoped(endpoint), (errorCode) => this.#sent(index, errorCode));
     });
     const port = this.#end.sendTo[0]?.port;
     if (port === undefined) return;
@@ -182,7 +184,7 @@ export class UdpLink {
     const {link} = this.#options;
     const isGroup = link.kind === 'multicast';
     return new UdpSocket({
-      bindTo: () => endpoint,
+      bindTo: () => this.#scoped(endpoint),
       family: this.#family,
       share: isGroup && link.loopback,
       group: isGroup ? endpoint.address : null,
@@ -198,7 +200,7 @@ export class UdpLink {
 
   #openSender(port: number, index: number): UdpSocket {
     return new UdpSocket({
-      bindTo: () => ({address: this.#watch.state.address ?? this.#anyAddress(), port}),
+      bindTo: () => this.#scoped({address: this.#watch.state.address ?? this.#anyAddress(), port}),
       family: this.#family,
       share: false,
       group: null,
@@ -281,6 +283,11 @@ export class UdpLink {
     if (fault === this.#fault) return;
     this.#fault = fault;
     this.#options.onFault(fault);
+  }
+
+  #scoped(endpoint: Endpoint): Endpoint {
+    if (this.#family === 4) return endpoint;
+    return {...endpoint, address: withScope(endpoint.address, this.#watch.state.iface)};
   }
 
   #via(): string | null {

@@ -218,7 +218,7 @@ function literalLookup(
   _options: unknown,
   done: (error: NodeJS.ErrnoException | null, address: string, family: number) => void,
 ): void {
-  const family = isIP(host);
+  const family = isIP(host.split('%')[0]!);
   const error = family === 0 ? Object.assign(new Error(host), {code: 'ENOTFOUND'}) : null;
   done(error, host, family);
 }

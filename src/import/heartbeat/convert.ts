@@ -31,8 +31,8 @@ const settingsOfDaemon =
 const needless = new Map(settingsOfDaemon.split(' ').map((word) => [word, daemon]));
 const ways: Readonly<Record<string, string>> = {
   hbaping: 'list the addresses of your routers in a [ping] section instead',
-  mcast6: 'ha sends heartbeats only over IPv4: add an IPv4 [hb#N] section for this network',
-  ucast6: 'ha sends heartbeats only over IPv4: add an IPv4 [hb#N] section for this network',
+  mcast6: 'add an [hb#N] section with type = multicast, this interface and this IPv6 group',
+  ucast6: 'add an [hb#N] section with type = unicast and the IPv6 address of each node',
   serial: 'ha does not support serial heartbeats: use a second network, or a shared disk',
   stonith: 'add a [fence#NODE] section with an agent from the fence-agents package',
   stonith_host: 'add a [fence#NODE] section with an agent from the fence-agents package',

@@ -2,7 +2,7 @@
  * Reads a Pacemaker configuration, and the corosync.conf in the same directory. No file is changed.
  */
 
-import {isIPv4} from 'node:net';
+import {isIP} from 'node:net';
 import {dirname, join} from 'node:path';
 import {isName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
@@ -103,13 +103,13 @@ async function networksOf(
   nodes: readonly string[],
 ): Promise<readonly Network[]> {
   const own = members.filter(({name}) => nodes.includes(name));
-  const names = own.flatMap(({rings}) => rings).filter((one) => !isIPv4(one));
+  const names = own.flatMap(({rings}) => rings).filter((one) => isIP(one) === 0);
   const known = await addressesOf([...new Set(names)]);
   const count = Math.max(0, ...own.map(({rings}) => rings.length));
   return Array.from({length: count}, (_, ring) => {
     const addresses = own.flatMap(({name, rings}) => {
       const written = rings[ring] ?? '';
-      const address = isIPv4(written) ? written : known.get(written);
+      const address = isIP(written) !== 0 ? written : known.get(written);
       return address === undefined ? [] : [[name, address] as const];
     });
     return new Map(addresses);

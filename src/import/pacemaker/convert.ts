@@ -3,7 +3,7 @@
  * taken from the corosync configuration.
  */
 
-import {isIPv4} from 'node:net';
+import {targetText} from '../../config/address-values.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {isName} from '../../kernel/ids.ts';
 import {unicastLinks, unknownNetwork, type Network} from '../links.ts';
@@ -150,12 +150,12 @@ function pingsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
   }
   const targets = pings.flatMap((one) => {
     const hosts = (one.parameters.all.get('host_list') ?? '').match(/[^\s,]+/g) ?? [];
-    const strange = hosts.filter((host) => !isIPv4(host));
+    const strange = hosts.filter((host) => targetText(host) === null);
     if (strange.length > 0) {
-      const text = `${one.id} host_list=${strange.join(' ')}: [ping] needs IPv4 addresses`;
+      const text = `${one.id} host_list=${strange.join(' ')}: [ping] needs IP addresses`;
       notes.missing(one, text);
     }
-    return hosts.filter((host) => isIPv4(host));
+    return hosts.filter((host) => targetText(host) !== null);
   });
   if (targets.length === 0) return [];
   return [{name: 'ping', keys: [['targets', [...new Set(targets)].join(' ')]]}];

@@ -9,6 +9,7 @@ import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
 import {openArp, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
+import {openIcmp6} from './icmp6-socket.ts';
 import {openSender} from './link-sender.ts';
 import {icmpDialect} from './sockets.ts';
 
@@ -63,6 +64,7 @@ export const network: Network = {
   },
   packets: {openArp, openIpv4Tap, openSender},
   openIcmp: () => openIcmp(icmpDialect),
+  openIcmp6,
   openAddresses: openAddressNetlink,
 };
 

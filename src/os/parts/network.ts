@@ -30,6 +30,8 @@ export interface Network {
   readonly packets: Packets | null;
   /** Null without koffi, or a message if the system refuses the socket. */
   openIcmp(): Promise<IcmpSocket | string | null>;
+  /** The same for IPv6. Also null where only ping(8) is used for it. */
+  openIcmp6(): Promise<IcmpSocket | string | null>;
   /** Null if only programs can list, add and remove addresses. */
   openAddresses(): Promise<KernelAddresses | null>;
 }

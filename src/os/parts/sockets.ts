@@ -5,7 +5,7 @@ import type {Interface, InterfaceAddress, KnownPlacement} from './interfaces.ts'
 export interface IcmpSocket {
   /** Sends a packet. Returns null if it was sent, else the reason why not. */
   send(address: string, bytes: Uint8Array): string | null;
-  /** The next packet that has arrived, with its IP header. Null if there is none. */
+  /** The next packet that has arrived, for IPv4 with its header. Null if there is none. */
   receive(): Uint8Array | null;
   close(): void;
 }

@@ -40,7 +40,7 @@ describe.runIf(process.getuid?.() === 0)('a raw socket', () => {
   });
 
   it('does not take the answers to another socket for its own', async () => {
-    const [ours, other] = [await openEcho(50), await openEcho(50)];
+    const [ours, other] = [await openEcho(50, ['127.0.0.3']), await openEcho(50, ['127.0.0.2'])];
     onTestFinished(() => [ours, other].forEach((port) => port.close()));
     other.ask('127.0.0.2', 1);
     ours.ask('127.0.0.3', 2);

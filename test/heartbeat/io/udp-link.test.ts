@@ -161,7 +161,7 @@ describe('a link', () => {
       const end = {iface, address, listen: endpoints, sendTo: endpoints};
       return open(linkOf([end, end]), node1).link.fault;
     };
-    expect(faultOf('nosuch0', null)).toBe('nosuch0 has no address');
+    expect(faultOf('nosuch0', null)).toMatch(/^nosuch0 .*no IPv4 address/);
     expect(faultOf('lo', '192.0.2.1')).toMatchSnapshot();
     expect(faultOf(null, '192.0.2.1')).toMatchSnapshot();
     expect(faultOf('lo', null)).toBe(null);
