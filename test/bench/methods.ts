@@ -1,6 +1,6 @@
 /** How each part measures, as the manual says it beside its figures. */
 
-import {ageMs} from './address/clients-bench.ts';
+import {agesMs} from './address/clients-bench.ts';
 import {keepalivedVersion} from './address/site.ts';
 
 const fixed: Readonly<Record<string, string>> = {
@@ -33,7 +33,10 @@ export async function methodOf(part: string, idleMs: number): Promise<string> {
         `Idle: all processes of the product, for ${idle} soon after their start.`
       );
     case 'clients':
-      return `The connections have waited for at least ${ageMs / 1_000} s at the crash.`;
+      return (
+        `At the crash one connection is ${agesMs.one / 1_000} s old, and many are ` +
+        `${agesMs.many / 1_000} s old. The server, also PostgreSQL, listens on both nodes.`
+      );
     case 'daemon':
       return `Default times, two links and a disk, for ${idle}.`;
     default:

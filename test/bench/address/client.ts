@@ -20,6 +20,13 @@ export interface Silence {
   readonly longestMs: number;
 }
 
+/** A client that waits for an answer. */
+export interface Waiting {
+  /** When it has noticed that none will come, if it does until then; else Infinity. */
+  readonly noticed: (untilMs: number) => Promise<number>;
+  readonly close: () => void;
+}
+
 export const port = 5_000;
 const orderMsMax = 60_000;
 

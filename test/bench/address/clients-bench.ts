@@ -3,101 +3,68 @@
  * answer of the other node it learns that its connection is gone.
  */
 
-import {spawn} from 'node:child_process';
-import {globSync} from 'node:fs';
 import {setTimeout as delay} from 'node:timers/promises';
-import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {row, spreadOf, type Row} from '../measure.ts';
-import {Client, nowMs} from './client.ts';
+import {row, spreadOf, upTo, type Row} from '../measure.ts';
+import {Client, nowMs, type Waiting} from './client.ts';
 import {waiting} from './names.ts';
+import {beginQuery, withDatabase} from './psql.ts';
 import {addresses, canCompare, recoverAll, withSites, type Site} from './site.ts';
 
 /** So long a client is watched after the first answer. */
 const limitMs = 2_000;
-/** Of the connections at the crash. */
-export const ageMs = 3_000;
-const many = 10_000;
-
-/** When it has noticed, if it does until then; else Infinity. It ends the client. */
-type Noticed = (untilMs: number) => Promise<number>;
+/** Of the connections at the crash. The nodes tell each other a long list less often. */
+export const agesMs = {one: 2_000, many: 6_000} as const;
+const counts = {one: 1, many: 10_000} as const;
 
 interface Waiter {
   readonly what: string;
-  readonly begin: (site: Site, ends: (() => void)[]) => Promise<Noticed>;
+  readonly ageMs: number;
+  readonly begin: (site: Site) => Promise<Waiting>;
 }
 
-function sockets(what: string, count: number): Waiter {
-  const begin: Waiter['begin'] = async ({namespace, address}, ends) => {
+function sockets(size: keyof typeof counts, family: string): Waiter {
+  const begin = async ({namespace, address}: Site): Promise<Waiting> => {
     const client = new Client(namespace, address);
-    ends.push(() => client.close());
-    await client.ask(count);
-    return async (untilMs) => {
+    await client.ask(counts[size]);
+    const noticed = async (untilMs: number): Promise<number> => {
       const times = await client.noticed(untilMs);
-      return times.length < count ? Infinity : Math.max(...times);
+      return times.length < counts[size] ? Infinity : Math.max(...times);
     };
+    return {noticed, close: () => client.close()};
   };
-  return {what, begin};
-}
-
-/** The server runs on the active node only: the client asks no other. */
-async function beginPsql(site: Site, ends: (() => void)[]): Promise<Noticed> {
-  const bin = globSync('/usr/lib/postgresql/*/bin').at(-1);
-  if (bin === undefined) throw new Error('PostgreSQL is missing: apt install postgresql');
-  const server = [
-    `${bin}/initdb --no-sync --auth=trust /tmp/db`,
-    'echo host all all all trust >>/tmp/db/pg_hba.conf',
-    `${bin}/pg_ctl start -D /tmp/db -l /tmp/db.log -o "-h * -k /tmp"`,
-  ].join(' && ');
-  const asPostgres = ['setpriv', '--reuid=postgres', '--regid=postgres', '--clear-groups'];
-  await site.active.must([...asPostgres, 'sh', '-fc', server], {deadlineMs: 60_000});
-  const queries = ['-c', 'select 1', '-c', 'select pg_sleep(3600)'];
-  const psql = [`${bin}/psql`, '-X', '-h', site.address, '-U', 'postgres', ...queries];
-  const child = spawn('ip', ['netns', 'exec', site.namespace, ...psql]);
-  ends.push(() => child.kill('SIGKILL'));
-  let said = '';
-  let endedMs = Infinity;
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (said += text));
-  child.on('exit', () => (endedMs = nowMs()));
-  await waitFor('psql is connected', () => {
-    if (/^ +1$/m.test(said)) return true;
-    throw new Error(said);
-  });
-  return async (untilMs) => {
-    while (child.exitCode === null && nowMs() < untilMs) await delay(10);
-    return endedMs;
-  };
+  return {what: waiting[size](family), ageMs: agesMs[size], begin};
 }
 
 /** One crash of each site. Infinity: the client still waits at the limit. */
 async function once(sites: readonly Site[], waiter: Waiter): Promise<readonly number[]> {
-  const ends: (() => void)[] = [];
+  const clients: Waiting[] = [];
   try {
-    const [clients] = await Promise.all([
-      Promise.all(sites.map((site) => waiter.begin(site, ends))).finally(() => delay(ageMs)),
-      recoverAll(sites),
-    ]);
+    await recoverAll(sites);
+    for (const site of sites) clients.push(await waiter.begin(site));
+    await delay(waiter.ageMs);
     const times: number[] = [];
     for (const [index, site] of sites.entries()) {
       const crashMs = nowMs();
       const {firstMs} = await site.crash();
-      const noticedMs = await clients[index]!(firstMs + limitMs);
+      const noticedMs = await clients[index]!.noticed(firstMs + limitMs);
       if (noticedMs < crashMs) throw new Error(`${waiter.what}: it had ended before the crash`);
       // The reset may be there before the answer to the next poll.
       times.push(noticedMs > firstMs + limitMs ? Infinity : Math.max(0, noticedMs - firstMs));
     }
     return times;
   } finally {
-    for (const end of ends) end();
+    for (const client of clients) client.close();
   }
 }
 
 async function rowsOf(sites: readonly Site[], waiter: Waiter, runs: number): Promise<Row[]> {
   const samples = new Map(sites.map((site) => [site, [] as number[]]));
   for (let run = 1; run <= runs; run += 1) {
-    process.stderr.write(`bench: ${waiter.what}, ${run}\n`);
     // keepalived does nothing for such a client, and one run shows that.
     const chosen = sites.filter(({product}) => run === 1 || product.name === 'understudy');
     const times = await once(chosen, waiter);
+    const said = times.map((ms) => `${upTo(ms, limitMs)} ms`).join(', keepalived ');
+    process.stderr.write(`bench: ${waiter.what}, ${run}: ${said}\n`);
     for (const [index, site] of chosen.entries()) samples.get(site)!.push(times[index]!);
   }
   return [...samples].map(([{product}, times]) => {
@@ -110,12 +77,15 @@ async function rowsOf(sites: readonly Site[], waiter: Waiter, runs: number): Pro
 export async function clientsBench(runs: number): Promise<readonly Row[]> {
   if (!canCompare()) return [];
   const rows: Row[] = [];
-  for (const [family, address] of Object.entries(addresses)) {
-    const waiters = [sockets(waiting.one(family), 1), sockets(waiting.many(family), many)];
-    if (family === 'IPv4') waiters.push({what: waiting.psql, begin: beginPsql});
-    await withSites(address, async (sites) => {
-      for (const waiter of waiters) rows.push(...(await rowsOf(sites, waiter, runs)));
-    });
-  }
+  await withDatabase(async (data) => {
+    const begin = (site: Site): Promise<Waiting> => beginQuery(site, data);
+    for (const [family, address] of Object.entries(addresses)) {
+      const waiters = [sockets('one', family), sockets('many', family)];
+      if (family === 'IPv4') waiters.push({what: waiting.psql, ageMs: agesMs.one, begin});
+      await withSites(address, async (sites) => {
+        for (const waiter of waiters) rows.push(...(await rowsOf(sites, waiter, runs)));
+      });
+    }
+  });
   return rows;
 }

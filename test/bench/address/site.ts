@@ -37,6 +37,10 @@ export class Site {
     this.#client = new Client(this.namespace, address);
   }
 
+  get nodes(): readonly ClusterNode[] {
+    return this.#cluster.nodes;
+  }
+
   get active(): ClusterNode {
     return this.#cluster.node(this.#owner);
   }
