@@ -11,7 +11,7 @@ export const wanted = {
   'iproute2': 'ip: namespaces, bridges, links',
   'dnsmasq-base': 'dnsmasq: a name server',
   'ucarp': 'a speaker of CARP',
-  'nftables': 'nft: loss, one-way cuts, duplication',
+  'nftables': 'nft: loss, one-way cuts, duplication, held clients',
   'tini': 'process 1 of a node',
   'nbdkit': 'a disk that hangs or fails',
   'libnbd-bin': 'nbdfuse: that disk as a file',

@@ -54,6 +54,11 @@ export const agentCodes = {
     sentence: 'On FreeBSD an NFS share needs a mountd that runs, and reads the exports file of ha.',
     remedy: 'Add /var/run/ha.exports to mountd_flags in rc.conf, and restart mountd.',
   },
+  HA_CONF_NO_HOLD: {
+    severity: 'note',
+    sentence: 'This host can not hold packets back, so clients may get errors in a start or stop.',
+    remedy: 'On Linux install nftables. To accept the errors, write hold_clients = no.',
+  },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',
     sentence: 'A HAST resource is asynchronous, so a takeover might lose the last writes.',

@@ -23,6 +23,7 @@ import {quote, type Report} from './findings.ts';
 import {secretBytesMin} from './limits.ts';
 import {checkHastHost} from './hast/check-host.ts';
 import {checkOldFailover} from './hast/old-failover.ts';
+import {checkHolds} from './held-clients.ts';
 import type {HostFacts} from './host-facts.ts';
 import {nearest} from './nearest.ts';
 import {checkOcfHost} from './ocf/check-host.ts';
@@ -247,6 +248,7 @@ function* checkNeeds(
   checkOcfHost(resources, files.facts, report);
   checkHastHost(resources, files.facts, report);
   checkNfsHost(resources, files.facts, report);
+  checkHolds(services, files.facts, report);
   checkOldFailover(resources, files.facts, report);
   checkDrbdHost(resources, files.facts, report);
   checkUnits(resources, files.facts, report);

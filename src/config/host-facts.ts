@@ -141,6 +141,8 @@ export interface HostFacts {
   readonly texts?: ReadonlyMap<string, string | {readonly failure: string}>;
   /** Why the mountd of FreeBSD can not export for us. Absent if it can, or was not asked. */
   readonly mountd?: {readonly fault: string; readonly hint: string};
+  /** Why this host can not hold clients back. Absent if it can, or was not asked. */
+  readonly holdObstacle?: string;
   /** The rules of devd for CARP. Absent if no resource uses HAST. */
   readonly devdRules?: readonly DevdRule[];
   /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */

@@ -4,6 +4,7 @@
  * errors as findings.
  */
 
+import {heldAddresses} from './held-clients.ts';
 import {credentialPaths} from './arbitrator.ts';
 import {checkHost, checkSecret} from './check-host.ts';
 import {checkMedia} from './check-media.ts';
@@ -98,6 +99,8 @@ export interface NamedPaths {
   readonly stored: readonly StoredValue[];
   /** Names of the resources in drbd.conf that the services use. */
   readonly drbd: readonly string[];
+  /** True if a service holds its clients back. */
+  readonly hasHolds: boolean;
   /** The watchdog of this node, or null. */
   readonly watchdog: string | null;
   /** Agents and commands that fence the other nodes, and their password files. */
@@ -117,6 +120,7 @@ const noPaths: Omit<NamedPaths, 'deciding'> = {
   texts: [],
   stored: [],
   drbd: [],
+  hasHolds: false,
   watchdog: null,
   fencePrograms: [],
   passwordFiles: [],
@@ -169,6 +173,7 @@ export function* namedPathSteps(files: ConfigFiles): Steps<NamedPaths> {
     texts: [...new Set(needs.flatMap(({texts}) => texts))],
     stored: services.flatMap(({resources}) => resources.flatMap(storedOf)),
     drbd: [...new Set(needs.flatMap(({drbd}) => drbd))],
+    hasHolds: services.some(({resources}) => heldAddresses(resources).length > 0),
     watchdog,
     fencePrograms: [...new Set(fences.flatMap(fencePrograms))],
     passwordFiles: [...new Set(passwordFiles)],

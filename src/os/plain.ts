@@ -42,6 +42,7 @@ export function ifconfigNetwork(words: IfconfigWords): Omit<Network, 'parseList'
       ...on(device, family),
       ...words.remove(text),
     ],
+    holds: null,
     announcesItself: true,
     files: null,
     packets: null,

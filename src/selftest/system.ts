@@ -7,6 +7,7 @@ import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
 import {readBootId} from '../drivers/host/boot-id.ts';
 import {loadSocketCalls} from '../os/libc-socket.ts';
+import {holdObstacle} from '../drivers/host/packet-filter.ts';
 import {readProcesses} from '../drivers/host/process-table.ts';
 import {readInterfaces} from '../drivers/ip/read-interfaces.ts';
 import {system} from '../os/system.ts';
@@ -113,6 +114,17 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
       if (typeof all === 'string') return verdict(false, all);
       const hasRoot = all.some(({mountPoint}) => mountPoint === '/');
       return verdict(hasRoot, `${all.length} mounts`);
+    },
+  },
+  {
+    name: 'holding clients back',
+    part: 'network',
+    expected: 'the packet filter would accept the rules',
+    async attempt() {
+      if (system.network.holds === null) return ['not-tried', 'ha holds no clients back here'];
+      if (process.geteuid?.() !== 0) return ['not-tried', 'only root may ask the packet filter'];
+      const obstacle = await holdObstacle();
+      return obstacle === null ? verdict(true, 'it would') : ['not-installed', obstacle];
     },
   },
   {

@@ -76,6 +76,12 @@ export const agentRows = [
     },
     at,
   },
+  {
+    code: 'HA_CONF_NO_HOLD',
+    texts: service('[ip#1]\nipname = 192.0.2.1\nipdev = eth0\nhold_clients = yes\n'),
+    facts: {holdObstacle: 'nft is missing'},
+    at,
+  },
   {...hast({failure: 'missing'}), at: '/etc/hast.conf:0'},
   {...hast(hastText.replace('local', 'locale')), at: '/etc/hast.conf:2'},
   {...hast(hastText.replace('node1', 'node3')), at: '/etc/hast.conf:1'},

@@ -4,6 +4,7 @@ import {readdir} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
 import {checkProgram, headFault} from '../../drivers/host/check-program.ts';
+import {holdObstacle} from '../../drivers/host/packet-filter.ts';
 import {isMeantAsLauncher} from '../../kernel/launcher-name.ts';
 import {openToAll, type ForeignWriter} from '../../kernel/foreign-writer.ts';
 import {rootNames, type Bundle} from '../bundle.ts';
@@ -419,7 +420,7 @@ async function readDevdFacts(
 async function readAgentFacts(
   paths: NamedPaths,
   {deadlineMs, asksAgents}: {readonly deadlineMs: number; readonly asksAgents: boolean},
-): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches' | 'mountd'>> {
+): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches' | 'mountd' | 'holdObstacle'>> {
   const agents = new Map<string, AgentFact>();
   await mapBounded(paths.agents, askedMax, async (name) => {
     const fact = await within(2 * deadlineMs, agentFact(name, {ask: asksAgents, deadlineMs}));
@@ -434,7 +435,9 @@ async function readAgentFacts(
   });
   const hasShares = paths.programs.includes('showmount');
   const mountd = hasShares ? await within(2 * deadlineMs, mountdFact()) : undefined;
-  const found = {agents, drbd, launches, ...(mountd === undefined ? {} : {mountd})};
+  const hold = paths.hasHolds ? await within(2 * deadlineMs, holdObstacle()) : null;
+  const ofShares = {...(mountd && {mountd}), ...(hold && {holdObstacle: hold})};
+  const found = {agents, drbd, launches, ...ofShares};
   if (paths.units.length === 0) return found;
   const units = await within(2 * deadlineMs, unitFacts(paths.units, {deadlineMs}));
   return {...found, ...(units === undefined ? {} : {units})};

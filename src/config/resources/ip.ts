@@ -24,6 +24,8 @@ export interface IpResource extends ResourceBase {
    * already on the interface.
    */
   readonly prefix: number | null;
+  /** Whose packets are held back during a start or stop. If absent, those of the shares. */
+  readonly holds?: 'none' | 'all' | readonly number[];
   /** If true, a start fails when the interface has no carrier. */
   readonly checkCarrier: boolean;
 }
@@ -33,6 +35,8 @@ export const ipKeys = {
   ipname: {type: 'word', fallback: '-', scoped: true},
   ipdev: {type: 'word', fallback: '-', scoped: true},
   netmask: {type: 'word', fallback: 'from the network of `ipdev`', scoped: true},
+  hold_clients: {type: 'boolean', fallback: 'those of shares'},
+  hold_ports: {type: 'text', fallback: '-'},
   check_carrier: {type: 'boolean', fallback: 'yes', scoped: true},
 } as const satisfies KeyTable;
 
@@ -77,7 +81,8 @@ function readIp(
     return null;
   }
   const prefix = readPrefix(values, address, options);
-  if (prefix === 'refused') return null;
+  const holds = readHolds(values, options);
+  if (prefix === 'refused' || holds === 'refused') return null;
   const resource: IpResource = {
     ...base,
     type: 'ip',
@@ -86,9 +91,23 @@ function readIp(
     device,
     label: alias === undefined ? null : written,
     prefix,
+    ...(holds === null ? {} : {holds}),
     checkCarrier: values.get('check_carrier') ?? true,
   };
   return {resource, startOrder: null, stopOrder: null};
+}
+
+function readHolds(
+  values: IpValues,
+  options: ReadOptions,
+): NonNullable<IpResource['holds']> | null | 'refused' {
+  const [isOn, text] = [values.get('hold_clients'), values.get('hold_ports')];
+  if (isOn === false) return 'none';
+  if (text === null) return isOn === true ? 'all' : null;
+  const ports = text.split(/\s+/).map((word) => (/^\d+$/.test(word) ? Number(word) : 0));
+  if (ports.every((port) => port >= 1 && port <= 65_535)) return [...new Set(ports)];
+  refuse({values, key: 'hold_ports', expected: 'ports such as 80 443', found: text}, options);
+  return 'refused';
 }
 
 function required(values: IpValues, key: 'ipname' | 'ipdev', {report}: ReadOptions): string | null {

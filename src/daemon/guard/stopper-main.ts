@@ -11,6 +11,7 @@ import {buildPlan} from '../../failover/plan.ts';
 import type {PlanId} from '../../failover/types.ts';
 import {lineOf, readLines, type FromStopper, type ToStopper} from '../../guard/io/wire.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
+import {withHolds} from '../process/held-clients.ts';
 import {endStarts} from './end-starts.ts';
 import {unpackStop, type StopOrder, type StopperSetup} from './stop-order.ts';
 
@@ -20,7 +21,7 @@ const doubtful = new Set<ServiceName>();
 const say = (message: FromStopper): void => void process.stdout.write(lineOf(message));
 const setup = JSON.parse(process.argv[2]!) as StopperSetup;
 const registry = createRegistry(setup);
-const runner = createRunner({
+const ports = withHolds({
   driverFor: registry.driverFor,
   runTriggers: registry.runTriggers,
   onProgress: ({service, rid, phase}) => {
@@ -30,6 +31,7 @@ const runner = createRunner({
     say({service, isClean: kind === 'done' && !doubtful.has(service)}),
   onLog: () => undefined,
 });
+const runner = createRunner(ports);
 
 function hear(message: ToStopper): void {
   if ('stop' in message) return void stop(unpackStop(message.stop));

@@ -16,6 +16,7 @@ import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
 import type {Log} from '../log/log.ts';
+import {withHolds} from '../process/held-clients.ts';
 import {closeInTurn} from '../process/in-turn.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Prepared} from '../start/prepare.ts';
@@ -128,7 +129,7 @@ function runnerOf(
   give: LocalServicesPorts['give'],
 ): Runner {
   const {registry, leftovers, news, guard, known} = parts;
-  return createRunner({
+  const ports = withHolds({
     driverFor: (resource) => registry.driverFor(resource),
     runTriggers: (call) => registry.runTriggers(call),
     leftovers,
@@ -140,6 +141,7 @@ function runnerOf(
     onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
     onLog: (line) => news.line(known.renamed(line)),
   });
+  return createRunner(ports);
 }
 
 async function passOn(

@@ -3,6 +3,7 @@
 import {readFile} from 'node:fs/promises';
 import type {Network} from '../parts/network.ts';
 import {Carrier} from './carrier.ts';
+import {holds} from './holds.ts';
 import {parseIpJson} from './parse-ip-json.ts';
 import {Uplink} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
@@ -54,6 +55,7 @@ export const network: Network = {
     String(seconds),
     text,
   ],
+  holds,
   announcesItself: false,
   files: {
     names,

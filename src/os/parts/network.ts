@@ -2,6 +2,7 @@
 
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import type {Interface, InterfaceAddress, KnownPlacement, Placement} from './interfaces.ts';
+import type {Holds} from './holds.ts';
 import type {IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
 
 export type {Interface, InterfaceAddress, KnownPlacement, Placement};
@@ -14,6 +15,8 @@ export interface Network {
   deleteCommand(place: Omit<Placement, 'label'>): readonly string[];
   /** Sends one ping, and ends after `seconds` at most. Exit code 0 means that a host answered. */
   pingCommand(address: Pick<IpAddress, 'family' | 'text'>, seconds: number): readonly string[];
+  /** Null if ha can not filter packets here, so that no client is held back. */
+  readonly holds: Holds | null;
   /** True if the kernel tells the neighbours about a new address. */
   readonly announcesItself: boolean;
   /** Null if only `listCommand` shows interfaces and carrier. Node.js then ignores the carrier. */

@@ -43,7 +43,7 @@ export interface DriveOrder extends Grounds {
   readonly host?: Partial<DriverHost>;
 }
 
-function serviceOf({node, conf}: DriveOrder): ServiceConfig {
+export function serviceOf({node, conf}: Pick<DriveOrder, 'node' | 'conf'>): ServiceConfig {
   const outcome = parseConfig({
     texts: new Map([
       ['cluster.conf', '[cluster]\nnodes = node1 node2\n[hb#1]\ntype = multicast\niface = eth0\n'],
