@@ -38,6 +38,7 @@ import {savedSlots} from '../ownership/slot-trust.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {enterNodeFreezes} from './orders/obey-node.ts';
 import {createStanding} from './state/standing.ts';
+import {createFailback} from './state/failback.ts';
 import {createReady} from './state/readiness.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
@@ -52,6 +53,7 @@ export function buildEngine(options: EngineOptions): Engine {
     bootId: options.bootId,
     auth: options.auth,
     wallOffsetMs: options.wallOffsetMs,
+    localOffsetMs: options.wallOffsetMs,
     startedMs: nowMs,
     nowMs,
     dueMs: nowMs,
@@ -168,6 +170,7 @@ const notLeaving = {
   leaveOrder: null,
   goodbyesLeft: 0,
   keepSequence: 0,
+  isPatching: false,
 } as const;
 
 function noChange(): Engine['change'] {
@@ -369,6 +372,7 @@ export function addService(
     ...nothingSeen,
     look: createLook(engine, facts.unlooked === true),
     reach: createReach(),
+    failback: createFailback(facts.failback),
     restarts: new Map(),
     fallback: null,
     readySequence: 0,

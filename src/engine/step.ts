@@ -50,6 +50,7 @@ import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from './state/service.ts';
 import {noteSlotsRead} from '../ownership/slot-trust.ts';
 import {onPacketBeside, onPropose, tendChange} from './change/change.ts';
+import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
@@ -118,8 +119,9 @@ function handle(engine: Engine, input: Input): void {
     case 'interfaces':
       return onInterfaces(engine, input);
     case 'load':
-      engine.load = input.load;
-      return;
+    case 'local-time':
+    case 'patching':
+      return onHostNews(engine, input);
     case 'arbiter-answer':
       return onArbiterAnswer(engine, input.answer);
     case 'storage-state':
@@ -132,6 +134,15 @@ function handle(engine: Engine, input: Input): void {
     default:
       return unreachable(input);
   }
+}
+
+function onHostNews(
+  engine: Engine,
+  input: Input & {readonly type: 'load' | 'local-time' | 'patching'},
+): void {
+  if (input.type === 'load') engine.load = input.load;
+  else if (input.type === 'patching') engine.isPatching = input.isOpen;
+  else engine.localOffsetMs = input.localMs - engine.nowMs;
 }
 
 /**
@@ -174,6 +185,7 @@ function act(engine: Engine): void {
   }
   yieldAdopted(engine);
   if (!isReviewing(engine)) tendPlannedMoves(engine);
+  if (beat && !isReviewing(engine)) beginFailbacks(engine);
   if (engine.dirty.length > 0) lookAtDirty(engine, reading);
   if (!isReviewing(engine)) tendOrders(engine);
   continueMoves(engine);

@@ -134,6 +134,11 @@ export const reasons = {
   'reservation-lost':
     "another machine has reserved the service's disks, or removed this node's reservation",
   'clients-elsewhere': 'the service moves because clients can reach another node, but not this one',
+  'failback': 'the service moves back to a node that it prefers',
+  'failback-due': 'the service will move back to a node that it prefers',
+  'failback-waits': 'the service prefers another node, but can not move there now',
+  'failback-off': 'the service prefers another node, but stays where an operator has put it',
+  'failback-given-up': 'the service prefers another node, but its moves there have not lasted',
   'higher-epoch':
     'the service also runs on another node, which has precedence and keeps running it',
   'dual-active': 'the service runs on two nodes at once',

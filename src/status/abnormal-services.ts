@@ -9,6 +9,7 @@ import type {
 } from '../engine/state/view.ts';
 import {reasons} from '../kernel/reasons.ts';
 import type {Cause} from '../kernel/words.ts';
+import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {unguardedInstance} from './guard.ts';
@@ -33,6 +34,7 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...unclearItem(service),
     ...impairedItem(service),
     ...unguardedItem(view, service),
+    ...failbackItems(service).filter(({severity}) => severity !== 'note'),
   ]);
 }
 

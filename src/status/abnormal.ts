@@ -7,6 +7,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
+import {failbackItems} from './failback.ts';
 import {itemLines, withoutRepeats} from './item.ts';
 import type {Item} from './item.ts';
 import {blank} from './lines.ts';
@@ -19,7 +20,9 @@ export const itemsPerKindMax = 3;
 const order = {critical: 0, warning: 1, note: 2} as const;
 
 export function abnormal(view: DaemonView): readonly Item[] {
-  const items = [...patchItems(view), ...gather(conditions(view))];
+  // A failback that is still to come is no fault, so no alert tells of it.
+  const coming = view.services.flatMap(failbackItems).filter(({severity}) => severity === 'note');
+  const items = [...patchItems(view), ...gather([...conditions(view), ...coming])];
   return items.sort((a, b) => order[a.severity] - order[b.severity]);
 }
 

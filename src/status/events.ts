@@ -4,6 +4,7 @@
  */
 
 import type {Line, Piece, Tone} from './lines.ts';
+import {formatWait} from './model.ts';
 import {dim} from './lines.ts';
 import {stateTones} from './matrix.ts';
 
@@ -82,6 +83,8 @@ function what(record: EventRecord): readonly Piece[] {
       return [`copy ${word(data['rid'])} to ${word(data['to'])} ${word(data['phase'])}`];
     case 'command':
       return [`command by ${word(data['actor'])}`];
+    case 'failback':
+      return [`failback to ${word(data['to'])}${dueText(data['leftMs'])}`];
     case 'peer':
       return [
         `peer ${word(data['peer'])}${data['to'] === undefined ? '' : ` ${word(data['to'])}`}`,
@@ -93,6 +96,10 @@ function what(record: EventRecord): readonly Piece[] {
     default:
       return [record.kind];
   }
+}
+
+function dueText(leftMs: unknown): string {
+  return typeof leftMs === 'number' ? ` in ${formatWait(leftMs)}` : '';
 }
 
 /**

@@ -18,6 +18,7 @@ import {reasons} from '../kernel/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {readinessTexts} from './checks.ts';
 import {conditionOf} from './condition.ts';
+import {failbackItems} from './failback.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong} from './lines.ts';
@@ -198,9 +199,20 @@ function localLines(
     ]),
     ...(third === null ? [] : field('arbiter', [third])),
     ...waitingLines(view, service, instance, local),
+    ...failbackLines(service, instance),
     ...skewLines(view, local),
     ...local.verdicts.flatMap(verdictLines),
     ...field('try', remedies(view, service, instance, local).flatMap(withCondition)),
+  ];
+}
+
+function failbackLines(service: ServiceView, {node}: InstanceView): readonly Line[] {
+  const why = service.failback?.cause ?? null;
+  const [item] = failbackItems(service);
+  if (why === null || item === undefined || node !== service.owner) return [];
+  return [
+    ...field('return', [`${why.reason}: ${item.title}`, ...item.sentences]),
+    ...field('try', item.commands),
   ];
 }
 

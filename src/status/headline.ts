@@ -294,6 +294,7 @@ export function isQuiet(view: DaemonView): boolean {
 }
 
 function isQuietService(service: ServiceView): boolean {
+  if (service.failback !== undefined) return false;
   return service.instances.every(({local, state}) => {
     if (local === null) return true;
     const isWhole =

@@ -111,6 +111,7 @@ function serviceJson(view: DaemonView, service: ServiceView): Record<string, unk
     orchestrate: service.orchestrate,
     nodes: service.nodes,
     ...(service.drpnodes === undefined ? {} : {drpnodes: service.drpnodes}),
+    ...(service.failback === undefined ? {} : {failback: service.failback}),
     instances: Object.fromEntries(
       service.instances.map((instance) => [instance.node, instanceJson(view, instance)]),
     ),

@@ -73,6 +73,11 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   'part-stopped': ({service}) => [`ha start ${service}`],
   'part-failed': ({service}) => [`ha status ${service}`],
   'clients-cut-off': ({service}) => ['ha hb', `ha explain ${service}`],
+  'failback-off': ({service}) => [`ha switch ${service}`],
+  'failback-given-up': ({service, node}) => [
+    `ha history ${service}`,
+    `ha clear ${service} --node ${node}`,
+  ],
   'resource-broken': ({service}) => [`ha explain ${service}`, `ha restart ${service}`],
   'resource-unknown': ({service}) => [`ha status ${service}`],
   'resource-impaired': ({service}) => [`ha status ${service}`],

@@ -303,6 +303,12 @@ const service = object({
    * disaster site.
    */
   drpnodes: texts.exactOptional(),
+  /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */
+  failback: object({
+    to: z.string(),
+    cause: object({reason: z.string(), detail: z.string()}).nullable(),
+    leftMs: ms.nullable(),
+  }).exactOptional(),
   instances: z.record(z.string(), instance),
   tree: object({
     overall: z.enum(treeStates),

@@ -46,7 +46,7 @@ function isHistory({kind, cause, data}: EventRecord): boolean {
   if (cause.reason === 'service-renamed') return true;
   if (kind === 'plan') return cause.reason === 'restarting-resource';
   if (kind === 'plan-end') return data['kind'] !== 'done';
-  return ['transition', 'verdict', 'judged', 'command', 'alarm'].includes(kind);
+  return ['transition', 'verdict', 'judged', 'command', 'failback', 'alarm'].includes(kind);
 }
 
 export async function history(invocation: Invocation): Promise<number> {

@@ -13,6 +13,7 @@ import type {Input} from '../../engine/index.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {Hint} from '../../kernel/hint.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
+import {LocalTime} from './local-time.ts';
 import {readLoad} from './read-load.ts';
 
 /**
@@ -27,6 +28,7 @@ export class Senses {
   readonly #pinger: Pinger;
   readonly #heed: (hint: Hint) => void;
   readonly #network: ClientNetwork;
+  readonly #time: LocalTime;
   #events: SystemEvents | null = null;
   #timer: NodeJS.Timeout | null = null;
 
@@ -34,6 +36,7 @@ export class Senses {
     this.#node = node;
     this.#give = give;
     this.#heed = heed;
+    this.#time = new LocalTime(give);
     this.#network = new ClientNetwork((words) => give({type: 'interfaces', words}));
     this.#pinger = new Pinger({
       report: (round) => give({type: 'pinged', ...round}),
@@ -49,6 +52,7 @@ export class Senses {
       this.#network.heed(hint);
       this.#heed(hint);
     });
+    this.#time.apply(config);
     const isAsked = isPlacedByLoad(config.services);
     if (isAsked === (this.#timer !== null)) return;
     this.#give({type: 'load', load: loadFor(config)});
@@ -60,6 +64,7 @@ export class Senses {
     this.#events?.close();
     this.#network.close();
     this.#pinger.close();
+    this.#time.close();
     this.#stopLoad();
   }
 

@@ -98,6 +98,8 @@ export class Patching {
   readonly start = (pauseMs = 0): void => {
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => void this.#turn().then(this.start), pauseMs);
+    const isOpen = this.view() !== null;
+    if (isOpen !== this.#ports.engine().isPatching) this.#ports.give({type: 'patching', isOpen});
   };
 
   close(): void {

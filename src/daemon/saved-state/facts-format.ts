@@ -227,6 +227,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
     ...later,
     ...spared,
     ...(value['marked'] === true && {marked: true as const}),
+    ...readFailback(value['failback']),
     ...readNames(value),
     epoch,
     owner,
@@ -238,6 +239,11 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
     peerLatch,
     underWay,
   };
+}
+
+function readFailback(value: unknown): Pick<ServiceFacts, 'failback'> {
+  if (!isObject(value) || !isCount(value['tries'])) return {};
+  return {failback: {tries: value['tries'], isChosen: value['isChosen'] === true}};
 }
 
 /** What is saved of a service that was renamed or removed. */

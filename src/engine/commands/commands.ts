@@ -15,6 +15,7 @@ import {orderFence} from '../proof/fencing.ts';
 import {chooseTarget, handOver} from '../service/hand-over.ts';
 import {onShutdown, onSwitch} from './planned-moves.ts';
 import {busy, isNeeded, redirect} from './refusals.ts';
+import {forgetFailbacks} from '../service/failback.ts';
 import {moveAway} from '../service/companions.ts';
 import {confirmLooks, noteLift} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
@@ -336,6 +337,7 @@ function clear(
   service.takenOverAtMs = null;
   service.restarts.clear();
   service.retry.mark = null;
+  forgetFailbacks(service);
   service.ready.dueMs = 0;
   if (confirmStopped) {
     forgetSilentPeers(engine, service);

@@ -4,14 +4,16 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {neededBy} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
+import {chooseHere, forgetFailbacks} from '../service/failback.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {openOrder} from '../service/orders.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, notice, reply} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {markDirty, type Engine} from '../state/state.ts';
 import type {Asked, Command} from '../state/types.ts';
 import {drainServices} from './drain.ts';
+import {failBack} from './failback.ts';
 import {beginLeave} from './leave.ts';
 import {askOthers, endedPreparations, prepare, shutdownRefusal} from './prepare-move.ts';
 import {busy, isNeeded, redirect} from './refusals.ts';
@@ -26,6 +28,10 @@ export function onSwitch(
   asked: Asked,
 ): void {
   withdrawSwitches(engine, command);
+  if (command.to === engine.node && service.state === 'STARTED') {
+    chooseHere(engine, service);
+    markDirty(engine, service);
+  }
   const waits = command.force !== true && isOpen(engine, service, command);
   if (!waits || !prepare(engine, {...asked, command})) switchNow(engine, service, command, asked);
 }
@@ -44,11 +50,8 @@ function withdrawSwitches(engine: Engine, {service}: Switch): void {
   );
   if (replaced === undefined) return;
   engine.preparing = engine.preparing!.filter((one) => one !== replaced);
-  reply(
-    engine,
-    replaced.id!,
-    answer(exitCodes.busy, `a later switch of ${service} replaces this command`),
-  );
+  const text = `a later switch of ${service} replaces this command`;
+  if (replaced.id !== null) reply(engine, replaced.id, answer(exitCodes.busy, text));
   askOthers(engine);
 }
 
@@ -67,6 +70,7 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
   const node = service.config.nodes[target]!;
   const why = cause('operator-order', `switch to ${node} by ${asked.actor}`);
+  forgetFailbacks(service);
   const along = moveAway(engine, service, {to: node, why, order: asked.id});
   openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
 }
@@ -90,7 +94,8 @@ export function tendPlannedMoves(engine: Engine): void {
     const before = engine.out.length;
     if (command.verb === 'drain') drainServices(engine, {id, actor});
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
-    else switchAgain(engine, command, {id: id!, actor});
+    else if (id !== null) switchAgain(engine, command, {id, actor});
+    else failBack(engine, command);
     logRefusal(engine, before);
   }
   askOthers(engine);

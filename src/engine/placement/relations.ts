@@ -150,7 +150,7 @@ export function companionsOf(engine: Engine, service: ServiceRuntime): readonly 
 }
 
 /** How many `soft_affinity` and `soft_anti_affinity` conditions `node` violates. */
-function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): number {
+export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeName): number {
   const missing = placement.softAffinity.filter((name) => !isUpState(stateOn(engine, name, node)));
   const beside = placement.softAntiAffinity.filter(
     (name) => !downStates.includes(stateOn(engine, name, node)),

@@ -2,7 +2,7 @@
  * Moves a service if its clients can not reach it on this node. This is a planned move, like
  * `ha switch`. It happens after clients have been unable to reach this node for some time, while
  * they could reach another node of the service. This waiting time doubles after each such move. The
- * service does not move back automatically.
+ * service moves back only with `failback = auto`.
  */
 
 import {isAcross} from '../../config/sites.ts';
@@ -12,10 +12,10 @@ import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';
 import {abortPlan} from './plans.ts';
 import {movesKept, noteMove, reachOn} from '../placement/reach.ts';
-import {neededBy, parentElsewhere, placedNodes} from '../placement/relations.ts';
+import {parentElsewhere, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {stopRefusal} from './stop-conditions.ts';
+import {heldBy, isBusy} from './held.ts';
 
 /** The longest wait before a move, ms. */
 const patienceMsMax = 3_600_000;
@@ -26,7 +26,8 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   if (service.state !== 'STARTED' || engine.moves.length > 0) return;
   reach.isLeft = false;
   if (reach.sinceMs === null) return;
-  const held = heldBy(engine, service);
+  const busy = isBusy(engine, service) ? 'another action is running' : null;
+  const held = heldBy(engine, service) ?? busy;
   const target = held === null ? betterNode(engine, service) : held;
   if (typeof target === 'string') {
     reach.waiting = cause(
@@ -120,32 +121,4 @@ function reachText(node: NodeName, word: 'unknown' | 'unreachable' | 'left'): st
   return word === 'unknown'
     ? `${node} has not reported whether clients can reach it`
     : `clients can not reach ${node} either`;
-}
-
-/** Returns why the service must not move to any other node. Null if it may move. */
-function heldBy(engine: Engine, service: ServiceRuntime): string | null {
-  const {config, facts, leaving, storageFault, nowMs, unfitUntilMs} = engine;
-  const {name, orchestrate} = service.config;
-  if (config.takeover === 'manual')
-    return `takeover = manual, so only an operator can move it: ha switch ${name}`;
-  if (orchestrate !== 'ha')
-    return `orchestrate = ${orchestrate}, so only an operator can move it: ha switch ${name}`;
-  if (facts.frozen !== null) return 'this node is frozen';
-  if (facts.clusterFrozen !== null) return 'the cluster is frozen';
-  if (storageFault !== null) return storageFault;
-  if (leaving !== 'no') return 'this daemon is shutting down';
-  if (nowMs < unfitUntilMs) return 'this daemon has just resumed after a stall';
-  if (service.freeze !== null) return `${name} is frozen`;
-  if (isBusy(engine, service)) return 'another action is running';
-  if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
-  return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;
-}
-
-function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
-  const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
-  const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
-  const isPlanned = plan !== null && !plan.repair;
-  const isActive = isPlanned || side !== null || ordered !== null || leftover !== null;
-  const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
-  return isAsked || isActive || isChanging || moves.length > 0;
 }

@@ -149,7 +149,7 @@ function aloneText({config: {name, nodes}}: ServiceRuntime, site: readonly NodeN
 }
 
 /** Returns why `peer` can not take all services that move together. Null if it can. */
-function firstObstacle(
+export function firstObstacle(
   engine: Engine,
   group: readonly ServiceRuntime[],
   peer: PeerRuntime,

@@ -20,6 +20,7 @@ import {Petition, type Preferences, livingPeers} from '../../ownership/petition.
 import {isCandidate} from '../placement/candidates.ts';
 import {sendProposal} from './machine.ts';
 import {weakest} from '../../ownership/permit.ts';
+import {noteArrival} from './failback.ts';
 import {makeRoom} from './affinity.ts';
 
 const preferences: Preferences = {
@@ -40,11 +41,14 @@ export function proposeStart(
   reading: Reading,
 ): Refusal | null {
   const petition = new Petition(engine, service, reading, preferences);
+  const comes = service.config.failback !== undefined && !service.owner;
+  const from = comes ? lastOwner(engine, service) : null;
   sendProposal(petition, (to) => {
     const {over} = petition;
     const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered === null;
     return isAgreed ? agreement(engine, service) : reasonToStart(engine, service, weakest(over));
   });
+  if (comes && service.state === 'STARTING') noteArrival(engine, service, from);
   return petition.refusal;
 }
 

@@ -2,6 +2,7 @@
 
 import {asText} from '../../config/as-text.ts';
 import type {ServiceConfig} from '../../config/types.ts';
+import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
 import {activeStates} from './types.ts';
@@ -21,6 +22,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...holder,
     ...unlooked,
     ...triesOf(service),
+    ...failbackFacts(service.failback),
     ...(service.retry.mark !== null && {marked: true as const}),
     ...(service.isSpared && {spared: true as const}),
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),

@@ -70,6 +70,8 @@ export interface ServiceFacts {
   readonly tries?: TriesFacts;
   /** True if the service has failed here, and nothing has shown since that the cause is gone. */
   readonly marked?: true;
+  /** What holds a failback back. Absent if nothing does. */
+  readonly failback?: FailbackFacts;
   /** True if the service runs under a freeze of the node that the other nodes know of. */
   readonly spared?: true;
   /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */
@@ -78,6 +80,12 @@ export interface ServiceFacts {
   readonly removed?: string;
   /** Set under the old name of a service: its state is saved under this name now. */
   readonly renamedTo?: ServiceName;
+}
+
+/** See `FailbackRuntime`. The next daemon counts all times from its own start. */
+export interface FailbackFacts {
+  readonly tries: number;
+  readonly isChosen: boolean;
 }
 
 export interface TriesFacts {

@@ -9,6 +9,7 @@ import type {LookNumber, ServiceClaim} from '../../heartbeat/types.ts';
 import type {ResourceId, NodeName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState, Cause} from '../../kernel/words.ts';
+import type {FailbackRuntime} from './failback.ts';
 import type {LeftoverKind} from './ports.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
@@ -142,6 +143,7 @@ export interface ServiceRuntime {
   readonly look: LookRuntime;
   readonly reach: ReachRuntime;
   readonly ready: ReadyRuntime;
+  readonly failback: FailbackRuntime;
   /**
    * For each resource: how often it was restarted on this node since the last start of the service,
    * and when it was last restarted.

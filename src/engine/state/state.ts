@@ -95,6 +95,10 @@ export interface Engine {
   readonly bootId: string;
   readonly auth: Authenticator;
   readonly wallOffsetMs: number;
+  /** Like `wallOffsetMs`, for the local time that the daemon told last. UTC until then. */
+  localOffsetMs: number;
+  /** True while `ha patch` is under way, or has stopped half way. */
+  isPatching: boolean;
   readonly startedMs: number;
   nowMs: number;
   /**
@@ -303,7 +307,7 @@ export interface Drain {
 
 /** A planned move before it has stopped anything (commands/prepare-move.ts). */
 export interface Preparation {
-  /** Null if nobody waits for the answer here. */
+  /** Null if nobody waits for the answer here. Such a switch is a failback. */
   readonly id: number | null;
   readonly actor: string;
   readonly command: (Command & {readonly verb: 'switch' | 'shutdown'}) | {readonly verb: 'drain'};

@@ -214,6 +214,10 @@ export type Input =
     }
   /** The load of this node. Null if no service needs it. */
   | {readonly type: 'load'; readonly load: NodeLoad | null}
+  /** The local time of this node, in ms since 1970 as if it were UTC. */
+  | {readonly type: 'local-time'; readonly localMs: number}
+  /** `ha patch` has begun or ended. */
+  | {readonly type: 'patching'; readonly isOpen: boolean}
   /** The response to `ask-arbiter`. Every request gets one, even if the arbiter did not answer. */
   | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
   /** True if a record could not be written to disk, false if writing works again. */
@@ -236,6 +240,7 @@ export interface RecordEntry {
     | 'plan-end'
     | 'step'
     | 'command'
+    | 'failback'
     | 'fence'
     | 'peer'
     | 'link'

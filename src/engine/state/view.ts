@@ -206,6 +206,14 @@ export interface ServiceView {
    * if all of these have their defaults.
    */
   readonly placement?: string;
+  /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */
+  readonly failback?: {
+    readonly to: NodeName;
+    /** Null on the nodes that do not run it. */
+    readonly cause: Cause | null;
+    /** The time until the move. Null unless it only waits for that time. */
+    readonly leftMs: number | null;
+  };
   readonly nodes: readonly NodeName[];
   /**
    * The nodes that start the service only if an operator orders it. Absent if there is no disaster

@@ -15,6 +15,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, heardAgeMs} from '../state/state.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
+import {failbackView} from './failback-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
@@ -215,6 +216,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
+    ...failbackView(engine, service, running?.node),
     ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,
     ...(service.config.origin === 'openha' ? {openha: true} : {}),

@@ -11,6 +11,7 @@ import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {waitsForLeftover} from '../service/leftovers.ts';
+import {tendFailback} from '../service/failback.ts';
 import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
 import {keepHolders} from '../service/former-nodes.ts';
@@ -52,7 +53,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   keepHolders(engine, service);
   tendLook(engine, service);
   leaveMoved(engine, service);
-  if (resolveConflict(engine, service)) return;
+  if (resolveConflict(engine, service)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
   switch (service.state) {
@@ -95,6 +96,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
     case 'FROZEN_START':
       break;
   }
+  tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
   settleOrders(engine, service);
 }
@@ -221,6 +223,7 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
     service.nextProbeMs ?? Infinity,
     service.handUntilMs ?? Infinity,
     service.reach.dueMs ?? Infinity,
+    service.failback.lookMs ?? Infinity,
     readyDueMs(service),
     lookDueMs(service),
   );

@@ -2,6 +2,7 @@
 
 import {reasons} from '../../kernel/reasons.ts';
 import {isDaemonStart, servicesText, type EventRecord} from '../events.ts';
+import {formatWait} from '../model.ts';
 
 export interface Moment {
   readonly atMs: number;
@@ -78,7 +79,11 @@ function tell(record: EventRecord): Told {
     case 'transition':
       return tellTransition(record);
     case 'command':
-      return {tone: 'plain', title: `${word(data['actor'])} gave a command`};
+      return cause.reason === 'failback'
+        ? {tone: 'plain', title: `${node} begins the failback of ${record.service ?? ''}`}
+        : {tone: 'plain', title: `${word(data['actor'])} gave a command`};
+    case 'failback':
+      return tellFailback(record);
     case 'judged': {
       const tone = data['decision'] === 'take' ? 'good' : 'warn';
       const what = decisions[word(data['decision'])] ?? word(data['decision']);
@@ -101,6 +106,14 @@ function tell(record: EventRecord): Told {
     default:
       return null;
   }
+}
+
+function tellFailback({service, cause, data}: EventRecord): Told {
+  const {leftMs} = data;
+  const due = typeof leftMs === 'number' ? `is due in ${formatWait(leftMs)}` : 'waits';
+  const isGivenUp = cause.reason === 'failback-given-up';
+  const what = isGivenUp ? 'is given up' : cause.reason === 'failback-off' ? 'is off' : due;
+  return {tone: isGivenUp ? 'warn' : 'plain', title: `the failback of ${service ?? ''} ${what}`};
 }
 
 /**

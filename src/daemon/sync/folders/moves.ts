@@ -35,6 +35,7 @@ const planned: ReadonlySet<ReasonCode | null> = new Set<ReasonCode>([
   'node-drained',
   'shutdown',
   'clients-elsewhere',
+  'failback',
 ]);
 /**
  * The failures after which a last transfer is tried. After the others, such as a lost lease, the

@@ -1,0 +1,61 @@
+/**
+ * Carries out a failback that is due, as `ha switch` does: the other node checks once more, and
+ * only then is anything stopped.
+ */
+
+import type {NodeName} from '../../kernel/ids.ts';
+import {moveAway} from '../service/companions.ts';
+import {failbackTriesMax, tendFailback} from '../service/failback.ts';
+import {chooseTarget} from '../service/hand-over.ts';
+import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+import type {Command} from '../state/types.ts';
+import {prepare} from './prepare-move.ts';
+
+const actor = 'understudy';
+/** No failback begins while so many moves wait for their check. */
+const waitingMax = 8;
+
+/** The node to which the service is to move now, or null. */
+function dueTarget({nowMs}: Engine, {state, failback: {word}}: ServiceRuntime): NodeName | null {
+  return state === 'STARTED' && word !== null && (word.dueMs ?? Infinity) <= nowMs ? word.to : null;
+}
+
+/** Called at each heartbeat. A move that already waits for a check comes first. */
+export function beginFailbacks(engine: Engine): void {
+  for (const service of engine.services) {
+    if ((engine.preparing?.length ?? Infinity) >= waitingMax) return;
+    if (dueTarget(engine, service) === null || service.ready.asks) continue;
+    tendFailback(engine, service);
+    const to = dueTarget(engine, service);
+    if (to === null) continue;
+    prepare(engine, {id: null, actor, command: {verb: 'switch', service: service.config.name, to}});
+  }
+}
+
+/** Call this when the wait for the check is over. Anything may have changed meanwhile. */
+export function failBack(engine: Engine, command: Command & {readonly verb: 'switch'}): void {
+  const service = engine.byName.get(command.service);
+  const {to} = command;
+  if (service === undefined || to === null) return;
+  const {failback, config} = service;
+  tendFailback(engine, service);
+  markDirty(engine, service);
+  if (dueTarget(engine, service) !== to) return;
+  const target = chooseTarget(engine, service, to, 'ready');
+  if (typeof target !== 'number') {
+    failback.refused = {count: (failback.refused?.count ?? 0) + 1, why: target.text};
+    failback.fit = failback.word = null;
+    return notice(engine, 'warning', service, cause('move-refused', target.text));
+  }
+  const readyMs = Math.round(engine.nowMs - failback.fit!.sinceMs);
+  failback.tries += 1;
+  persistChanged(engine, service);
+  failback.fit = failback.word = null;
+  const again = failback.tries === 1 ? '' : ` (try ${failback.tries} of ${failbackTriesMax})`;
+  const why = cause('failback', `moving the service back to ${to}, which is ready${again}`);
+  const data = {command, actor, readyMs, tries: failback.tries};
+  record(engine, {kind: 'command', service: config.name, cause: why, data});
+  moveAway(engine, service, {to, why, order: null});
+}

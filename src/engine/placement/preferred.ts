@@ -1,0 +1,70 @@
+/**
+ * The nodes that a service prefers to the one where it runs. Their order follows from the files
+ * alone, and is the same on all nodes. So no failback can undo another one.
+ */
+
+import {isAcross, isDisasterNode} from '../../config/sites.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
+import {isAble} from './candidates.ts';
+import {placementOrder} from './placement.ts';
+import {reachOn} from './reach.ts';
+import {unreadyText} from './ready-nodes.ts';
+import {unfulfilledOn} from './relations.ts';
+
+/** The best one comes first. Only an operator moves a service away from the disaster site. */
+export function preferredTo({config, listed}: ServiceRuntime, node: NodeName): readonly NodeName[] {
+  const {failback, removed} = config;
+  if (failback === undefined || removed === true || isDisasterNode(config, node)) return [];
+  const order = placementOrder({
+    policy: config.placement.policy,
+    service: config.name,
+    nodes: listed,
+    lastOwner: null,
+    able: new Map(listed.map((one) => [one, 0])),
+    loads: new Map(),
+  });
+  const before = order.slice(0, Math.max(0, order.indexOf(node)));
+  return before.filter((one) => !isAcross(config, node, one));
+}
+
+export function preferredPeers(engine: Engine, service: ServiceRuntime): readonly PeerRuntime[] {
+  return preferredTo(service, engine.node).flatMap((node) => engine.peers.get(node) ?? []);
+}
+
+/** Why the peer is not up and ready for the service. Null if it is. */
+export function whyUnfit(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): string | null {
+  const node = peer.name;
+  const {name, placement} = service.config;
+  if (!isAlive(peer)) return `${node} ${peer.state === 'left' ? 'has left' : `is ${peer.state}`}`;
+  if (peer.leaving) return `the daemon of ${node} is shutting down`;
+  if (peer.drained || peer.frozen) return `${node} is ${peer.drained ? 'drained' : 'frozen'}`;
+  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  if (state !== 'STOPPED') return `${name} is ${state} on ${node}`;
+  const unready = whyUnready(engine, service, node);
+  if (unready !== null) return unready;
+  if (!isAble(engine, service, peer)) return `${node} could not start it now`;
+  const reach = reachOn(engine, service, node);
+  if (reach === 'unreachable') return `clients can not reach ${node}`;
+  if (reach !== 'reachable' && service.reach.word === 'reachable') {
+    return `${node} has not reported whether clients can reach it`;
+  }
+  const unfulfilled = (on: NodeName): number => unfulfilledOn(engine, placement, on);
+  return unfulfilled(node) > unfulfilled(engine.node)
+    ? `its soft affinities are better met on ${engine.node} than on ${node}`
+    : null;
+}
+
+/** Unlike an operator's move, a failback takes no chance: the node must say that it is ready. */
+export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
+  const claim = service.ready.heard.get(node)?.claim;
+  if (claim === undefined) return `${node} does not report whether it is ready (an older release)`;
+  if (claim.word === 'ready' && !claim.hasFailed) return null;
+  return unreadyText(engine, service, {node, worst: 'ready', isLeaving: true});
+}
