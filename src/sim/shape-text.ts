@@ -64,6 +64,7 @@ function formatService(service: ServiceShape): string {
       '',
     ],
     track: [service.trackMs === undefined ? '' : formatDuration(service.trackMs), ''],
+    failback: [service.failbackMs === undefined ? '' : formatDuration(service.failbackMs), ''],
     placement: [service.placement?.replace(' ', '-') ?? '', ''],
     parents: [service.parents?.join('+') ?? '', ''],
     affinity: [service.affinity?.join('+') ?? '', ''],
@@ -131,7 +132,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 
 const serviceFields = (
   'class orchestrate origin nodes drp resources optional parallel requires weak ' +
-  'addresses loose unkillable triggers probe start stop ' +
+  'addresses loose unkillable triggers probe start stop failback ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
 
@@ -158,6 +159,7 @@ export function parseService(text: string, faults: string[]): ServiceShape {
     failureMemoryMs: given['memory'] === undefined ? null : duration(given['memory'], 0),
     ...(given['retry'] === undefined ? {} : {retryDelayMaxMs: duration(given['retry'], 0)}),
     ...(given['track'] === undefined ? {} : {trackMs: duration(given['track'], 0)}),
+    ...(given['failback'] === undefined ? {} : {failbackMs: duration(given['failback'], 0)}),
     ...arrangement(given),
     ...relations(given),
   };

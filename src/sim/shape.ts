@@ -68,6 +68,8 @@ export interface ServiceShape extends ResourcesShape {
    * monitored.
    */
   readonly trackMs?: number;
+  /** The `failback_delay`. Absent if the service does not fail back. */
+  readonly failbackMs?: number;
   /** The placement policy. If absent, it is `last start`. */
   readonly placement?: PlacementPolicy;
   /**
@@ -364,6 +366,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     origin,
     placement: placementOf(shape),
     ...trackOf(shape),
+    ...(shape.failbackMs !== undefined && {failback: {delayMs: shape.failbackMs}}),
     ...(shape.triggers === true ? {triggers: everyTrigger} : {}),
     drpnodes,
     filesCopy: null,

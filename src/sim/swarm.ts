@@ -14,6 +14,7 @@ import {drawRollbacks, drawStartFaults, withShortPauses} from './faults-starts.t
 import {etcdFaultKinds, faultKinds, fenceFaultKinds} from './faults.ts';
 import type {Draw, FaultKind} from './faults.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
+import {withFailback} from './shape-failback.ts';
 import {drawResources} from './shape-resources.ts';
 import {defaultService, defaultShape} from './shape.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';
@@ -59,7 +60,8 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
     ...drawWatchdog(seed, drawn),
     ...rough,
   };
-  const shape = withDisasterSites(seed, withShortPauses(seed, withClientNetworks(seed, whole)));
+  const sited = withDisasterSites(seed, withShortPauses(seed, withClientNetworks(seed, whole)));
+  const shape = withFailback(seed, sited);
   const actions = drawBoot(chance.fork(), shape);
   for (let layer = 0; layer < (options.density ?? 1); layer += 1) {
     actions.push(...drawFaults(chance.fork(), shape));

@@ -9,6 +9,7 @@ import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
 import {Clients} from './clients.ts';
 import {Contact} from './contact.ts';
+import {Failbacks} from './failbacks.ts';
 import {FenceFirst} from './fencing.ts';
 import {FrozenSilence} from './frozen.ts';
 import {Grants} from './grants.ts';
@@ -51,6 +52,7 @@ export function createChecks(world: World): Checks {
   const byHand = new ByHand(ledger);
   const circumstances = new Circumstances(ledger);
   const orders = new Orders(ledger, report);
+  const failbacks = new Failbacks(report);
   return {
     observers: [
       ledger,
@@ -73,6 +75,7 @@ export function createChecks(world: World): Checks {
       new Restraint(ledger, contact, report),
       new Idle(ledger, contact, report),
       new Clients(ledger, contact, report),
+      failbacks,
       new Restless(world, report),
       new Retries(world, report),
       orders,
@@ -80,7 +83,10 @@ export function createChecks(world: World): Checks {
     violations,
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
-      checkLiveness(world, report);
+      // A failback may be due at any time, also in the last seconds of a run.
+      checkLiveness(world, (found) => {
+        if (!failbacks.isMoving(found.service, world.clock.nowMs())) report(found);
+      });
     },
   };
 }

@@ -2,7 +2,8 @@
  * Checks three things that a node must not do.
  * - S11: send anything after it has decided to reset itself.
  * - L3: take over the same service twice within a short time, if another node ran the service in
- *   between. An operator's command for the service lifts this restriction.
+ *   between. An operator's command for the service lifts this restriction, and so does a
+ *   failback.
  * - L6: stop a service because of a lost lease while all nodes of the service have good connections
  *   to each other.
  */
@@ -80,6 +81,7 @@ export class Restraint implements Observer {
     else if (kind === 'verdict' && data['decision'] === 'take' && data['proof'] !== 'P4') {
       this.#checkDamping(node, service, atMs);
     } else if (kind === 'transition') {
+      if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
       if (cause.reason === 'lease-lost') this.#checkLease(node, service);
       // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
       // for example, if a restarted daemon finds the service already running.

@@ -34,6 +34,7 @@ export type RuleId =
   | 'L12'
   | 'L13'
   | 'L14'
+  | 'L15'
   | 'X1'
   | 'X2';
 
