@@ -199,6 +199,8 @@ async function migration(cluster: Cluster): Promise<void> {
   await node1.powerOff();
   await untilRuns([node2], node2);
   await client.served();
+  // The import has turned failback on. This keeps the service here, however long the rest takes.
+  await node2.type('ha switch site --to node2');
   await node1.powerOn();
   await untilRuns(machines, node2);
 

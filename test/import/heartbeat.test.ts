@@ -65,6 +65,7 @@ device = /dev/watchdog
 `);
     expect(texts['httpd.conf']).toContain(`nodes = node1 node2
 placement = nodes order
+failback = auto
 
 [ip#1]
 ipname = 192.0.2.10

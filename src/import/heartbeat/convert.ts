@@ -20,13 +20,14 @@ export interface HeartbeatSource {
   readonly notes: Notes;
 }
 
-const read = ['node', 'bcast', 'mcast', 'ucast', 'ping', 'ping_group', 'deadtime', 'watchdog'];
+const read =
+  'node bcast mcast ucast ping ping_group deadtime watchdog auto_failback nice_failback'.split(' ');
 const daemon = 'these settings only concern the old heartbeat daemon';
 const settingsOfDaemon =
   'keepalive warntime initdead udpport baud debugfile logfile use_logd logfacility debug ' +
   'apiauth deadping hopfudge rtprio realtime msgfmt coredumps conn_logd_time compression ' +
-  'compression_threshold uuidfrom traditional_compression hbgenmethod cluster nice_failback ' +
-  'auto_failback auth memreserve log_badpack syslogmsgfmt max_rexmit_delay crm_daemon_dir ' +
+  'compression_threshold uuidfrom traditional_compression hbgenmethod cluster ' +
+  'auth memreserve log_badpack syslogmsgfmt max_rexmit_delay crm_daemon_dir ' +
   'crmd_spawns_pengine env';
 const needless = new Map(settingsOfDaemon.split(' ').map((word) => [word, daemon]));
 const ways: Readonly<Record<string, string>> = {
@@ -55,7 +56,7 @@ export function planOf(source: HeartbeatSource): Plan {
   }
   const names = new ServiceNames();
   const services = resources.flatMap((line) => {
-    const service = serviceOf(line, {nodes, host, notes, names});
+    const service = serviceOf(line, {nodes, host, notes, names, failsBack: failsBack(settings)});
     return service === null ? [] : [service];
   });
   const dead = settings.find(({words}) => words[0] === 'deadtime');
@@ -74,6 +75,14 @@ export function planOf(source: HeartbeatSource): Plan {
   ];
   const cluster = [{name: 'cluster', keys}, ...linksOf(source), ...othersOf(settings)];
   return {source: path, cluster, services, notes: notes.list()};
+}
+
+/** Without a word heartbeat failed back, as with `legacy`. `nice_failback on` is the older "off". */
+function failsBack(settings: readonly ResourceLine[]): boolean {
+  const [auto] = valuesOf(settings, 'auto_failback').at(-1) ?? [];
+  const [nice = 'off'] = valuesOf(settings, 'nice_failback').at(-1) ?? [];
+  const off = /^(?:off|no|n|false|0)$/i;
+  return auto === undefined ? off.test(nice) : !off.test(auto);
 }
 
 function valuesOf(lines: readonly ResourceLine[], word: string): readonly (readonly string[])[] {

@@ -34,7 +34,7 @@ const statusRemark =
   'When called with "status", the script must exit with 0 if the program is running, and ' +
   'with 3 if the program is stopped.';
 const returnRemark =
-  'A running service does not move back by itself when the preferred node returns. Use ha switch.';
+  'heartbeat moved the service back at once. ha waits for failback_delay, by default one minute.';
 const missingWays: Readonly<Record<string, string>> = {
   MailTo: 'add an [alert#N] section instead',
   AudibleAlarm: 'add an [alert#N] section instead',
@@ -50,11 +50,13 @@ export function serviceOf(
     host,
     notes,
     names,
+    failsBack,
   }: {
     readonly nodes: readonly string[];
     readonly host: HeartbeatHost;
     readonly notes: Notes;
     readonly names: ServiceNames;
+    readonly failsBack: boolean;
   },
 ): PlannedService | null {
   const [node = '', ...resources] = line.words;
@@ -89,8 +91,12 @@ export function serviceOf(
   const plain = named.find(isNamed);
   const head = {
     name: 'DEFAULT',
-    keys: [['nodes', order.join(' ')] as const, ['placement', 'nodes order'] as const],
-    remarks: [returnRemark],
+    keys: [
+      ['nodes', order.join(' ')] as const,
+      ['placement', 'nodes order'] as const,
+      ...(failsBack ? [['failback', 'auto'] as const] : []),
+    ],
+    remarks: failsBack ? [returnRemark] : [],
   };
   return {name: names.take(plain ?? `${node}-service`), sections: [head, ...found]};
 }

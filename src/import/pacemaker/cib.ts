@@ -37,7 +37,12 @@ export interface Resource extends Place {
 }
 
 /** Meta attributes that are converted to keys of our configuration. */
-export const effectiveMeta = ['target-role', 'is-managed', 'migration-threshold'];
+export const effectiveMeta = [
+  'target-role',
+  'is-managed',
+  'migration-threshold',
+  'resource-stickiness',
+];
 
 const isTrue = (text: string): boolean => /^(?:true|on|yes|y|1)$/i.test(text);
 export const isFalse = (text: string): boolean => /^(?:false|off|no|n|0)$/i.test(text);

@@ -13,6 +13,7 @@ import {alertsOf} from './alerts.ts';
 import {isFalse, type Cib, type Primitive, type Resource} from './cib.ts';
 import {fencesOf} from './fences.ts';
 import {Placement, type Unit} from './placement.ts';
+import {returnOf} from './stickiness.ts';
 import {intervalOf, isDrbd, isPing, nameMeta, sectionOf} from './sections.ts';
 import {below} from './xml.ts';
 
@@ -68,11 +69,15 @@ const needless: ReadonlyMap<string, string> = new Map(
     'load-threshold',
     'cluster-delay',
     'dc-deadtime',
-    'default-resource-stickiness',
     'resource-stickiness',
   ].map((name) => [name, "these settings only concern Pacemaker's own daemons"]),
 );
-const readProperties = ['cluster-name', 'no-quorum-policy', 'symmetric-cluster'];
+const readProperties = [
+  'cluster-name',
+  'no-quorum-policy',
+  'symmetric-cluster',
+  'default-resource-stickiness',
+];
 
 const ways: Readonly<Record<string, string>> = {
   'stonith-enabled':
@@ -190,17 +195,21 @@ function sectionsOf(unit: Unit, notes: Notes): readonly PlannedSection[] {
  * that dependencies between them can be resolved.
  */
 function headOf(
-  {nodes}: PacemakerSource,
+  {cib, nodes}: PacemakerSource,
   placement: Placement,
   unit: Unit,
   units: readonly Unit[],
 ): PlannedSection {
   const primitives = unit.resources.flatMap(({members}) => members).filter((one) => !isPing(one));
-  const allowed = placement.nodesFor(unit, nodes);
+  const scores = placement.nodesFor(unit, nodes);
+  const allowed = [...scores.keys()];
   const interval = intervalOf(primitives);
   const isStopped = primitives.some(({meta}) => /^stopped$/i.test(meta.get('target-role') ?? ''));
   const isUnmanaged = primitives.some(({meta}) => isFalse(meta.get('is-managed') ?? ''));
+  const isByOrder = allowed.length === 0 || isStopped || isUnmanaged;
+  const back = returnOf(cib, unit, isByOrder ? new Map() : scores);
   const remarks = [
+    ...back.remarks,
     ...(allowed.length === 0
       ? [
           'The Pacemaker constraints ban this service from all nodes. So ha will not start it ' +
@@ -223,7 +232,8 @@ function headOf(
   const interfaces = primitives.flatMap(({parameters}) => parameters.all.get('nic') ?? []);
   const keys: readonly Key[] = [
     ['nodes', (allowed.length === 0 ? nodes : allowed).join(' ')],
-    ...(allowed.length === 0 || isStopped || isUnmanaged ? [['orchestrate', 'no'] as const] : []),
+    ...(isByOrder ? [['orchestrate', 'no'] as const] : []),
+    ...back.keys,
     ...(interval === null ? [] : [['monitor', formatDuration(interval)] as const]),
     ...(interfaces.length === 0
       ? []

@@ -24,7 +24,7 @@ interface Pair {
 }
 
 /** Adds two scores. -INFINITY wins over every other score, and INFINITY over finite ones. */
-function sumOf(left: number, right: number): number {
+export function sumOf(left: number, right: number): number {
   if (Math.min(left, right) <= -infinity) return -infinity;
   if (Math.max(left, right) >= infinity) return infinity;
   return Math.max(-infinity, Math.min(infinity, left + right));
@@ -196,10 +196,10 @@ export class Placement {
   }
 
   /**
-   * Returns the nodes in the order of their scores. A node with -INFINITY is left out. If the
+   * Returns the nodes with their scores, best first. A node with -INFINITY is left out. If the
    * cluster is not symmetric, a resource only runs on nodes that a location constraint names.
    */
-  nodesFor(unit: Unit, nodes: readonly string[]): readonly string[] {
+  nodesFor(unit: Unit, nodes: readonly string[]): ReadonlyMap<string, number> {
     const properties = this.#cib.values('cluster_property_set');
     const isOptIn = isFalse(properties.get('symmetric-cluster') ?? '');
     const scores = new Map<string, number>();
@@ -240,10 +240,11 @@ export class Placement {
     }
     const scoreFor = (node: string): number => scores.get(node) ?? 0;
     const named = [...namedFor.values()];
-    return nodes
+    const allowed = nodes
       .filter((node) => scoreFor(node) > -infinity)
       .filter((node) => !isOptIn || (named.length > 0 && named.every((own) => own.has(node))))
       .toSorted((left, right) => scoreFor(right) - scoreFor(left));
+    return new Map(allowed.map((node) => [node, scoreFor(node)]));
   }
 
   #nameRuleOnPing(line: number): void {

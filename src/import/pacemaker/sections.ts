@@ -54,7 +54,6 @@ const metaWays: ReadonlyMap<string, string> = new Map([
 ]);
 /** Meta attributes that are not needed here. */
 const needlessMeta: ReadonlyMap<string, string> = new Map([
-  ['resource-stickiness', 'a running service never moves back by itself'],
   ['interleave', cloneOption],
   ['notify', cloneOption],
   ['clone-max', cloneOption],
