@@ -338,7 +338,7 @@ export const commands: readonly CommandSpec[] = [
     needed: 0,
     options: order,
     examples: [
-      ['ha undrain node1', 'let node1 run services again; they do not move back automatically'],
+      ['ha undrain node1', 'let node1 run services again; those with failback = auto return'],
     ],
     load: nodes('undrain'),
   },
