@@ -99,7 +99,8 @@ export class Patching {
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => void this.#turn().then(this.start), pauseMs);
     const isOpen = this.view() !== null;
-    if (isOpen !== this.#ports.engine().isPatching) this.#ports.give({type: 'patching', isOpen});
+    if (isOpen === this.#ports.engine().isPatching) return;
+    this.#ports.give({type: 'patching', isOpen}, () => undefined);
   };
 
   close(): void {

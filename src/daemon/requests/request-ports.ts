@@ -37,7 +37,7 @@ export interface RequestPorts {
   view(about?: ServiceName): DaemonView;
   identity(): Pick<DaemonView, 'cluster' | 'node' | 'version' | 'pid' | 'startedAt'>;
   /** Passes an input to the engine (`Loop.give`). Returns false if its queue is full. */
-  give(input: Input, done?: () => void): boolean;
+  give(input: Input, done: () => void): boolean;
   readonly registry: Pick<
     DriverRegistry,
     'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten' | 'processesOf' | 'storageIdsOf'
