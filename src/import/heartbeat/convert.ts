@@ -77,7 +77,7 @@ export function planOf(source: HeartbeatSource): Plan {
   return {source: path, cluster, services, notes: notes.list()};
 }
 
-/** Without a word heartbeat failed back, as with `legacy`. `nice_failback on` is the older "off". */
+/** By default heartbeat failed back. `nice_failback on` is the older way to turn that off. */
 function failsBack(settings: readonly ResourceLine[]): boolean {
   const [auto] = valuesOf(settings, 'auto_failback').at(-1) ?? [];
   const [nice = 'off'] = valuesOf(settings, 'nice_failback').at(-1) ?? [];

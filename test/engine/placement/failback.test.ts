@@ -16,6 +16,12 @@ const delayMs = 20_000;
 /** Longer than any doubled delay. */
 const longMs = 100_000;
 
+function spread(from: Desk, all: readonly Desk[]): void {
+  for (const frame of takeSends(from)) {
+    for (const to of all) if (to !== from) to.give({...frame, type: 'packet', from: '::1'});
+  }
+}
+
 /** Engines whose starts, stops and probes end at once. Each keeps its saved state over a boot. */
 class Nodes {
   readonly desks = new Map<NodeName, Desk>();
@@ -76,11 +82,7 @@ class Nodes {
       this.#nowMs += 250;
       const on = [...this.desks].filter(([node]) => !this.#off.has(node)).map(([, desk]) => desk);
       for (const desk of on) desk.runUntil(this.#nowMs);
-      for (const from of on) {
-        for (const frame of takeSends(from)) {
-          for (const to of on) if (to !== from) to.give({...frame, type: 'packet', from: '::1'});
-        }
-      }
+      for (const from of on) spread(from, on);
       for (const desk of on) this.#serve(desk);
     }
   }
