@@ -1,7 +1,7 @@
 /**
- * Encodes the ICMP echo request to a ping target, and decodes the reply (RFC 792, 4443). Each request
- * contains a random token, and the reply repeats it. So a host that did not receive the request
- * cannot forge a reply.
+ * Encodes the ICMP echo request to a ping target, and decodes the reply (RFC 792, 4443). Each
+ * request contains a random token, and the reply repeats it. So a host that did not receive the
+ * request cannot forge a reply.
  */
 
 import {internetChecksum} from '../kernel/internet-checksum.ts';

@@ -19,7 +19,7 @@ export function parseAddress(text: string): IpAddress | null {
 }
 
 /** An address, and for a link-local one the interface that was written after `%`. */
-export interface ScopedAddress {
+interface ScopedAddress {
   readonly address: IpAddress;
   readonly scope: string | null;
 }

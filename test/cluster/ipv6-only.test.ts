@@ -24,7 +24,8 @@ async function initAndJoin(node1: ClusterNode, node2: ClusterNode): Promise<void
   await node1.must(['ha', 'init', '--yes', '--nodes', 'node1,node2']);
   const more = `sed -i 's/^profile.*/beat = 400ms\\ndead = 2s/' /etc/ha/cluster.conf
     printf '%s\\n' '[hb#2]' 'type = unicast' 'address@node1 = fe80::1%eth1' \\
-      'address@node2 = fe80::2%eth1' '[ping]' 'targets = fd50::3 fe80::3%eth1' >>/etc/ha/cluster.conf`;
+      'address@node2 = fe80::2%eth1' \\
+      '[ping]' 'targets = fd50::3 fe80::3%eth1' >>/etc/ha/cluster.conf`;
   await node1.must(['sh', '-ec', more]);
   const address = `[ip#1]\nipname = ${service}\nipdev = eth0\n`;
   node1.configure({'web.conf': `[DEFAULT]\nnodes = node1 node2\nclass = address\n${address}`});

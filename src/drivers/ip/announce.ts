@@ -19,7 +19,7 @@ import {announcementFrames} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {readInterfaces} from './read-interfaces.ts';
 
-export interface AnnouncerPorts {
+interface AnnouncerPorts {
   /** False while this node must not draw the clients of the service to itself. */
   readonly mayHold: (service: ServiceName) => boolean;
   /** Gets the reason why a repetition has failed, once. */
