@@ -50,15 +50,25 @@ clients@node1 = ${client}.node2
 clients@node2 = ${client}.node1
 `;
 
-/** Logs in from the machine `name`, and returns the device of the disk there. */
-function login(name: Name, server: Name, number: number): Promise<string> {
+/**
+ * Logs in from the machine `name`, and runs lines on the device `$disk`. Then the device is
+ * removed: `zpool import` reads all disks, and would wait two minutes for one without a target.
+ */
+function onLun(
+  name: Name,
+  server: Name,
+  number: number,
+  ...lines: readonly string[]
+): Promise<string> {
   const target = `-t iqn.2026-11.net.example:lun${number} -g 1 -a 10.0.9.${server.at(-1)}`;
   const found = `grep -ls 4cbd1234000${number} /sys/block/sd*/device/wwid`;
   return sh(
     name,
     `iscsistart -i ${client}.${name} ${target} >&2`,
     `until ${found} >&2; do sleep 0.2; done`,
-    `echo /dev/$(${found} | cut -d/ -f4)`,
+    `disk=/dev/$(${found} | cut -d/ -f4)`,
+    ...lines,
+    'echo 1 >/sys/block/$(basename $disk)/device/delete',
   );
 }
 
@@ -98,7 +108,7 @@ describe.each(ways)('a pool of %s and %s', (here, there) => {
 
   test('moves with its keys and its volume, though a process holds it', async () => {
     expect(await drive(here, conf, {}, ...up)).toBe('done, done, up, up');
-    await sh(there, put('block', await login(there, here, number)));
+    await onLun(there, here, number, put('block', '$disk'));
     await sh(here, 'cd /run/pool/safe', '(setsid sleep 600 >/dev/null 2>&1 &)');
     expect(await drive(here, conf, {}, ...down)).toBe('done, done, down');
 
@@ -175,8 +185,7 @@ describe.each(ways)('a copy from %s to %s', (here, there) => {
     const sum = 'cat file file.big | cksum';
     const original = await sh(here, `cd /run/${data}`, sum);
     expect(await sh(there, 'cd /run/ha/trial/web/sync.1', sum, 'echo test >file')).toBe(original);
-    const disk = await login(here, there, number);
-    expect(await sh(here, got(disk), put('test', disk))).toBe('block');
+    expect(await onLun(here, there, number, got('$disk'), put('test', '$disk'))).toBe('block');
     expect(await drive(here, conf, {}, copy)).toBe('done');
     expect(await drive(there, conf, {}, 'end sync#1')).toBe('done');
     expect(await sh(there, 'zfs list -H -o name')).not.toContain('trial');
