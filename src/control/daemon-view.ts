@@ -41,6 +41,8 @@ export interface DaemonView extends EngineView {
    * of them.
    */
   readonly faultCount?: number;
+  /** For each service, how many connections this node would wake after a takeover. */
+  readonly knownConnections?: Readonly<Record<string, number>>;
   /** Absent unless `ha patch` is under way or has stopped. */
   readonly patch?: PatchView;
 }

@@ -51,6 +51,7 @@ const operations = [
   'reload',
   'processes',
   'storage-ids',
+  'connections',
   'still-asked',
   'forget',
   'hello',
@@ -95,6 +96,7 @@ function readRequest(fields: FieldReader): Request {
       return {...base, op, service: serviceName(fields.name('service'))};
     case 'reload':
     case 'ssh-keys':
+    case 'connections':
     case 'hello':
       return {...base, op};
     case 'plan':

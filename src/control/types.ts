@@ -75,6 +75,8 @@ export type Request =
   | (RequestBase & {readonly op: 'processes'; readonly service: ServiceName})
   /** Returns the UUIDs of a service's storage (`StorageIds`). Only between daemons. */
   | (RequestBase & {readonly op: 'storage-ids'; readonly service: ServiceName})
+  /** Returns the clients' connections and then their changes, as events. Only between daemons. */
+  | (RequestBase & {readonly op: 'connections'})
   /** Reports what a command would do, without doing it. */
   | (RequestBase & {
       readonly op: 'plan';

@@ -138,6 +138,7 @@ export class Daemon {
       handle: (peer, request, exchange) => this.#requests.fromPeer(peer, request, exchange),
       reached: (node) => {
         this.#copies.reached(node);
+        this.#services.wake.reached(node);
         this.#applier.look();
       },
     });
@@ -244,6 +245,7 @@ export class Daemon {
     return inTurn({
       'starting the guard': () => this.#services.guard.apply(this.#config),
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
+      'following the clients': () => this.#services.wake.apply(),
       'scheduling the tasks': () => this.#tasks.apply(this.#config),
       'configuring the sync resources': () => this.#copies.apply(),
       'comparing the files with the other nodes': () => this.#applier.look(),
@@ -261,6 +263,7 @@ export class Daemon {
     this.#executor.submit(effects, done);
     this.#services.announcements.follow();
     apart('following the readiness of the peers', () => this.#requests.checks.heed());
+    apart('following the clients', () => this.#services.wake.heed(effects));
     for (const effect of effects) {
       if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);
     }
@@ -278,6 +281,7 @@ export class Daemon {
       copies: () => this.#copies,
       peer: (node) => this.#peers.get(node),
       give: (input) => this.#loop.give(input),
+      record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
         watch: () => watchOf(this.#engine!, this.#keys, this.#media.lastRead),
@@ -400,6 +404,7 @@ export class Daemon {
       give: (input, done) => this.#loop.give(input, done),
       registry: this.#services.registry,
       tasks: this.#tasks,
+      wake: this.#services.wake,
       copies: this.#copies,
       applier: this.#applier,
       patch: () => this.#patch,
@@ -450,6 +455,7 @@ export class Daemon {
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],
       patch: this.#patch.view(),
+      knownConnections: this.#services.wake.counts(),
       faultCount: this.#setup.boundary.faultCount,
       ...this.#copies.shown(about),
     });

@@ -202,6 +202,11 @@ const running = table({
     beyond: 'The others wait.',
   },
   tasks: {most: 4, of: 'tasks that a node runs at the same time', beyond: 'The others wait.'},
+  wakeConnections: {
+    most: 50_000,
+    of: 'connections to the services of one node whose clients are woken after a takeover',
+    beyond: 'The other clients are not woken. The log and the journal say so.',
+  },
   alertFaults: {
     most: 500,
     of: 'faults that a node tracks for alerts',

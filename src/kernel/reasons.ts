@@ -106,6 +106,9 @@ export const reasons = {
     'this node took the service over recently; to prevent flapping, the next takeover is delayed',
   'hand-over-pending':
     'the service was stopped for a move, and the target node has not started it yet',
+  'clients-woken':
+    'the clients that were connected to the former node were sent a packet that ends their wait',
+  'clients-not-woken': 'some clients of the former node may wait until their own timeout',
   'drill': 'this fault is part of a drill',
   'config-proposed': 'a new configuration waits for the other nodes; the old one stays in force',
   'config-refused': 'the new configuration was refused; the daemon continues with the old one',

@@ -46,6 +46,7 @@ export function ifconfigNetwork(words: IfconfigWords): Omit<Network, 'parseList'
     announcesItself: true,
     files: null,
     packets: null,
+    connections: null,
     openIcmp: nothing,
     openIcmp6: nothing,
     openAddresses: nothing,

@@ -1,7 +1,9 @@
 /** Trials of the reading side of the operating system. None opens a watchdog or resets. */
 
+import {once} from 'node:events';
 import {existsSync} from 'node:fs';
 import {mkdtemp, readdir, rm} from 'node:fs/promises';
+import {createServer, type AddressInfo} from 'node:net';
 import {networkInterfaces, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
@@ -10,6 +12,7 @@ import {loadSocketCalls} from '../os/libc-socket.ts';
 import {holdObstacle} from '../drivers/host/packet-filter.ts';
 import {readProcesses} from '../drivers/host/process-table.ts';
 import {readInterfaces} from '../drivers/ip/read-interfaces.ts';
+import {ownPort} from '../kernel/connection.ts';
 import {system} from '../os/system.ts';
 import {verdict, type Trial} from './trial.ts';
 import {findTracking} from '../drivers/host/cgroup-place.ts';
@@ -103,6 +106,24 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
       }
       socket.close();
       return verdict(true, 'the socket is open');
+    },
+  },
+  {
+    name: 'connections',
+    part: 'network',
+    expected: 'a list of listeners with one that this process has opened on the loopback address',
+    async attempt() {
+      const {connections} = system.network;
+      if (connections === null) return ['not-tried', 'ha wakes no clients here'];
+      if ((await loadSocketCalls()) === null) return ['not-installed', 'koffi does not load'];
+      const server = createServer().listen(0, '127.0.0.1');
+      await once(server, 'listening');
+      const {port} = server.address() as AddressInfo;
+      const ports: number[] = [];
+      const fault = await connections
+        .listeners((one) => ports.push(Number.parseInt(ownPort(one), 16)) > 0)
+        .finally(() => server.close());
+      return verdict(ports.includes(port), fault ?? `${ports.length} listeners`);
     },
   },
   {

@@ -245,6 +245,13 @@ export const metrics: readonly Metric[] = [
       Object.entries(drops).map(([reason, value]) => ({labels: {reason}, value})),
   },
   {
+    name: 'ha_known_connections',
+    type: 'gauge',
+    help: 'Connections on other nodes whose clients this node would wake. Absent if there is none.',
+    samples: ({knownConnections = {}}) =>
+      Object.entries(knownConnections).map(([service, value]) => ({labels: {service}, value})),
+  },
+  {
     name: 'ha_stalls_total',
     type: 'counter',
     help: 'Number of stalls of the daemon since it started.',

@@ -63,6 +63,7 @@ describe('a request', () => {
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
     ['processes', {...base, op: 'processes', service: 'web'}],
+    ['connections', {...base, op: 'connections'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
     ['ready-checks', {...base, op: 'ready-checks', services: ['web', 'db']}],
     ['view with checks', {...base, op: 'view', about: 'web', withChecks: true}],
@@ -134,7 +135,7 @@ describe('a request', () => {
         'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'storage-ids, still-asked, forget, hello, found "reboot"',
+        'storage-ids, connections, still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [

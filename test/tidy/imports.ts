@@ -187,6 +187,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'apply',
     'start',
     'guard',
+    'wake',
     'node',
     'loop',
     'requests',

@@ -28,6 +28,8 @@ export interface IpResource extends ResourceBase {
   readonly holds?: 'none' | 'all' | readonly number[];
   /** If true, a start fails when the interface has no carrier. */
   readonly checkCarrier: boolean;
+  /** Set by `wake_clients = no`. */
+  readonly leavesClients?: true;
 }
 
 export const ipKeys = {
@@ -38,6 +40,7 @@ export const ipKeys = {
   hold_clients: {type: 'boolean', fallback: 'those of shares'},
   hold_ports: {type: 'text', fallback: '-'},
   check_carrier: {type: 'boolean', fallback: 'yes', scoped: true},
+  wake_clients: {type: 'boolean', fallback: 'yes'},
 } as const satisfies KeyTable;
 
 type IpValues = Values<typeof ipKeys & typeof commonKeys>;
@@ -93,6 +96,7 @@ function readIp(
     prefix,
     ...(holds === null ? {} : {holds}),
     checkCarrier: values.get('check_carrier') ?? true,
+    ...(values.get('wake_clients') === false ? {leavesClients: true} : {}),
   };
   return {resource, startOrder: null, stopOrder: null};
 }

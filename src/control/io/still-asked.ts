@@ -24,6 +24,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'ssh-keys',
   'processes',
   'storage-ids',
+  'connections',
   'copy-lags',
   'config-sums',
   'config-files',

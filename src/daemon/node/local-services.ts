@@ -20,6 +20,8 @@ import {withHolds} from '../process/held-clients.ts';
 import {closeInTurn} from '../process/in-turn.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Prepared} from '../start/prepare.ts';
+import {wakeOf, type WakeSetup} from '../wake/create.ts';
+import type {Wake} from '../wake/wake.ts';
 import {Announcements} from './announcements.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
@@ -36,6 +38,7 @@ export interface LocalServicesPorts {
   readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun'>;
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
+  readonly record: WakeSetup['record'];
   readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
 }
 
@@ -47,6 +50,7 @@ export interface LocalServices {
   readonly guard: GuardKeeper;
   readonly known: KnownServices;
   readonly announcements: Announcements;
+  readonly wake: Wake;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
@@ -95,6 +99,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     driverFor: registry.driverFor,
   });
   const runner = runnerOf({registry, leftovers, news, guard, known}, give);
+  const wake = wakeOf({...ports, node, driverFor: registry.driverFor});
   return {
     registry: {...registry, processesOf: (one) => registry.processesOf(known.asStarted(one))},
     leftovers,
@@ -103,6 +108,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     guard,
     known,
     announcements,
+    wake,
     apply(next) {
       announcements.apply(next);
       known.apply(next);
@@ -117,7 +123,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       apart('a probe before a start', () => runner.lookAhead(plan, service));
     },
     async endActions() {
-      await closeInTurn([announcements.announcer, leftovers, news]);
+      await closeInTurn([announcements.announcer, leftovers, news, wake]);
       // A start in progress is rolled back: no daemon would manage the half-started service.
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },

@@ -52,6 +52,7 @@ export function daemonView(
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
     readonly hostIds?: KnownHostIds;
     readonly patch?: PatchView | null;
+    readonly knownConnections?: DaemonView['knownConnections'];
   },
 ): DaemonView {
   const {life, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
@@ -78,6 +79,7 @@ export function daemonView(
       ...patchAlarms(shell.patch ?? null),
     ],
     ...(shell.patch && {patch: shell.patch}),
+    ...(shell.knownConnections && {knownConnections: shell.knownConnections}),
     differences,
     faultCount,
   };

@@ -19,6 +19,7 @@ import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
 import type {Copies} from '../sync/copies.ts';
 import type {Tasks} from '../tasks/tasks.ts';
+import type {Wake} from '../wake/wake.ts';
 
 /** What the request handlers need from other parts of the daemon. */
 export interface RequestPorts {
@@ -49,6 +50,7 @@ export interface RequestPorts {
    */
   peer(node: NodeName): PeerClient | null;
   readonly tasks: Tasks;
+  readonly wake: Pick<Wake, 'serve'>;
   readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;
   patch(): {answer(request: PatchRequest, origin: Origin): Promise<Omit<End, 'kind'>>};

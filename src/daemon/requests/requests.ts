@@ -42,6 +42,7 @@ const peerOnly: readonly Request['op'][] = [
   'log-part',
   'ready-checks',
   'storage-ids',
+  'connections',
   'outdate-copy',
   'files-state',
   'files-history',
@@ -154,13 +155,14 @@ export class Requests {
         done('', {v: protocolVersion, ...this.#ports.identity()});
         return;
       case 'view':
-        done('', this.#viewFor(request));
-        return;
+        return done('', this.#viewFor(request));
       case 'ready-checks':
         return done('', this.checks.own(request.services));
       case 'processes':
       case 'storage-ids':
         return this.#ofService(request).then((found) => done('', found));
+      case 'connections':
+        return this.#ports.wake.serve(origin.peer!, exchange);
       case 'events':
         return this.#ports.events.answer(request, exchange);
       case 'run-task':
@@ -200,8 +202,7 @@ export class Requests {
         return;
       case 'alert-notes':
         if (origin.peer === null) this.#alertNotes = request.notes ?? this.#alertNotes;
-        done('', this.#alertNotes);
-        return;
+        return done('', this.#alertNotes);
       case 'reload':
         return this.#reload(exchange, origin.actor);
       case 'plan':

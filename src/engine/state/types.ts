@@ -245,6 +245,7 @@ export interface RecordEntry {
     | 'peer'
     | 'link'
     | 'stall'
+    | 'clients'
     | 'config'
     | 'daemon'
     | 'alarm';

@@ -12,6 +12,7 @@ import {openArp, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
 import {openIcmp6} from './icmp6-socket.ts';
 import {openSender} from './link-sender.ts';
+import {connections} from './connections.ts';
 import {icmpDialect} from './sockets.ts';
 
 export const network: Network = {
@@ -64,6 +65,7 @@ export const network: Network = {
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
   },
+  connections,
   packets: {openArp, openIpv4Tap, openSender},
   openIcmp: () => openIcmp(icmpDialect),
   openIcmp6,

@@ -2,6 +2,7 @@
 
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import type {Interface, InterfaceAddress, KnownPlacement, Placement} from './interfaces.ts';
+import type {Connections} from './connections.ts';
 import type {Holds} from './holds.ts';
 import type {IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
 
@@ -31,6 +32,8 @@ export interface Network {
   } | null;
   /** Null if ha can not send and watch the packets of one interface here. */
   readonly packets: Packets | null;
+  /** Null if ha can not list TCP connections here, so that no client is woken. */
+  readonly connections: Connections | null;
   /** Null without koffi, or a message if the system refuses the socket. */
   openIcmp(): Promise<IcmpSocket | string | null>;
   /** The same for IPv6. Also null where only ping(8) is used for it. */

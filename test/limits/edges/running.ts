@@ -26,6 +26,7 @@ import {scriptResource, serviceOf} from '../../drivers/scripts.ts';
 import {clusterConfig, Desk, freeze, node2, web} from '../../engine/rig.ts';
 import {driverOf, makeRig} from '../../failover/io/rig.ts';
 import {inFolder, repeat, type Edge} from '../edge.ts';
+import {collect} from '../../../src/daemon/wake/lists.ts';
 import {alertEdges} from './alerts.ts';
 import {webEdges} from './web.ts';
 import {createRecord, mergeRows} from '../../../src/engine/state/order-record.ts';
@@ -271,6 +272,13 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
     const config = accept({'cluster.conf': twoLinks});
     const faults = readFaults({kill: numbers(count).map((n) => `node1@${n}s`)}, config);
     return faults.ok ? '' : faults.error;
+  },
+  wakeConnections(count) {
+    const service = {name: web, epoch: 1, addresses: ['c0000201'], isLeaving: false};
+    const {take, lists} = collect(new Map(), [service]);
+    for (let n = 0; n < count; n += 1) take(`c0000201${n.toString(16).padStart(16, '0')}`);
+    const {connections, isCut} = lists().get(web)!;
+    return isCut ? `only ${connections.size} are listed` : '';
   },
   ...webEdges,
   ...alertEdges,

@@ -1,0 +1,158 @@
+/**
+ * Wakes the clients of a service that has come to this node. A client that waits for an answer of
+ * the former node would otherwise wait until its keepalive. So the nodes tell each other the
+ * connections of their services. No start or stop waits for any of this.
+ */
+
+import type {Exchange} from '../../control/io/session.ts';
+import {apart} from '../../drivers/host/faults.ts';
+import type {Effect} from '../../engine/index.ts';
+import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {plural} from '../../kernel/plural.ts';
+import type {Sent} from '../../os/parts/connections.ts';
+import {SharedTurn} from '../process/shared-turn.ts';
+import {createReaders, createSources} from './exchange.ts';
+import {learn, type Learned, type LearnedList} from './lists.ts';
+import {createLister} from './own-lists.ts';
+import type {WakePorts} from './ports.ts';
+import {createRounds} from './rounds.ts';
+
+export interface Wake {
+  /** Call it for each configuration, the first one included. */
+  apply(): void;
+  /** Follows the decisions of the engine. */
+  heed(effects: readonly Effect[]): void;
+  /** There is a new connection to that node. */
+  reached(node: NodeName): void;
+  /** That node wants our lists. */
+  serve(node: NodeName, exchange: Exchange): void;
+  /** For each service, how many connections the other nodes have told. */
+  counts(): Readonly<Record<string, number>>;
+  /** Sends the last lists. */
+  close(): Promise<void>;
+}
+
+/** The pause between two lists, ms. It grows so that they take at most a twentieth of the time. */
+const pauseMs = {least: 1_000, most: 5_000, factor: 20};
+const closeMsMax = 250;
+const following = 'following the connections of the clients';
+
+export function createWake(ports: WakePorts): Wake {
+  const lister = createLister(ports);
+  const mayRead = (node: NodeName, name: ServiceName): boolean =>
+    ports.services().get(name)?.includes(node) === true;
+  const readers = createReaders(lister.lists, mayRead);
+  let [isTicking, isClosed] = [false, false];
+  const {learned, review} = createHeir(ports, () => isClosed);
+  const sources = createSources(ports.node, ports.peer, (node, change) => {
+    if (!learned.has(node)) learned.set(node, new Map());
+    if (mayRead(node, change.service)) learn(learned.get(node)!, change);
+    if (change.isLast) review(change.service);
+  });
+  const looks = new SharedTurn(async () => {
+    if (readers.count() > 0) await lister.look();
+    apart(following, readers.tell);
+    await lister.tidy();
+  });
+
+  function follow(): void {
+    const nodes = new Set(isClosed ? [] : [...ports.services().values()].flat());
+    sources.follow([...nodes].filter((node) => node !== ports.node));
+    for (const lists of learned.values()) for (const name of lists.keys()) review(name);
+  }
+
+  async function tick(): Promise<void> {
+    const sinceMs = ports.nowMs();
+    isTicking = !isClosed && ports.services().size > 0;
+    apart(following, follow);
+    await looks.take('').finally(() => {
+      if (!isTicking) return;
+      const restMs = Math.min(pauseMs.factor * (ports.nowMs() - sinceMs), pauseMs.most);
+      apart(following, () => ports.sleep(Math.max(restMs, pauseMs.least)).then(tick));
+    });
+  }
+
+  return {
+    apply: () => apart(following, () => isTicking || tick()),
+    heed(effects) {
+      for (const effect of effects) {
+        if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
+        const {service} = effect.entry;
+        if (service === null || !ports.services().has(service)) continue;
+        review(service);
+        const isListed = lister.lists().has(service) || ports.here(service).phase === 'leaving';
+        if (isListed) apart(following, () => looks.take(''));
+      }
+    },
+    reached(node) {
+      sources.drop(node);
+      follow();
+    },
+    serve: readers.add,
+    counts: () => countsOf(learned),
+    async close() {
+      isClosed = true;
+      if (readers.count() === 0 || lister.lists().size === 0) return;
+      await Promise.race([looks.take('').then(readers.tell), ports.sleep(closeMsMax)]);
+    },
+  };
+}
+
+/** What the other nodes have told, and what becomes of it. */
+function createHeir(ports: WakePorts, isClosed: () => boolean) {
+  const learned = new Map<NodeName, Learned>();
+  const sendRounds = createRounds(ports);
+
+  async function wake(name: ServiceName, from: NodeName, list: LearnedList): Promise<void> {
+    const {epoch} = ports.here(name);
+    const isWanted = (): boolean => {
+      const now = ports.here(name);
+      return !isClosed() && now.phase === 'up' && now.epoch === epoch;
+    };
+    const report = (sent: Sent): void => {
+      if (isClosed() || (sent.count === 0 && sent.fault === null)) return;
+      ports.record({service: name, ...wordsOf(sent, from, list.isCut)});
+    };
+    const seats = await ports.seatsOf(name);
+    await sendRounds({seats, connections: list.connections, isWanted, report});
+  }
+
+  /**
+   * The connections of a node that has lost the service are dead. The node that has it now wakes
+   * their clients, and the others forget them. That also holds after a split has healed.
+   */
+  function review(name: ServiceName): void {
+    for (const [node, lists] of learned) {
+      const list = lists.get(name);
+      if (list === undefined) continue;
+      if (!ports.services().has(name)) lists.delete(name);
+      else if (ports.holds(node, name)) continue;
+      else if (ports.here(name).phase === 'up') {
+        lists.delete(name);
+        apart('waking the clients', () => wake(name, node, list));
+      } else if (ports.runsElsewhere(name)) lists.delete(name);
+    }
+  }
+
+  return {learned, review};
+}
+
+function wordsOf({count, fault}: Sent, from: NodeName, isCut: boolean) {
+  const detail = [
+    `sent a wake-up call for ${plural(count, 'connection')} that ${from} had`,
+    ...(isCut ? ['there were more than the limit'] : []),
+    ...(fault === null ? [] : [`it failed for others: ${fault}`]),
+  ].join('; ');
+  const reason = fault === null && !isCut ? 'clients-woken' : 'clients-not-woken';
+  return {cause: {reason, detail}, data: {from, connections: count}} as const;
+}
+
+function countsOf(learned: ReadonlyMap<NodeName, Learned>): Record<string, number> {
+  const counts = new Map<string, number>();
+  for (const lists of learned.values()) {
+    for (const [name, {connections}] of lists) {
+      counts.set(name, (counts.get(name) ?? 0) + connections.size);
+    }
+  }
+  return Object.fromEntries(counts);
+}
