@@ -52,6 +52,7 @@ const operations = [
   'processes',
   'storage-ids',
   'connections',
+  'hardware',
   'still-asked',
   'forget',
   'hello',
@@ -97,6 +98,7 @@ function readRequest(fields: FieldReader): Request {
     case 'reload':
     case 'ssh-keys':
     case 'connections':
+    case 'hardware':
     case 'hello':
       return {...base, op};
     case 'plan':

@@ -77,6 +77,8 @@ export type Request =
   | (RequestBase & {readonly op: 'storage-ids'; readonly service: ServiceName})
   /** Returns the clients' connections and then their changes, as events. Only between daemons. */
   | (RequestBase & {readonly op: 'connections'})
+  /** Returns the hardware addresses of the node that answers. Only between daemons. */
+  | (RequestBase & {readonly op: 'hardware'})
   /** Reports what a command would do, without doing it. */
   | (RequestBase & {
       readonly op: 'plan';

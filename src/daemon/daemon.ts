@@ -307,6 +307,7 @@ export class Daemon {
       service: (name) => this.#services.known.get(name),
       useConfig: (digest) => this.#files.use(digest),
       adopt: (effect) => this.#services.adopt(effect),
+      expectStart: this.#services.expectStart,
       tryTransfers: (asked) =>
         void tryTransfers(this.#copies.data(), asked, (input) => this.#loop.give(input)),
       give: (input) => this.#loop.give(input),

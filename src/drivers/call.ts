@@ -67,6 +67,8 @@ export interface DriverHost {
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */
   readonly announcer?: Announcer;
+  /** Asks another node for its hardware addresses. Null if it does not answer. */
+  readonly hardwareOn?: (node: NodeName) => Promise<readonly string[] | null>;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

@@ -23,6 +23,6 @@ export function withTags(driver: Driver, {tags}: ResourceConfig): Driver {
   const act = async (): Promise<StepOutcome> => leftAlone;
   const grip = async () => emptyGrip;
   const ready = async () => unmeasured('it is not started, because of the tag noaction');
-  const acts = {grip, ready, start: act, stop: act};
+  const acts = {grip, ready, expect: () => undefined, start: act, stop: act};
   return {...asked, describe: () => [], foresee: async () => [], ...acts};
 }

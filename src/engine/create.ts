@@ -77,6 +77,7 @@ export function buildEngine(options: EngineOptions): Engine {
     ...nothingSaid,
     serviceDueMs: nowMs,
     peerDueMs: nowMs,
+    expectDueMs: nowMs,
     intents: [],
     internal: [],
     dirty: [],

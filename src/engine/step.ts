@@ -37,6 +37,7 @@ import {letGo, onReload} from './reload.ts';
 import {yieldAdopted} from './service/removed.ts';
 import {followFolders} from './service/renamed.ts';
 import {onReadyResult} from './readiness/ask.ts';
+import {expectDueMs, tendExpectation} from './readiness/expect.ts';
 import {tendProofs} from './readiness/proofs.ts';
 import {onTransfers} from './commands/prepare-move.ts';
 import {onPeerChecks, tendReadiness} from './readiness/tell.ts';
@@ -176,6 +177,9 @@ function act(engine: Engine): void {
     outliveLater(engine);
     tendReach(engine);
     tendProofs(engine);
+  }
+  if (beat || nowMs >= engine.expectDueMs) {
+    for (const service of engine.services) tendExpectation(engine, service);
   }
   endGraceEarly(engine);
   noteTold(engine);
@@ -349,7 +353,8 @@ function nextDue(engine: Engine): number {
   dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), arbiterDueMs(engine));
   if (engine.wanted) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;
-  dueMs = Math.min(dueMs, engine.peerDueMs);
+  engine.expectDueMs = expectDueMs(engine);
+  dueMs = Math.min(dueMs, engine.peerDueMs, engine.expectDueMs);
   for (const medium of engine.media) {
     if (medium.kind === 'disk') dueMs = Math.min(dueMs, medium.nextWriteMs);
   }

@@ -18,6 +18,8 @@ export interface Grounds {
    * service is stopped. `proof` says how certain it is that they do not run the service.
    */
   readonly gone?: readonly NodeName[];
+  /** For a start: those of `gone` that have reported their shutdown themselves. */
+  readonly left?: readonly NodeName[];
   /** For a start: true if an operator has accepted a loss of data with `--force`. */
   readonly forced?: boolean;
   /** For a start: true if a living node may have data that the local copy lacks. */
@@ -44,9 +46,11 @@ export interface Grounds {
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
   const {proof, gone = [], forced, behind, alone, standby, onlyNew, stale, stillRuns} = grounds;
+  const {left = []} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
+    ...(left.length === 0 ? {} : {left}),
     ...(forced === true ? {forced} : {}),
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),

@@ -8,7 +8,7 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../kernel/words.ts';
 import type {Grip} from '../kernel/grip.ts';
 import type {Hint} from '../kernel/hint.ts';
-import type {ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
 import type {Grounds} from './grounds.ts';
 import type {OutcomeCode} from './outcome-codes.ts';
 import type {Readiness} from '../kernel/readiness.ts';
@@ -279,6 +279,14 @@ export interface ReadyContext extends DriverContext {
   readonly isForMove?: true;
 }
 
+/** A start on this node is likely. It may never come. */
+export interface Expectation {
+  /** For how long this holds unless it is repeated, ms. */
+  readonly forMs: number;
+  /** The living node that has the service, and is about to hand it over. */
+  readonly holder?: NodeName;
+}
+
 /**
  * A request to run the configured commands of a service before (`pre`) or after (`post`) its start
  * or stop.
@@ -322,6 +330,8 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    * that the start itself is faster. Must not change anything.
    */
   prepare?(resource: Config): void;
+  /** Lets the driver find out now what its start would wait for. Must not change anything. */
+  expect?(resource: Config, expectation: Expectation): void;
   probe(resource: Config, context: DriverContext): Promise<ProbeOutcome>;
   /**
    * Called for an event of the operating system (`hint`), such as a lost connection. Returns true

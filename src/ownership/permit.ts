@@ -91,7 +91,9 @@ function takeOver({engine, service, over}: Petition): void {
  * proof.
  */
 function groundsFor(over: readonly Over[]): Grounds {
-  return {proof: weakest(over)?.proof ?? 'P4', gone: over.map(({peer}) => peer.name)};
+  const gone = over.map(({peer}) => peer.name);
+  const left = over.filter(({peer}) => peer.left).map(({peer}) => peer.name);
+  return {proof: weakest(over)?.proof ?? 'P4', gone, left};
 }
 
 /**

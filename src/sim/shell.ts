@@ -76,6 +76,8 @@ export class SimShell {
         if (service !== undefined) this.runner.probe(service);
         return;
       }
+      case 'expect-start':
+        return; // The network of the clients is not simulated.
       case 'check-ready':
         return this.#checkReady(effect);
       case 'try-transfers':
@@ -204,6 +206,7 @@ export class SimShell {
       case 'look-power':
       case 'ask-arbiter':
       case 'probe':
+      case 'expect-start':
       case 'check-ready':
       case 'try-transfers':
       case 'drain':

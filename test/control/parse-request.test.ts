@@ -61,6 +61,7 @@ describe('a request', () => {
     ['copy-ready', {...base, op: 'copy-ready', service: 'web', rid: 'sync#1'}],
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
+    ['hardware', {...base, op: 'hardware'}],
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['connections', {...base, op: 'connections'}],

@@ -25,6 +25,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'processes',
   'storage-ids',
   'connections',
+  'hardware',
   'copy-lags',
   'config-sums',
   'config-files',

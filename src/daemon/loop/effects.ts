@@ -58,6 +58,7 @@ export interface EffectPorts {
    */
   service(name: ServiceName): ServiceConfig | undefined;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
+  expectStart(effect: Extract<Effect, {readonly type: 'expect-start'}>): void;
   tryTransfers(effect: Extract<Effect, {readonly type: 'try-transfers'}>): void;
   useConfig(digest: string): void;
   give(input: Input): void;
@@ -107,6 +108,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return probe(effect, ports);
     case 'check-ready':
       return checkReady(effect, ports);
+    case 'expect-start':
+      return ports.expectStart(effect);
     case 'try-transfers':
       return ports.tryTransfers(effect);
     case 'run-plan':
@@ -194,6 +197,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'look-power':
     case 'ask-arbiter':
     case 'probe':
+    case 'expect-start':
     case 'check-ready':
     case 'try-transfers':
     case 'drain':
@@ -269,6 +273,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'write-slot':
     case 'adopt':
     case 'learn-address':
+    case 'expect-start':
     case 'feed-watchdog':
     case 'guard':
     case 'ask-arbiter':

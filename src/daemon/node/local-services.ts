@@ -5,12 +5,13 @@
 
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import {arrayIn} from '../../config/array.ts';
-import type {ClusterConfig} from '../../config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
+import {expectedMs} from '../../engine/readiness/expect.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
-import type {ActionPlan} from '../../failover/types.ts';
+import type {ActionPlan, Expectation} from '../../failover/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
@@ -23,6 +24,7 @@ import type {Prepared} from '../start/prepare.ts';
 import {wakeOf, type WakeSetup} from '../wake/create.ts';
 import type {Wake} from '../wake/wake.ts';
 import {Announcements} from './announcements.ts';
+import {askHardware} from './hardware-of-peers.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
@@ -54,6 +56,7 @@ export interface LocalServices {
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
+  readonly expectStart: (effect: Extract<Effect, {readonly type: 'expect-start'}>) => void;
   /**
    * Probes the first resource of a start plan early, while the decision to start is still being
    * written to disk. The probe and the write overlap, which makes the start faster.
@@ -83,10 +86,12 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     folders: () => copies().data(),
     lastRun: (service) => copies().lastRun(service),
     storageOn: (other, service) => askStorage(ports.peer(other), service, node),
+    hardwareOn: (other) => askHardware(ports.peer(other), node),
     relabelled: () => {
       labels = null;
     },
   });
+  expectAtFirst(registry, config(), node);
   const leftovers = leftoversOf(prepared, {
     give,
     log: (line) => log.warn({reason: 'left-running'}, line),
@@ -117,6 +122,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     labels: () =>
       (labels ??= resourceLabels(config(), (one) => registry.driverFor(one).label(one))),
     adopt: (effect) => apart('adopting processes', () => passOn(effect, {registry, known})),
+    expectStart: (effect) => expect(registry, known.get(effect.service), effect),
     lookAhead(plan) {
       const service = known.get(plan.service);
       if (service === undefined) return;
@@ -148,6 +154,24 @@ function runnerOf(
     onLog: (line) => news.line(known.renamed(line)),
   });
   return createRunner(ports);
+}
+
+/** The engine will expect these starts too, but the daemon takes a while to make it. */
+function expectAtFirst(registry: DriverRegistry, config: ClusterConfig, node: NodeName): void {
+  for (const service of config.services) {
+    if (service.orchestrate === 'no' || !service.nodes.includes(node)) continue;
+    apart('expecting a start', () => expect(registry, service, {forMs: expectedMs(config)}));
+  }
+}
+
+function expect(
+  {driverFor}: DriverRegistry,
+  service: ServiceConfig | undefined,
+  expectation: Expectation,
+): void {
+  for (const one of service?.resources ?? []) {
+    if (!one.disabled) driverFor(one).expect?.(one, expectation);
+  }
 }
 
 async function passOn(

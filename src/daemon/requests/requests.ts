@@ -19,6 +19,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {Hint} from '../../kernel/hint.ts';
 import type {NodeName, ServiceName} from '../../kernel/ids.ts';
 import type {ServiceState} from '../../kernel/words.ts';
+import {ownHardware} from '../node/hardware-of-peers.ts';
 import {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../control/view-parts.ts';
 import {answerPlan} from './plan-answer.ts';
@@ -43,6 +44,7 @@ const peerOnly: readonly Request['op'][] = [
   'ready-checks',
   'storage-ids',
   'connections',
+  'hardware',
   'outdate-copy',
   'files-state',
   'files-history',
@@ -152,8 +154,7 @@ export class Requests {
       case 'still-asked':
       case 'forget': // The session of the client has already handled `forget`.
       case 'hello':
-        done('', {v: protocolVersion, ...this.#ports.identity()});
-        return;
+        return done('', {v: protocolVersion, ...this.#ports.identity()});
       case 'view':
         return done('', this.#viewFor(request));
       case 'ready-checks':
@@ -163,6 +164,8 @@ export class Requests {
         return this.#ofService(request).then((found) => done('', found));
       case 'connections':
         return this.#ports.wake.serve(origin.peer!, exchange);
+      case 'hardware':
+        return ownHardware().then((found) => done('', found));
       case 'events':
         return this.#ports.events.answer(request, exchange);
       case 'run-task':
@@ -171,8 +174,7 @@ export class Requests {
         // Only peers get here (see `peerOnly`). If a local client could send `task-ran`, it could
         // make the scheduler skip a task.
         this.#ports.tasks.note(`${request.service}/${request.rid}`, request.run);
-        done('', null);
-        return;
+        return done('', null);
       case 'sync':
         leaveSoon(exchange, request, `sync ${request.verb} ${request.service}`);
         return this.#ports.copies.serve(request, this.#lookingAfter(request, exchange), origin);

@@ -44,7 +44,7 @@ export type Conflict = string | null;
  * a reply, and meanwhile polls the socket every `lookMs`.
  */
 export const probeCount = 3;
-const probeGapMs = 200;
+export const probeGapMs = 200;
 const lookMs = 20;
 const pingSeconds = 1;
 /**

@@ -5,16 +5,25 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';
-import type {Driver, DriverContext, ReadyContext, ProbeOutcome} from '../../failover/types.ts';
+import type {
+  Driver,
+  DriverContext,
+  Expectation,
+  ReadyContext,
+  ProbeOutcome,
+} from '../../failover/types.ts';
 import {noGrip, type Grip} from '../../kernel/grip.ts';
+import {nodeName} from '../../kernel/ids.ts';
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import {withRest, type DriverHost} from '../call.ts';
 import {refused, timed, type Untimed} from '../outcome.ts';
+import {recentReads} from '../shared-read.ts';
 import {answer} from '../verdict.ts';
 import {Announcer} from './announce.ts';
 import {addAddress, removeHeld} from './change.ts';
 import {announcementOf, commandsFor, describe} from './describe.ts';
 import {actInside, probeInside} from './inside.ts';
+import {Lookout} from './lookout.ts';
 import {probeAddress} from './probe.ts';
 import {firstIp, Searches} from './searches.ts';
 import {
@@ -35,6 +44,8 @@ import {interfaceReady, plainlyReady} from './ready.ts';
 
 /** Pause between two checks of a tentative IPv6 address, ms. */
 const tentativeLookMs = 50;
+/** The time limit for resolving a name before its start, ms. */
+const earlyNameMs = 2_000;
 const ofServicesMax = 16_384;
 
 export function createIpDriver(host: DriverHost): Driver<IpResource> {
@@ -46,6 +57,7 @@ export function createIpDriver(host: DriverHost): Driver<IpResource> {
     foresee: (...asked) => driver.foresee(...asked),
     probe: (resource, context) => driver.probe(resource, context),
     heed: concernsAddress,
+    expect: (resource, expectation) => driver.expect(resource, expectation),
     ready: (resource, context) => driver.ready(resource, context),
     grip: (resource, context) => driver.grip(resource, context),
     start: (resource, context) => timed(() => driver.start(resource, context)),
@@ -63,7 +75,8 @@ class IpDriver {
   readonly #host: DriverHost;
   readonly #names: Names;
   readonly #announcer: Announcer;
-  readonly #searches = new Searches((...asked) => this.#addressOf(...asked));
+  readonly #lookout: Lookout;
+  readonly #searches: Searches;
   /** The addresses that were probed. They come and go, so no other may rely on their routes. */
   readonly #ofServices = new Set<string>();
 
@@ -72,6 +85,16 @@ class IpDriver {
     this.#announcer = host.announcer ?? new Announcer();
     const state = host.environment?.['HA_STATE'];
     this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
+    const patience = {deadlineMs: earlyNameMs, signal: new AbortController().signal};
+    this.#lookout = new Lookout({
+      addressOf: async ({address, name}) => address ?? this.#names.recall(name, patience),
+      hardwareOf: recentReads(async (node) => host.hardwareOn?.(nodeName(node)) ?? null),
+    });
+    this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#lookout);
+  }
+
+  expect(resource: IpResource, expectation: Expectation): void {
+    if (!resource.encap) this.#lookout.expect(resource, expectation);
   }
 
   async probe(resource: IpResource, context: DriverContext): Promise<ProbeOutcome> {
@@ -124,15 +147,21 @@ class IpDriver {
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
+    const isAlone = await this.#lookout.isFree(resource, address, {...context, waits: false});
     const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
-    const added = await addAddress(order, on, {address, prefix, device, label, isCovered});
+    const added = await addAddress(order, on, {address, prefix, device, label, isCovered, isAlone});
     if (added.kind !== 'done') return added;
     return this.#settle(resource, {address, on, prefix}, withRest(context, sinceMs));
   }
 
-  /** Nothing is sent to the network while another node may have the addresses. */
+  /** While another node may have the addresses, only a planned move asks the network. */
   async ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
     const asking = {host: this.#host, resource, context};
+    const stranger = context.isForMove ? await this.#lookout.stranger(resource, context) : null;
+    if (stranger !== null) {
+      const where = `${stranger} answered on ${resource.device}`;
+      return notReady(`${resource.name} is also up on another host: ${where}`);
+    }
     const plain = context.isElsewhere ? await plainlyReady(asking) : null;
     return (
       plain ??

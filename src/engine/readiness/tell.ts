@@ -9,6 +9,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
 import {askResources} from './ask.ts';
 import {startChecks} from './checks.ts';
+import {tendExpectation} from './expect.ts';
 import {lacksProof} from './proofs.ts';
 
 /** True if the service runs on this node, or is being started or stopped here. */
@@ -29,6 +30,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
 
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
+  tendExpectation(engine, service);
   askResources(engine, service);
   const isAsked = !isActiveHere(service) && config.nodes.length > 1;
   const checks = isAsked ? startChecks(engine, service) : [];

@@ -64,9 +64,8 @@ export function toHost(engine: Engine, effects: readonly Effect[]): readonly Eff
 
 function effectWithNames(effect: Effect, names: Names): Effect {
   const {type} = effect;
-  if (type === 'probe' || type === 'check-ready' || type === 'abort-plan') {
-    return named(effect, names);
-  }
+  if (type === 'probe' || type === 'abort-plan') return named(effect, names);
+  if (type === 'check-ready' || type === 'expect-start') return named(effect, names);
   if (type === 'run-plan') return {...effect, plan: named(effect.plan, names)};
   if (type === 'adopt') {
     return {...effect, from: named(effect.from, names), to: named(effect.to, names)};

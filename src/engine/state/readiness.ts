@@ -25,6 +25,8 @@ export interface ReadyRuntime {
   asks: boolean;
   /** Null unless a planned move waits, and the service has scheduled copies. */
   transfers: Transfers | null;
+  /** Null unless the resources were told to expect a start. */
+  expected: {readonly holder?: NodeName; readonly againMs: number} | null;
   /** What our heartbeats say. */
   told: ReadyClaim;
   /** What each other node said last. A node that does not check has no entry. */
@@ -72,6 +74,7 @@ export function createReady(): ReadyRuntime {
     wantedMs: null,
     asks: false,
     transfers: null,
+    expected: null,
     told: readyClaimOf(1),
     heard: new Map(),
   };

@@ -154,6 +154,8 @@ export interface Engine {
   serviceDueMs: number;
   /** The earliest time at which a timeout changes the state of another node. */
   peerDueMs: number;
+  /** When the heartbeat of another node will be overdue (readiness/expect.ts). */
+  expectDueMs: number;
   readonly intents: ServiceIntent[];
   /** Events that this turn itself has caused. They are handled before the turn ends. */
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];

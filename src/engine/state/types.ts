@@ -8,6 +8,7 @@ import type {WatchdogReport} from '../../arbitration/watchdog.ts';
 import type {ClusterConfig, WatchdogConfig} from '../../config/types.ts';
 import type {
   ActionPlan,
+  Expectation,
   FenceReport,
   PlanId,
   PlanOutcome,
@@ -315,6 +316,8 @@ export type Effect =
       readonly service: ServiceName;
       readonly nodes: readonly NodeName[];
     }
+  /** Tells the resources that a start is likely. There is no result. */
+  | ({readonly type: 'expect-start'; readonly service: ServiceName} & Expectation)
   /** Asks the resources whether they could start. The result is the input `ready-result`. */
   | {
       readonly type: 'check-ready';

@@ -1,6 +1,6 @@
 /**
- * Linux sockets for packets on one interface: for ARP (packet(7)), and for watching IPv4 packets.
- * Their functions never wait.
+ * Linux sockets for packets on one interface: for ARP (packet(7)), for ICMPv6 (raw(7)), and for
+ * watching IPv4 packets. Their functions never wait.
  */
 
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
@@ -8,12 +8,20 @@ import {closeOnExec, dontWait} from './sockets.ts';
 import type {LinkSocket} from '../parts/sockets.ts';
 
 const afPacket = 17;
+const afInet6 = 10;
 const sockDgram = 2;
+const sockRaw = 3;
+const protocolIcmpv6 = 58;
 const ethernetArp = 0x0806;
 /** ETH_P_ALL: includes the packets that this host sends. */
 const allProtocols = 3;
 const solPacket = 263;
 const packetAddMembership = 1;
+const ipprotoIpv6 = 41;
+const multicastHops = 18;
+const multicastInterface = 17;
+/** All nodes of the link: ff02::1. */
+const allNodes = [0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
 const packetBytesMax = 256;
 const ethernetBroadcast = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 
@@ -65,6 +73,32 @@ export async function openIpv4Tap(
   const fault = `the packet socket could not be set up (errno ${calls.errno()})`;
   calls.close(fd);
   return fault;
+}
+
+/**
+ * Sends ICMPv6 packets from `source`, which must be an address of this node, to all hosts on the
+ * interface.
+ */
+export async function openIcmpv6(
+  interfaceIndex: number,
+  source: readonly number[],
+): Promise<LinkSocket | string | null> {
+  const calls = await loadSocketCalls();
+  if (calls === null) return null;
+  const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
+  if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
+  // Set the hop limit to 255, as neighbour discovery requires. Each router lowers the hop limit, so
+  // receivers treat an advertisement with a lower value as coming from another network, and drop it
+  // (RFC 4861, 7.1.2).
+  calls.setsockopt(fd, ipprotoIpv6, multicastHops, int32(255), 4);
+  calls.setsockopt(fd, ipprotoIpv6, multicastInterface, int32(interfaceIndex), 4);
+  const own = ipv6Address(source, interfaceIndex);
+  if (calls.bind(fd, own, own.length) !== 0) {
+    const fault = `the raw socket could not be bound (errno ${calls.errno()})`;
+    calls.close(fd);
+    return fault;
+  }
+  return socketOn(calls, fd, ipv6Address(allNodes, interfaceIndex));
 }
 
 function socketOn(calls: SocketCalls, fd: number, to: Buffer): LinkSocket {
@@ -131,5 +165,20 @@ function ipv4Filter(protocol: number): Buffer {
     bytes.set([ifTrue, ifFalse], index * 8 + 2);
     bytes.writeUInt32LE(value, index * 8 + 4);
   }
+  return bytes;
+}
+
+/** Creates a struct sockaddr_in6. */
+function ipv6Address(address: readonly number[], scope: number): Buffer {
+  const bytes = Buffer.alloc(28);
+  bytes.writeUInt16LE(afInet6, 0);
+  bytes.set(address, 8);
+  bytes.writeUInt32LE(scope, 24);
+  return bytes;
+}
+
+function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32LE(value);
   return bytes;
 }

@@ -8,7 +8,7 @@ import {parseIpJson} from './parse-ip-json.ts';
 import {Uplink} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
-import {openArp, openIpv4Tap} from './link-socket.ts';
+import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
 import {openIcmp6} from './icmp6-socket.ts';
 import {openSender} from './link-sender.ts';
@@ -66,7 +66,7 @@ export const network: Network = {
     boundUdpPorts,
   },
   connections,
-  packets: {openArp, openIpv4Tap, openSender},
+  packets: {openArp, openIcmpv6, openIpv4Tap, openSender},
   openIcmp: () => openIcmp(icmpDialect),
   openIcmp6,
   openAddresses: openAddressNetlink,

@@ -66,6 +66,11 @@ export interface Packets {
     interfaceIndex: number,
     everybody?: readonly number[],
   ): Promise<LinkSocket | string | null>;
+  /** Asks all hosts of a link from the address `source`, and receives what they send to it. */
+  openIcmpv6(
+    interfaceIndex: number,
+    source: readonly number[],
+  ): Promise<LinkSocket | string | null>;
   openIpv4Tap(
     device: string,
     wanted: {readonly protocol: number; readonly group: readonly number[]},

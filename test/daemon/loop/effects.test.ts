@@ -68,6 +68,7 @@ beforeEach(() => {
       release: () => void done.push('release'),
     },
     adopt: () => undefined,
+    expectStart: () => undefined,
     tryTransfers: () => undefined,
     useConfig: () => undefined,
     guard: {order: () => undefined},

@@ -19,7 +19,9 @@ const network = `set -e; mount -t tmpfs tmpfs /run
     ip -n cable link set e0 netns $host; ip -n $host link set e0 up; last=3
   done
   ip addr add 10.9.0.1/16 dev d0; ip addr add fd09::1/64 dev d0 nodad
-  until ip -o link show d0 | grep -q 'state UP'; do sleep 0.05; done`;
+  for show in 'link show d0' '-n owner link show e0' '-n stranger link show e0'; do
+    until ip $show | grep -q 'state UP'; do sleep 0.05; done
+  done`;
 
 const beginning = `
   import {execSync} from 'node:child_process';

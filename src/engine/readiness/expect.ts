@@ -1,0 +1,82 @@
+/**
+ * Tells the addresses of a service that a start here is likely, so that their search for other
+ * hosts runs during a wait that is due anyway. This permits nothing and delays nothing.
+ */
+
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {Expectation} from '../../failover/types.ts';
+import {handedBy} from '../../ownership/title.ts';
+import {claimsToRun} from '../state/claims.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+
+/** The search begins so long before the dead time ends. It takes 600 ms. */
+const leadMs = 700;
+/** But it only begins when a heartbeat is missing: after so many beats. */
+const lateBeats = 1.2;
+/** A start that has not come so long after the dead time or the daemon's start is not expected. */
+const patienceMs = 60_000;
+
+/** An expectation is repeated at each beat, and outlasts one that is late. */
+export function expectedMs({timing}: ClusterConfig): number {
+  return 2 * timing.beatMs + leadMs;
+}
+
+export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
+  const {ready, config} = service;
+  const found = hasAddress(config) ? expectationOf(engine, service) : null;
+  const last = ready.expected;
+  const isTold = last !== null && last.holder === found?.holder && engine.nowMs < last.againMs;
+  if (found === null) ready.expected = null;
+  if (found === null || isTold) return;
+  ready.expected = {...found, againMs: engine.nowMs + engine.config.timing.beatMs / 2};
+  const forMs = expectedMs(engine.config);
+  engine.out.push({type: 'expect-start', service: config.name, forMs, ...found});
+}
+
+/** When the heartbeat of a node will next be overdue. Infinity if no service cares. */
+export function expectDueMs(engine: Engine): number {
+  if (!hasAddresses(engine.config)) return Infinity;
+  let dueMs = Infinity;
+  for (const peer of engine.peers.values()) {
+    const atMs = overdueMs(engine, peer);
+    if (atMs > engine.nowMs) dueMs = Math.min(dueMs, atMs);
+  }
+  return dueMs;
+}
+
+function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectation, 'forMs'> | null {
+  const {state, ready, config} = service;
+  const {nowMs, startedMs} = engine;
+  // Other resources may start before the address.
+  if (state === 'STARTING') return ready.expected === null ? null : {};
+  if (state !== 'UNKNOWN' && state !== 'STOPPED' && state !== 'START_READY') return null;
+  const runner = [...engine.peers.values()].find((peer) => claimsToRun(service, peer));
+  const asks = runner !== undefined && ready.heard.get(runner.name)?.claim.asks === true;
+  const holder = asks && isAlive(runner) ? runner : handedBy(engine, service);
+  if (holder !== null) return {holder: holder.name};
+  if (config.orchestrate === 'no') return null;
+  const sinceMs = runner === undefined ? startedMs : overdueMs(engine, runner);
+  return nowMs >= sinceMs && nowMs < sinceMs + patienceMs ? {} : null;
+}
+
+function overdueMs({peerView}: Engine, {name}: PeerRuntime): number {
+  let atMs = -Infinity;
+  for (const track of peerView.tracksOf(name)) {
+    atMs = Math.max(atMs, track.lastMs + track.medium.deadMs - leadMs);
+    atMs = Math.max(atMs, track.freshUntilMs(lateBeats));
+  }
+  return atMs;
+}
+
+function hasAddress({resources}: ServiceConfig): boolean {
+  return resources.some(({type}) => type === 'ip');
+}
+
+const known = new WeakMap<ClusterConfig, boolean>();
+
+function hasAddresses(config: ClusterConfig): boolean {
+  if (!known.has(config)) known.set(config, config.services.some(hasAddress));
+  return known.get(config)!;
+}
