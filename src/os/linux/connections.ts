@@ -3,7 +3,6 @@
  * in a thread of the pool, and the event loop only reads the parts.
  */
 
-import {promisify} from 'node:util';
 import {hexOf, ownAddress, type Connection} from '../../kernel/connection.ts';
 import type {IpAddress} from '../../kernel/ip-address.ts';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
@@ -119,7 +118,11 @@ function inThread<Name extends 'sendto' | 'recv'>(
   values: Parameters<SocketCalls[Name]>,
 ): Promise<number> {
   const call = calls[name] as unknown as {async: (...values: unknown[]) => void};
-  return (promisify(call.async) as (...values: unknown[]) => Promise<number>).apply(call, values);
+  return new Promise((resolve, reject) => {
+    call.async(...values, (error: Error | null, result: number) =>
+      error ? reject(error) : resolve(result),
+    );
+  });
 }
 
 /**
