@@ -121,10 +121,13 @@ function kindOfName(name: string): KindName {
   return serviceOfFile(name) === null ? 'openha' : 'service';
 }
 
-/** Returns the programs that run before or after a service starts, stops or syncs its files. */
-export function serviceTriggers({triggers = [], filesCopy}: ServiceConfig): readonly string[] {
+/** Returns the programs of a service that belong to none of its resources, such as triggers. */
+export function serviceTriggers(service: ServiceConfig): readonly string[] {
+  const {triggers = [], filesCopy, trackChecks = [], on} = service;
+  const commands = [...trackChecks.map(({check}) => check), on?.fault, on?.shutdown];
+  const others = commands.flatMap((one) => (one?.[0]?.startsWith('/') === true ? [one[0]] : []));
   const own = triggerPrograms([...triggers, ...(filesCopy?.triggers ?? [])]).scripts;
-  return [...own, ...(filesCopy?.postsync?.slice(0, 1) ?? [])];
+  return [...own, ...others, ...(filesCopy?.postsync?.slice(0, 1) ?? [])];
 }
 
 /**

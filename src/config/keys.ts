@@ -7,6 +7,7 @@ import {dayMs, hourMs, minuteMs, secondMs} from './spans.ts';
 import {placementPolicies} from './placement.ts';
 import {quorumPolicies} from './quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
+import {roleKeys} from './role-commands.ts';
 import {clusterTrackKeys, trackKeys} from './track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
@@ -131,6 +132,7 @@ export const defaultKeys = {
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,
+  ...roleKeys,
   monitor_action: {type: 'choices', choices: monitorActionWords, fallback: '`switch`'},
   disable: {type: 'boolean', fallback: 'no', scoped: true},
   priority: {type: 'integer', min: 0, max: 1000, fallback: '50'},

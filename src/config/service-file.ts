@@ -40,10 +40,12 @@ import {valuesOn} from './resources/values.ts';
 import {plainPlacement} from './placement.ts';
 import {relationKeys, type RelationKey, type WrittenPlacement} from './relations.ts';
 import {isSameSettings} from './renames.ts';
+import {passiveTrigger, readRoleCommands} from './role-commands.ts';
 import {readSection, type Section} from './section.ts';
 import {readServiceText, type ServiceText} from './service-language.ts';
 import {readRetries} from './start-retries.ts';
 import {sortSections, type KnownSection, type SortedSections} from './service-sections.ts';
+import {readTrackChecks} from './track-checks.ts';
 import {readTrack, type TrackDefaults} from './track.ts';
 import type {ResourceConfig, ServiceConfig} from './types.ts';
 import type {ReadOptions} from './resources/kind.ts';
@@ -129,6 +131,7 @@ export function readServiceFile(
     ...priorityOf(defaults),
     ...serviceTriggers(defaults, options.ownNode),
     ...trackOf(defaults, own, options),
+    ...readTrackChecks(sections.tracks, options.ownNode, context),
   };
   const place = defaults.placeOf('class');
   const {hasData} = sections;
@@ -227,9 +230,10 @@ function reportLeftHalfUp(defaults: Defaults, report: Report): void {
   report('HA_CONF_NOT_USED', defaults.placeOf('rollback'), message, hint);
 }
 
-function serviceTriggers(defaults: Defaults, node: string): Pick<ServiceConfig, 'triggers'> {
-  const triggers = triggersOf(valuesOn('DEFAULT', defaults, node), serviceActions);
-  return triggers.length === 0 ? {} : {triggers};
+function serviceTriggers(defaults: Defaults, node: string): Pick<ServiceConfig, 'triggers' | 'on'> {
+  const written = triggersOf(valuesOn('DEFAULT', defaults, node), serviceActions);
+  const triggers = [...written, ...passiveTrigger(defaults, node)];
+  return {...(triggers.length > 0 && {triggers}), ...readRoleCommands(defaults, node)};
 }
 
 function writtenPlacement(defaults: Defaults): WrittenPlacement {

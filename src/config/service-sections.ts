@@ -30,6 +30,8 @@ export interface SortedSections {
   readonly resources: readonly KnownSection[];
   /** `[subset#FAMILY:NAME]`. */
   readonly subsets: readonly IniSection[];
+  /** `[track#N]`. */
+  readonly tracks: readonly IniSection[];
   /**
    * The section `[sync#i0]`, which says how the service's own files are copied. Null if there is
    * none.
@@ -81,6 +83,7 @@ const plainSections = ['env', 'labels', 'data'];
 export function sortSections(document: IniDocument, report: Report): SortedSections {
   const resources: KnownSection[] = [];
   const subsets: IniSection[] = [];
+  const tracks: IniSection[] = [];
   let hasData = false;
   let hasIdleCopy = false;
   let filesCopy: IniSection | null = null;
@@ -97,7 +100,9 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
     const named = kindOfSection(section, family);
     const kind = named === appKind && onlyChecks(section, document) ? checkOnlyKind : named;
     if (family === 'subset') subsets.push(section);
-    else if (section.name.toLowerCase() === filesRid) filesCopy = section;
+    else if (family === 'track') {
+      if (isResourceName(section, family, report)) tracks.push(section);
+    } else if (section.name.toLowerCase() === filesRid) filesCopy = section;
     else if (kind !== null) {
       if (kind === rsyncKind && copiesNothing(section, document, report)) hasIdleCopy = true;
       else if (isResourceName(section, family, report)) resources.push({section, kind});
@@ -116,7 +121,7 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
   }
   const unsupported = refused.length + (lacksContainer(document, report) ? 1 : 0);
   const {file} = document;
-  return {file, resources, subsets, filesCopy, hasData, hasIdleCopy, unsupported, refused};
+  return {file, resources, subsets, tracks, filesCopy, hasData, hasIdleCopy, unsupported, refused};
 }
 
 /**
@@ -224,7 +229,7 @@ function refuse(section: IniSection, family: string, report: Report): boolean {
     return true;
   }
   const names = section.name.includes('#')
-    ? [...new Set(['app', ...ours, ...known])]
+    ? [...new Set(['app', ...ours, ...known, 'track'])]
     : ['DEFAULT', ...plainSections];
   const hint = didYouMean(section.name.split('#')[0]!, names, 'Write [DEFAULT] or [app#N].');
   const message = `unknown section ${quote(`[${section.name}]`)}`;

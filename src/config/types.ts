@@ -11,6 +11,8 @@ import type {Trigger} from './resources/base.ts';
 import type {FailbackConfig} from './failback.ts';
 import type {Placement} from './placement.ts';
 import type {ResourceConfig} from './resources/table.ts';
+import type {RoleCommands} from './role-commands.ts';
+import type {TrackCheck} from './track-checks.ts';
 import type {TrackConfig} from './track.ts';
 import type {AlertConfig} from './alert.ts';
 import type {WebConfig} from './web.ts';
@@ -335,6 +337,10 @@ export interface ServiceConfig {
   readonly priority?: number;
   /** The interfaces and ping targets that clients depend on. If absent, nothing is tracked. */
   readonly track?: TrackConfig;
+  /** The commands that say whether this node is fit for the service. Absent if there are none. */
+  readonly trackChecks?: readonly TrackCheck[];
+  /** The commands for the roles of a node that does not run the service. */
+  readonly on?: RoleCommands;
   /**
    * The nodes of the disaster site. They start the service only if an operator orders it, see
    * `sites.ts`.

@@ -306,6 +306,7 @@ export class Daemon {
       selfFence: (method) => this.#fence(method),
       service: (name) => this.#services.known.get(name),
       useConfig: (digest) => this.#files.use(digest),
+      runCommand: (effect) => this.#services.runCommand(effect),
       adopt: (effect) => this.#services.adopt(effect),
       expectStart: this.#services.expectStart,
       tryTransfers: (asked) =>

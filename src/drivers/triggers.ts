@@ -81,8 +81,8 @@ function triggersOf(
   );
 }
 
-function nameOf({moment, action}: Trigger): string {
-  return `${moment}_${action}`;
+function nameOf({moment, action, key}: Trigger): string {
+  return key ?? `${moment}_${action}`;
 }
 
 function linesOf({triggers}: ResourceConfig, action: ActionName, side: Side): readonly string[] {

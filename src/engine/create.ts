@@ -23,6 +23,7 @@ import {createNews} from './turn/frames.ts';
 import {createServiceActor} from './service/machine.ts';
 import {keptUntilMs, knownLives} from './turn/peer-memory.ts';
 import type {EngineOptions} from './state/ports.ts';
+import {createTracking} from './state/tracking.ts';
 import {createReach} from './placement/reach.ts';
 import {markAllDirty} from './state/state.ts';
 import type {Engine, MediumRuntime} from './state/state.ts';
@@ -374,6 +375,7 @@ export function addService(
     look: createLook(engine, facts.unlooked === true),
     reach: createReach(),
     failback: createFailback(facts.failback),
+    tracking: createTracking(),
     restarts: new Map(),
     fallback: null,
     readySequence: 0,

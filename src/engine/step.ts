@@ -32,6 +32,7 @@ import {onPinged} from './proof/ping.ts';
 import {onPlanProgress, onPlanResult} from './turn/plan-results.ts';
 import {onPower} from './proof/power-check.ts';
 import {onProbeResult} from './turn/probes.ts';
+import {onCommandResult} from './service/role-commands.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
 import {yieldAdopted} from './service/removed.ts';
@@ -101,6 +102,8 @@ function handle(engine: Engine, input: Input): void {
       return onProbeResult(engine, input);
     case 'ready-result':
       return onReadyResult(engine, input);
+    case 'command-result':
+      return onCommandResult(engine, input);
     case 'transfers':
       return onTransfers(engine, input);
     case 'peer-checks':

@@ -90,6 +90,10 @@ export const reasons = {
   'not-a-member': "this node is not one of the service's nodes",
   'config-skew': 'the configuration differs between the nodes',
   'duplicate-node': 'another machine uses the name of this node',
+  'track-failed': 'a [track#N] check of the service fails on this node',
+  'track-passed': 'a [track#N] check of the service succeeds again on this node',
+  'role-changed': 'this node runs on_passive, on_fault or on_shutdown of the service',
+  'waiting-for-command': 'the start waits for a [track#N] check, or for on_passive or on_fault',
   'clients-cut-off': 'clients can not reach the node where the service runs',
   'better-placed-peer':
     'another node comes earlier in the placement order and is ready to start the service',

@@ -80,6 +80,8 @@ export class SimShell {
         return; // The network of the clients is not simulated.
       case 'check-ready':
         return this.#checkReady(effect);
+      case 'run-command':
+        return this.#runCommand(effect);
       case 'try-transfers':
         return this.#tryTransfers(effect.service);
       case 'run-plan': {
@@ -208,6 +210,7 @@ export class SimShell {
       case 'probe':
       case 'expect-start':
       case 'check-ready':
+      case 'run-command':
       case 'try-transfers':
       case 'drain':
       case 'adopt':
@@ -219,6 +222,12 @@ export class SimShell {
       case 'self-fence':
         this.perform(effect);
     }
+  }
+
+  /** No fault of the simulator makes such a command fail. */
+  #runCommand({service, id}: Extract<OutwardEffect, {readonly type: 'run-command'}>): void {
+    const result = {type: 'command-result', service, id, fault: null} as const;
+    this.#process.later(0, () => this.#process.give(result));
   }
 
   #refuse(plan: ActionPlan): void {

@@ -20,6 +20,7 @@ import {allowKeys, proxyKeys} from '../../src/config/proxy/proxy-file.ts';
 import {arbitratorKeys} from '../../src/config/arbitrator.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
 import {alertKeys} from '../../src/config/alert.ts';
+import {trackCheckKeys} from '../../src/config/track-checks.ts';
 import {webKeys} from '../../src/config/web.ts';
 
 /** `[app#N]`; where a section is of several kinds, with the type that each of them takes. */
@@ -49,6 +50,7 @@ export const keyTables: Readonly<Record<string, KeyTable>> = {
   '`[DEFAULT]`': defaultKeys,
   '`[FAMILY#N]`': commonKeys,
   '`[sync#i0]`': filesCopyKeys,
+  '`[track#N]`': trackCheckKeys,
   '`[subset#FAMILY:NAME]`': subsetKeys,
   ...Object.fromEntries(kindList.filter(({sections}) => sections.length > 0).map(kindTable)),
 };

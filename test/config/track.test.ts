@@ -90,3 +90,25 @@ describe('the clients of a service', () => {
     expect(digest('track = no\n')).toBe(digest('track_delay = 1m\n'));
   });
 });
+
+describe('the checks and the commands for the roles of a node', () => {
+  const serviceOf = (text: string) =>
+    accept({'cluster.conf': twoLinks, 'web.conf': text}).services[0]!;
+  const track = '[track#1]\ncheck = pidof a\ncheck@node2 = pidof b\nfailures = 2\nrequired = yes\n';
+
+  it('are read for this node, and are in no checksum', () => {
+    const service = serviceOf(`${head}on_passive = /bin/true replica\n${app}${track}`);
+    expect(service.trackChecks).toMatchObject([
+      {id: 'track#1', check: ['pidof', 'a'], failures: 2, successes: 1, required: true},
+    ]);
+    const command = ['/bin/true', 'replica'];
+    expect(service.on).toMatchObject({passive: command, fault: null});
+    expect(service.triggers).toMatchObject([{action: 'stop', moment: 'post', command}]);
+    expect(service.digest).toBe(serviceOf(head + app).digest);
+  });
+
+  it('refuse a section without a command', () => {
+    const {findings} = parse({'cluster.conf': twoLinks, 'web.conf': `${head}${app}[track#1]\n`});
+    expect(findings.map(({code}) => code)).toContain('HA_CONF_MISSING_KEY');
+  });
+});

@@ -68,12 +68,13 @@ function configText(config: ClusterConfig): string {
     ...fences.map(fenceText),
     ...arrays.map(({name, access, ...rest}) => sectionText(`array#${name}`, {...rest, ...access})),
     ...alerts.map(alertText),
-    ...services.flatMap(({name, resources, track, failback, ...service}) => [
+    ...services.flatMap(({name, resources, track, trackChecks = [], failback, ...service}) => [
       sectionText(`service#${name}`, {
         ...service,
         ...trackWords(track),
         ...failbackWords(failback),
       }),
+      ...trackChecks.map((check) => sectionText(`service#${name} ${check.id}`, check)),
       ...resources.map((resource) => sectionText(`service#${name} ${resource.rid}`, resource)),
     ]),
   ].join('\n');

@@ -119,6 +119,8 @@ export interface Trigger {
   readonly moment: 'pre' | 'blocking_pre' | 'post' | 'blocking_post';
   /** The command and its arguments. It is run without a shell. */
   readonly command: readonly string[];
+  /** Its key, if that is not made of the moment and the action. */
+  readonly key?: string;
 }
 
 /**

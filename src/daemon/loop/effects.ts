@@ -9,7 +9,7 @@
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {ServiceConfig, WatchdogConfig} from '../../config/types.ts';
 import {apart, attempt, settled} from '../../drivers/host/faults.ts';
-import type {Effect, Input, NoticeLevel} from '../../engine/state/types.ts';
+import type {Effect, Input, NoticeLevel, RunCommand} from '../../engine/state/types.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, ServiceProbe} from '../../failover/types.ts';
@@ -60,6 +60,7 @@ export interface EffectPorts {
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   expectStart(effect: Extract<Effect, {readonly type: 'expect-start'}>): void;
   tryTransfers(effect: Extract<Effect, {readonly type: 'try-transfers'}>): void;
+  runCommand(effect: RunCommand): void;
   useConfig(digest: string): void;
   give(input: Input): void;
   drain(): void;
@@ -110,6 +111,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return checkReady(effect, ports);
     case 'expect-start':
       return ports.expectStart(effect);
+    case 'run-command':
+      return ports.runCommand(effect);
     case 'try-transfers':
       return ports.tryTransfers(effect);
     case 'run-plan':
@@ -199,6 +202,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'probe':
     case 'expect-start':
     case 'check-ready':
+    case 'run-command':
     case 'try-transfers':
     case 'drain':
     case 'notice':
@@ -230,6 +234,9 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       return;
     case 'check-ready':
       ports.give({type: 'ready-result', service: effect.service, checks: []});
+      return;
+    case 'run-command':
+      ports.give({type: 'command-result', service: effect.service, id: effect.id, fault: why});
       return;
     case 'try-transfers': {
       const faults = effect.nodes.map((node) => ({node, text: why}));

@@ -27,6 +27,7 @@ import {Announcements} from './announcements.ts';
 import {askHardware} from './hardware-of-peers.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
+import {serviceCommands} from './service-commands.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
 import {askStorage} from './storage-of-peers.ts';
 
@@ -55,6 +56,7 @@ export interface LocalServices {
   readonly wake: Wake;
   apply(config: ClusterConfig): void;
   labels(): ResourceLabels;
+  runCommand(effect: Extract<Effect, {readonly type: 'run-command'}>): void;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   readonly expectStart: (effect: Extract<Effect, {readonly type: 'expect-start'}>) => void;
   /**
@@ -97,6 +99,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     log: (line) => log.warn({reason: 'left-running'}, line),
   });
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
+  const commands = serviceCommands({host: {node, environment, actions}, known, news, give});
   const guard = new GuardKeeper({
     ...ports.guard,
     service: known.held,
@@ -114,6 +117,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     known,
     announcements,
     wake,
+    runCommand: commands.run,
     apply(next) {
       announcements.apply(next);
       known.apply(next);
@@ -129,7 +133,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       apart('a probe before a start', () => runner.lookAhead(plan, service));
     },
     async endActions() {
-      await closeInTurn([announcements.announcer, leftovers, news, wake]);
+      await closeInTurn([announcements.announcer, commands, leftovers, news, wake]);
       // A start in progress is rolled back: no daemon would manage the half-started service.
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },

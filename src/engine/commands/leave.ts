@@ -11,6 +11,7 @@ import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
+import {isTellingRole} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {dateOf, markAllDirty} from '../state/state.ts';
@@ -85,7 +86,9 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
 export function continueLeave(engine: Engine): void {
   const order = engine.leaveOrder;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
-  const busy = engine.services.filter((service) => service.plan !== null || service.side !== null);
+  const busy = engine.services.filter(
+    (service) => service.plan !== null || service.side !== null || isTellingRole(engine, service),
+  );
   order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
   const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
   const late = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;

@@ -13,6 +13,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {ReachRuntime, ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {trackFault, unansweredCheck} from '../state/tracking.ts';
 import type {Input} from '../state/types.ts';
 import {pingReachable} from '../state/ping.ts';
 
@@ -59,14 +60,27 @@ export function onInterfaces(engine: Engine, input: Input & {readonly type: 'int
  * report about the interfaces.
  */
 export function tendReach(engine: Engine): void {
-  for (const service of engine.services) {
-    const {reach, config} = service;
-    if (config.track === undefined && reach.word === 'unknown') continue;
-    const {word, isOut} = reach;
-    look(engine, reach, seenNow(engine, config.track));
-    if (reach.word !== word) announceService(engine, service);
-    if (reach.word !== word || reach.isOut !== isOut) markDirty(engine, service);
-  }
+  for (const service of engine.services) tendReachOf(engine, service);
+}
+
+export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
+  const {reach, config} = service;
+  if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
+  const {word, isOut, isCut} = reach;
+  look(engine, reach, withChecks(service, seenNow(engine, config.track)));
+  if (reach.word !== word) announceService(engine, service);
+  const isSame = reach.word === word && reach.isOut === isOut && reach.isCut === isCut;
+  if (!isSame) markDirty(engine, service);
+}
+
+/** A node on which a `[track#N]` check fails does not serve the clients either. */
+function withChecks(service: ServiceRuntime, network: Seen): Seen {
+  const {track, trackChecks} = service.config;
+  if (trackChecks === undefined || network.word === 'unreachable') return network;
+  const fault = trackFault(service, 'any');
+  if (fault !== null) return {word: 'unreachable', detail: fault};
+  if (unansweredCheck(service, 'any') !== null) return {word: 'unknown', detail: ''};
+  return track === undefined ? {word: 'reachable', detail: ''} : network;
 }
 
 interface Seen {

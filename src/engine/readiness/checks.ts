@@ -18,6 +18,7 @@ export function startChecks(engine: Engine, service: ServiceRuntime): readonly A
   return [
     ...stateChecks(engine, service),
     ...standbyChecks(engine, service),
+    ...requiredChecks(engine, service),
     ...resourceChecks(engine, service),
     ...copyChecks(service),
     ...failureChecks(engine, service),
@@ -56,6 +57,16 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       const remedy = `ha start ${config.name} --rid ${rid} --node ${node}`;
       return {...found, word: 'not-ready', detail: `this standby resource ${why}`, remedy};
     });
+}
+
+/** The service does not start where a `[track#N]` with `required = yes` fails. */
+function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): readonly AgedCheck[] {
+  return (config.trackChecks ?? []).flatMap(({id: about, required}): readonly AgedCheck[] => {
+    const {fault, sinceMs = nowMs} = tracking.checks.get(about) ?? {};
+    if (!required || fault === null) return [];
+    const word = fault === undefined ? 'unknown' : 'not-ready';
+    return [{about, word, detail: fault ?? 'it was not checked yet', ageMs: nowMs - sinceMs}];
+  });
 }
 
 function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {

@@ -16,6 +16,7 @@ import {parentElsewhere, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {heldBy, isBusy} from './held.ts';
+import {trackFault} from '../state/tracking.ts';
 
 /** The longest wait before a move, ms. */
 const patienceMsMax = 3_600_000;
@@ -61,11 +62,15 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns how many ms to wait before moving the service to a node that clients can reach. The wait
  * doubles with each recent move. It is at least one dead time, because the same fault could have
- * cut off the target node too, and the target needs that long to notice and report the fault.
+ * cut off the target node too, and the target needs that long to notice and report the fault. A
+ * check has its own count of failures against flapping, so its wait grows only up to `hold_down`.
  */
-function patienceMs({nowMs, config}: Engine, {reach, config: {track}}: ServiceRuntime): number {
-  const leastMs = Math.max(track?.delayMs ?? 0, config.timing.deadMs);
-  return Math.max(leastMs, Math.min(patienceMsMax, leastMs * 2 ** movesKept(nowMs, reach)));
+function patienceMs({nowMs, config}: Engine, service: ServiceRuntime): number {
+  const {reach} = service;
+  const {deadMs, holdDownMsMax} = config.timing;
+  const leastMs = Math.max(service.config.track?.delayMs ?? 0, deadMs);
+  const mostMs = trackFault(service, 'any') === null ? patienceMsMax : holdDownMsMax;
+  return Math.max(leastMs, Math.min(mostMs, leastMs * 2 ** movesKept(nowMs, reach)));
 }
 
 function move(engine: Engine, service: ServiceRuntime, target: number): void {

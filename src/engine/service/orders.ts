@@ -161,6 +161,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   // second.
   const {reason} = service.waiting;
   if (reason === 'stalled' || reason === 'waiting-for-probe') return null;
+  if (reason === 'waiting-for-command') return null;
   // If the service was just added to the configuration, a peer does not know its state until it has
   // probed it. So wait up to `reportMsMax` for the peer's report, instead of failing at once.
   const reportMs = order.startedMs + reportMsMax;
@@ -179,7 +180,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
 function refusalExit(reason: ReasonCode): number {
   // `journal-refused` means that the state directory can not be written. Report a plain failure.
   // The default, `noProof`, would wrongly suggest that fencing a node could help.
-  if (reason === 'journal-refused') return exitCodes.failed;
+  if (reason === 'journal-refused' || reason === 'track-failed') return exitCodes.failed;
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
 
@@ -271,7 +272,7 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
     return null;
   }
   if (waiting === null || waiting.reason === 'stalled') return null;
-  if (waiting.reason === 'waiting-for-probe') return null;
+  if (['waiting-for-probe', 'waiting-for-command'].includes(waiting.reason)) return null;
   withdrawStart(service);
   const target = order.target ?? 'another node';
   const text = `${order.service} did not start on ${target}, and can not be restarted here`;

@@ -21,13 +21,16 @@ import {isCandidate} from '../placement/candidates.ts';
 import {sendProposal} from './machine.ts';
 import {weakest} from '../../ownership/permit.ts';
 import {noteArrival} from './failback.ts';
+import {roleRefusal} from './role-commands.ts';
+import {trackRefusal} from './track-checks.ts';
 import {makeRoom} from './affinity.ts';
 
 const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service),
   fits: ({engine, service}) => {
     const why = unmetHere(engine, service);
-    return why === null ? null : {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
+    if (why === null) return trackRefusal(service) ?? roleRefusal(service);
+    return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
   first: ({engine, service}) => ranking(engine, service),

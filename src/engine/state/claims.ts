@@ -11,6 +11,7 @@ import type {ServiceName} from '../../kernel/ids.ts';
 import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState} from '../../kernel/words.ts';
 import {serviceStates} from '../../kernel/words.ts';
+import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {OwnClaim, ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf} from './state.ts';
@@ -86,6 +87,7 @@ function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
   // For a running service, the flag has a second meaning: no other node has all of the data.
   if (state !== 'STOPPED') return copiesLack(service);
+  if (trackFault(service, 'required') !== null) return true;
   if (unableSinceMs === null) return false;
   return nowMs - unableSinceMs >= config.timing.graceMs;
 }

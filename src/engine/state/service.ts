@@ -11,6 +11,7 @@ import type {Reach} from '../../kernel/reach.ts';
 import type {ServiceState, Cause} from '../../kernel/words.ts';
 import type {FailbackRuntime} from './failback.ts';
 import type {LeftoverKind} from './ports.ts';
+import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 
@@ -142,6 +143,7 @@ export interface ServiceRuntime {
   nextProbeMs: number | null;
   readonly look: LookRuntime;
   readonly reach: ReachRuntime;
+  readonly tracking: TrackingRuntime;
   readonly ready: ReadyRuntime;
   readonly failback: FailbackRuntime;
   /**

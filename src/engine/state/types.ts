@@ -20,6 +20,7 @@ import type {GuardOrder, GuardReport} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
 import type {NodeLoad} from '../../kernel/node-load.ts';
 import type {AgedCheck, Check, Transfers} from '../../kernel/readiness.ts';
+import type {RunAs} from '../../kernel/run-as.ts';
 import type {Selection} from '../../kernel/selection.ts';
 import type {Cause, ServiceState} from '../../kernel/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
@@ -159,6 +160,13 @@ export type Input =
       readonly service: ServiceName;
       readonly checks: readonly Check[];
     }
+  /** The response to `run-command`. `fault` is null if the command has exited with 0. */
+  | {
+      readonly type: 'command-result';
+      readonly service: ServiceName;
+      readonly id: number;
+      readonly fault: string | null;
+    }
   /** The response to `try-transfers`: its progress, and at last `faults`. */
   | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
   /**
@@ -272,6 +280,20 @@ export interface Answer {
 
 export type NoticeLevel = 'info' | 'warning' | 'alarm';
 
+/** A command of a service that belongs to no resource. The result is the input `command-result`. */
+export interface RunCommand {
+  readonly type: 'run-command';
+  readonly service: ServiceName;
+  readonly id: number;
+  readonly epoch: number;
+  /** A `[track#N]` check, or a command such as `on_passive`. */
+  readonly kind: 'check' | 'role';
+  readonly name: string;
+  readonly argv: readonly string[];
+  readonly runAs: RunAs;
+  readonly timeoutMs: number;
+}
+
 export type Effect =
   /**
    * A record for the journal. It must be on disk BEFORE the later decisions of the same turn are
@@ -310,6 +332,7 @@ export type Effect =
       readonly sequence: number;
     }
   | {readonly type: 'probe'; readonly service: ServiceName; readonly alone?: true}
+  | RunCommand
   /** Repeats each scheduled transfer to `nodes` that has failed or is late, before a move. */
   | {
       readonly type: 'try-transfers';

@@ -26,6 +26,8 @@ import {claimElected} from '../resources/elected.ts';
 import {keepRest} from '../resources/passive-copies.ts';
 import {hiddenByRemoved} from '../service/removed.ts';
 import {settleName} from '../service/renamed.ts';
+import {tendRole} from '../service/role-commands.ts';
+import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
 import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, markDirty} from '../state/state.ts';
@@ -53,6 +55,8 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   keepHolders(engine, service);
   tendLook(engine, service);
   leaveMoved(engine, service);
+  tendChecks(engine, service);
+  tendRole(engine, service);
   if (resolveConflict(engine, service)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
@@ -79,6 +83,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       if (!service.isSpared && (rightLost || reading.rights.isOver(service)))
         giveUp(engine, service, {rightLost, reading});
       else freezeOnceStarted(engine, service);
+      stopIfUnfit(engine, service);
       keepAffinity(engine, service);
       followClients(engine, service);
       claimElected(engine, service);
@@ -226,6 +231,7 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
     service.failback.lookMs ?? Infinity,
     readyDueMs(service),
     lookDueMs(service),
+    trackingDueMs(service),
   );
   const holds = (service.state === 'STARTED' && !service.isSpared) || service.state === 'STARTING';
   if (!holds || service.plan?.aborted === true || !rights.bind(service)) return due;

@@ -69,6 +69,7 @@ beforeEach(() => {
     },
     adopt: () => undefined,
     expectStart: () => undefined,
+    runCommand: () => undefined,
     tryTransfers: () => undefined,
     useConfig: () => undefined,
     guard: {order: () => undefined},

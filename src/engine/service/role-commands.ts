@@ -1,0 +1,84 @@
+/**
+ * Runs `on_passive`, `on_fault` or `on_shutdown` when the role of this node changes while the
+ * service does not run here. One command runs at a time, and a start waits for it: a late "become a
+ * replica" must not undo what the start has done.
+ */
+
+import {asDaemon} from '../../config/resources/run-as.ts';
+import type {Role} from '../../config/role-commands.ts';
+import {frozenBy} from '../../ownership/own-conditions.ts';
+import {unlearnedOrders} from '../../ownership/orders-rule.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
+import {cause, notice} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+import {trackFault, unansweredCheck} from '../state/tracking.ts';
+import type {Input} from '../state/types.ts';
+import {onCheckResult, runCommand} from './track-checks.ts';
+
+export function tendRole(engine: Engine, service: ServiceRuntime): void {
+  const {tracking, state, config} = service;
+  if (tracking.roleRun !== null && engine.nowMs >= tracking.roleRun.untilMs) {
+    endRole(engine, service, 'its result has not arrived');
+  }
+  if (state === 'STARTING' || state === 'STARTED') tracking.role = 'active';
+  // The last trigger of the stop is `on_passive`.
+  if (state === 'STOPPING') tracking.role = 'passive';
+  const role = tracking.roleRun === null ? owedRole(engine, service) : null;
+  if (role === null) return;
+  tracking.role = role;
+  const {[role]: argv, timeoutMs} = config.on!;
+  if (argv === null) return;
+  const name = `on_${role}`;
+  const why = cause('role-changed', `running ${name}`);
+  notice(engine, 'info', service, why);
+  const command = {kind: 'role', name, argv, runAs: asDaemon, timeoutMs} as const;
+  tracking.roleRun = {...runCommand(engine, service, command), name};
+}
+
+/** The role of this node, if its command has not run yet and may run now. */
+function owedRole(engine: Engine, service: ServiceRuntime): Role | null {
+  const {state, config, listed, tracking} = service;
+  if (config.on === undefined || config.removed === true) return null;
+  if (state !== 'STOPPED' && state !== 'START_FAILED') return null;
+  if (!listed.includes(engine.node)) return null;
+  if ((frozenBy(engine, service) ?? unlearnedOrders(engine)) !== null) return null;
+  const role = roleOf(engine, service);
+  return role === tracking.role ? null : role;
+}
+
+function roleOf({leaving}: Engine, service: ServiceRuntime): Role | null {
+  if (leaving !== 'no') return leaving === 'stopping' ? 'shutdown' : null;
+  const {state, reach} = service;
+  const isFaulty = reach.isCut || trackFault(service, 'required') !== null;
+  if (isFaulty || state === 'START_FAILED') return 'fault';
+  return unansweredCheck(service, 'required') === null ? 'passive' : null;
+}
+
+/** True while a command runs or is about to. The daemon does not exit then. */
+export function isTellingRole(engine: Engine, service: ServiceRuntime): boolean {
+  return service.tracking.roleRun !== null || owedRole(engine, service) !== null;
+}
+
+export function roleRefusal({tracking: {roleRun}}: ServiceRuntime): Refusal | null {
+  return roleRun === null ? null : no('waiting-for-command', `${roleRun.name} is still running`);
+}
+
+export function onCommandResult(
+  engine: Engine,
+  input: Input & {readonly type: 'command-result'},
+): void {
+  const service = engine.byName.get(input.service);
+  if (service === undefined) return;
+  if (service.tracking.roleRun?.id === input.id) endRole(engine, service, input.fault);
+  else onCheckResult(engine, service, input);
+}
+
+function endRole(engine: Engine, service: ServiceRuntime, fault: string | null): void {
+  const {name} = service.tracking.roleRun!;
+  service.tracking.roleRun = null;
+  markDirty(engine, service);
+  if (fault === null) return;
+  const why = cause('role-changed', `${name} failed, which is ignored: ${fault}`);
+  notice(engine, 'warning', service, why);
+}

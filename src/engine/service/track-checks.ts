@@ -1,0 +1,124 @@
+/**
+ * Runs the `[track#N]` checks of a service on this node, and counts their results. A failed check
+ * makes the node one that does not serve the clients (placement/reach.ts), so the service prefers
+ * another. If the check is required, the service stops here and does not start.
+ */
+
+import type {TrackCheck} from '../../config/track-checks.ts';
+import {actionMsMax} from '../../kernel/ending.ts';
+import {frozenBy} from '../../ownership/own-conditions.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
+import {tendReachOf} from '../placement/reach.ts';
+import {announceService} from '../state/claims.ts';
+import {cause, notice} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+import {trackFault, unansweredCheck, type CheckRuntime, type Run} from '../state/tracking.ts';
+import type {RunCommand} from '../state/types.ts';
+import {sendEvent} from './machine.ts';
+import {abortPlan} from './plans.ts';
+
+/** How long a result may be on its way after the command has ended, ms. */
+const resultMsMax = 10_000;
+
+export function runCommand(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Pick<RunCommand, 'kind' | 'name' | 'argv' | 'runAs' | 'timeoutMs'>,
+): Run {
+  const {config, epoch, tracking} = service;
+  tracking.runs += 1;
+  const id = tracking.runs;
+  engine.out.push({type: 'run-command', service: config.name, id, epoch, ...command});
+  return {id, untilMs: engine.nowMs + actionMsMax(command.timeoutMs) + resultMsMax};
+}
+
+/** Begins the checks that are due, and forgets those that a reload has removed. */
+export function tendChecks(engine: Engine, service: ServiceRuntime): void {
+  const {nowMs} = engine;
+  const {checks} = service.tracking;
+  const {trackChecks = [], removed = false} = service.config;
+  const wanted = removed || !service.listed.includes(engine.node) ? [] : trackChecks;
+  for (const id of checks.keys()) {
+    if (wanted.some((one) => one.id === id)) continue;
+    checks.delete(id);
+    announceService(engine, service);
+  }
+  for (const {id, check: argv, runAs, timeoutMs, intervalMs} of wanted) {
+    const fresh = {fault: undefined, against: 0, sinceMs: nowMs, nextMs: nowMs, run: null};
+    const known = checks.get(id) ?? fresh;
+    checks.set(id, known);
+    known.nextMs = Math.min(known.nextMs, nowMs + intervalMs);
+    if (nowMs < dueMsOf(known)) continue;
+    known.nextMs = nowMs + intervalMs;
+    known.run = runCommand(engine, service, {kind: 'check', name: id, argv, runAs, timeoutMs});
+  }
+}
+
+const dueMsOf = ({run, nextMs}: CheckRuntime): number => run?.untilMs ?? nextMs;
+
+/** When a check must begin, or the wait for a command ends. Infinity if never. */
+export function trackingDueMs({tracking}: ServiceRuntime): number {
+  let dueMs = tracking.roleRun?.untilMs ?? Infinity;
+  for (const known of tracking.checks.values()) dueMs = Math.min(dueMs, dueMsOf(known));
+  return dueMs;
+}
+
+export function onCheckResult(
+  engine: Engine,
+  service: ServiceRuntime,
+  {id, fault}: {readonly id: number; readonly fault: string | null},
+): void {
+  for (const check of service.config.trackChecks ?? []) {
+    const known = service.tracking.checks.get(check.id);
+    if (known?.run?.id !== id) continue;
+    known.run = null;
+    markDirty(engine, service);
+    if (!isTurned(service, {check, known, fault})) return;
+    const isNews = known.fault !== undefined || fault !== null;
+    Object.assign(known, {fault, against: 0, sinceMs: engine.nowMs});
+    announceService(engine, service);
+    tendReachOf(engine, service);
+    if (!isNews) return;
+    const why =
+      fault === null
+        ? cause('track-passed', `${check.id} succeeds again`)
+        : cause('track-failed', `${check.id} fails: ${fault}`);
+    notice(engine, fault === null ? 'info' : 'warning', service, why);
+  }
+}
+
+interface Result {
+  readonly check: TrackCheck;
+  readonly known: CheckRuntime;
+  readonly fault: string | null;
+}
+
+/**
+ * Counts a result, and returns true if it changes the verdict. The first result is the verdict,
+ * except for a failure where the service may run: a restart of the daemon must not be a risk.
+ */
+function isTurned({state}: ServiceRuntime, {check, known, fault}: Result): boolean {
+  if (known.fault === undefined && (fault === null || state === 'STOPPED')) return true;
+  const isAgainst = (typeof known.fault === 'string') === (fault === null);
+  known.against = isAgainst ? known.against + 1 : 0;
+  return known.against >= (fault === null ? check.successes : check.failures);
+}
+
+/** Why the checks forbid a start here. Each must have a result, for the choice of the node. */
+export function trackRefusal(service: ServiceRuntime): Refusal | null {
+  const fault = trackFault(service, 'required');
+  if (fault !== null) return no('track-failed', fault);
+  const id = unansweredCheck(service, 'any');
+  return id === null ? null : no('waiting-for-command', `${id} has no result yet`);
+}
+
+/** Stops a service that runs here although a required check fails, unless it is frozen. */
+export function stopIfUnfit(engine: Engine, service: ServiceRuntime): void {
+  const fault = service.state === 'STARTED' ? trackFault(service, 'required') : null;
+  if (fault === null || frozenBy(engine, service) !== null || engine.leaving !== 'no') return;
+  const why = cause('track-failed', `${fault}; stopping the service, because of required = yes`);
+  notice(engine, 'alarm', service, why);
+  abortPlan(engine, service);
+  sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
