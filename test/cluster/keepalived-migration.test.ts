@@ -27,6 +27,7 @@ vrrp_instance web {
   virtual_ipaddress {
     ${address}/24
   }
+  notify_fault "/usr/bin/touch /run/faulted"
   track_script {
     good
   }
@@ -64,28 +65,34 @@ async function migration(cluster: Cluster): Promise<void> {
   }
   backup.signal('SIGTERM');
   await backup.ended;
+  await node1.must(['rm', '-f', '/run/faulted']);
   await node1.start(['ha', 'daemon'], 'daemon');
-  await node2.start(['ha', 'daemon'], 'daemon');
-  await waitFor('the daemons have found the address where it is', async () => {
-    const states = [await state(node2, node1), await state(node2, node2)];
-    return states.join(' ') === 'STARTED STOPPED';
-  });
+  await waitFor(
+    'the daemon has found the address',
+    async () => (await state(node1, node1)) === 'STARTED',
+  );
   // A stopped process can not remove the address when it is told that the others are gone.
   const kill = 'kill -STOP $(pidof keepalived); kill -KILL $(pidof keepalived)';
   await node1.must(['sh', '-c', kill]);
+  await node2.start(['ha', 'daemon'], 'daemon');
+  await waitFor('the other daemon has joined', async () => {
+    const states = [await state(node1, node1), await state(node1, node2)];
+    return states.join(' ') === 'STARTED STOPPED';
+  });
   expect(await hasAddress(node1)).toBe(true);
   expect(changes.output()).toBe('');
 
-  await node1.must(['ha', 'switch', 'web', '--to', 'node2']);
-  expect([await hasAddress(node1), await hasAddress(node2)]).toEqual([false, true]);
-  await waitFor('the change is seen', () => changes.output().includes(`Deleted`));
   // The check that keepalived made still moves the address.
-  await node2.must(['rm', '/run/good']);
-  await waitFor('the service has left the node whose check fails', () => hasAddress(node1));
-  expect(await hasAddress(node2)).toBe(false);
-  // What only watches does not prevent a stop.
-  await node1.must(['ha', 'stop', 'web', '--force']);
+  await node1.must(['rm', '/run/good']);
+  await waitFor('the service has left the node whose check fails', () => hasAddress(node2));
   expect(await hasAddress(node1)).toBe(false);
+  await waitFor('the change is seen', () => changes.output().includes(`Deleted`));
+  await waitFor('notify_fault has run', async () => {
+    return (await node1.must(['ls', '/run'])).includes('faulted');
+  });
+  await node1.must(['touch', '/run/good']);
+  await waitFor('the service has returned to the higher priority', () => hasAddress(node1));
+  expect(await hasAddress(node2)).toBe(false);
 }
 
 describe('the migration from keepalived', () => {

@@ -97,18 +97,12 @@ describe('a sync group', () => {
     const service = textsOf(result)['both.conf']!;
     expect(Object.keys(textsOf(result))).toEqual(['cluster.conf', 'both.conf']);
     expect(service).toContain(
-      `post_start = /bin/sh -c "/opt/fw/up 'two words' all; /opt/fw/any GROUP both MASTER 100"\n`,
+      `post_start = /bin/sh -c "/opt/fw/up 'two words' all; /opt/fw/any GROUP both MASTER 0"\n`,
     );
-    expect(service).toContain('post_stop = /opt/fw/any GROUP both BACKUP 100\n');
+    expect(service).toContain('on_passive = /opt/fw/any GROUP both BACKUP 0\n');
     // A script may start an application, which must not run twice.
     expect(service).toContain('class = exclusive\n');
     accepted(result);
-  });
-
-  it('names the user of a script', async () => {
-    const scripts = text.replace('notify /opt/fw/any', 'notify /opt/fw/any nobody nogroup');
-    expect(notesOf(await read(text), 'missing')).toBe('');
-    expect(notesOf(await read(scripts), 'missing')).toMatchSnapshot();
   });
 
   it('names a member that does not exist', async () => {
@@ -146,18 +140,19 @@ ${web.replace(
   it('becomes checks that must succeed where the service runs', async () => {
     const result = await read(watched);
     const text = textsOf(result)['web.conf']!;
-    expect(text).toContain('monitor = 1s\ntrack_interface = eth0 eth5\n');
+    expect(text).toContain('track_interface = eth0 eth5\n');
     const {services} = accepted(result);
-    const checks = services[0]!.resources.flatMap((one) =>
-      one.type === 'app.simple' ? [one] : [],
-    );
+    const checks = services[0]!.trackChecks!;
     expect(checks.map(({check}) => check)).toEqual([
       ['/bin/sh', '-c', 'curl -sf http://127.0.0.1/ | grep -q {ok}'],
       ['pgrep', '-x', 'mariadbd'],
     ]);
-    expect(checks.every(({standby}) => standby)).toBe(true);
+    expect(checks).toMatchObject([
+      {required: false, intervalMs: 5_000, timeoutMs: 3_000, failures: 3, successes: 2},
+      {required: true, runAs: {user: null}},
+    ]);
+    expect(checks[0]!.runAs.user).toBe('nobody');
     expect(notesOf(result, 'missing')).toEqual(naming('keepalived.conf:26: lost: '));
-    expect(notesOf(result, 'needless')).toEqual(naming('rise (keepalived.conf:6): '));
   });
 });
 
@@ -230,17 +225,19 @@ describe('what can not be kept', () => {
     ['track_interface { eth1 weight -5 }', 'track_interface eth1 weight -5: ha ignores the weight'],
     ['advert_int 1,5', 'advert_int 1,5: expected a number'],
     [
-      '@node2 notify_master /bin/tell',
+      '@node2 advert_int 2',
       'this line applies to node2 but not to node1. It was not imported, so all nodes ' +
         'get the values of',
     ],
-    ['@node1 notify_master /bin/tell', 'keepalived skips this line on node2'],
+    ['@node1 advert_int 2', 'keepalived skips this line on node2'],
   ])('is named with its line: %s', async (line, text) => {
     expect(await lost(instance(line))).toContain(`keepalived.conf:2: ${text}`);
   });
 
-  it('is the first of two instances with one name', async () => {
-    expect(await lost(instance('') + instance('', '192.0.2.11'))).toMatchSnapshot();
+  it('is the second of two instances with one name', async () => {
+    const result = await read(instance('') + instance('', '192.0.2.11'));
+    expect(textsOf(result)['web.conf']).toContain('ipname = 192.0.2.10\n');
+    expect(notesOf(result, 'missing')).toMatchSnapshot();
   });
 
   it('is not the script of each node', async () => {

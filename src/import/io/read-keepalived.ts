@@ -2,13 +2,16 @@
 
 import {glob} from 'node:fs/promises';
 import {basename, dirname, relative, resolve} from 'node:path';
+import {readBounded} from '../../config/io/bounded.ts';
+import {fileBytesMax} from '../../config/limits.ts';
 import {isName} from '../../kernel/ids.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import {blocksOf} from '../keepalived/blocks.ts';
 import {planOf} from '../keepalived/convert.ts';
 import {conditionNames, linesFor, withoutComment, type SourceLine} from '../keepalived/lines.ts';
 import {peerAddresses} from '../keepalived/links.ts';
-import type {NodeView} from '../keepalived/view.ts';
+import {codeLines, pathsIn, scriptStatements} from '../keepalived/scripts.ts';
+import type {KeepalivedSource, NodeView} from '../keepalived/view.ts';
 import {Notes} from '../notes.ts';
 import {filesOf} from '../plan.ts';
 import type {Imported} from '../types.ts';
@@ -43,8 +46,40 @@ export async function readKeepalived(options: SourceOptions): Promise<Result<Imp
   const views = identities.value.map(viewOf);
   const own = views.find(({node}) => node === ownNode) ?? views[0]!;
   const isForAll = conditions.length > 0;
-  const source = {views, ownNode: own.node, isForAll, nodeOfAddress, notes};
+  const host = {...(await readScripts(views)), users: await readUsers()};
+  const source = {views, ownNode: own.node, isForAll, nodeOfAddress, notes, ...host};
   return ok(filesOf(planOf(source, path)));
+}
+
+/** Reads the scripts that the commands name, and the shell scripts that those name. */
+async function readScripts(
+  views: readonly NodeView[],
+): Promise<Pick<KeepalivedSource, 'scripts' | 'unread'>> {
+  const statements = views.flatMap((view) => scriptStatements(view.statements));
+  const paths = new Set(statements.flatMap(({words}) => pathsIn(words[1] ?? '')));
+  const scripts = new Map<string, string>();
+  const unread = new Set<string>();
+  for (const path of paths) {
+    if (scripts.size >= filesMax) break;
+    const read = await readBounded(path, fileBytesMax);
+    // A large file, or one with a zero byte, is a compiled program.
+    if ('failure' in read) {
+      if (read.failure !== 'too-large' && !systemProgram.test(path)) unread.add(path);
+    } else if (!read.bytes.includes(0)) {
+      const text = read.bytes.toString('utf8');
+      scripts.set(path, text);
+      const called = codeLines(text).flatMap((line) => pathsIn(line));
+      for (const next of called.filter((one) => one.endsWith('.sh'))) paths.add(next);
+    }
+  }
+  return {scripts, unread};
+}
+
+const systemProgram = /^\/(?:(?:usr\/)?s?bin\/[^.]*$|dev\/)/;
+
+async function readUsers(): Promise<ReadonlySet<string>> {
+  const text = await readText('/etc/passwd');
+  return new Set(text.ok ? text.value.split('\n').map((line) => line.split(':')[0]!) : []);
 }
 
 interface Identity {

@@ -1,17 +1,31 @@
 /** Creates our files from keepalived.conf. Every keyword is converted, or listed in the notes. */
 
 import {unknownNetwork} from '../links.ts';
-import {ServiceNames, type Key, type Plan} from '../plan.ts';
+import {ServiceNames, type Plan} from '../plan.ts';
 import type {Statement} from './blocks.ts';
-import {alertOf, deadTimeOf, heartbeatsOf} from './links.ts';
-import {serviceOf, type Unit} from './service.ts';
+import {alertOf, heartbeatsOf, timesOf} from './links.ts';
+import {notifyWords} from './notifies.ts';
+import {nameScripts} from './scripts.ts';
+import {serviceOf} from './service.ts';
 import {nameDifferences} from './differences.ts';
-import {entriesOf, named, ownView, type KeepalivedSource} from './view.ts';
+import {entriesOf, named, ownView, type KeepalivedSource, type Unit} from './view.ts';
 import {counterparts, needless} from './words.ts';
 
 /** Blocks whose keywords are converted one by one. */
 const blocks = ['global_defs', 'vrrp_instance', 'vrrp_sync_group', 'vrrp_script'];
 const processes = ['vrrp_track_process', 'track_process'];
+
+const processWords = [
+  'process',
+  'param_match',
+  'full_command',
+  'weight',
+  'quorum',
+  'quorum_max',
+  'delay',
+  'terminate_delay',
+  'fork_delay',
+];
 
 /** The keywords in each block that become keys of our configuration. */
 const converted: Readonly<Record<string, readonly string[]>> = {
@@ -22,6 +36,9 @@ const converted: Readonly<Record<string, readonly string[]>> = {
     'smtp_alert',
     'smtp_alert_vrrp',
     'default_interface',
+    'script_user',
+    'vrrp_down_timer_adverts',
+    'vrrp_garp_master_refresh',
   ],
   vrrp_instance: [
     'state',
@@ -41,9 +58,11 @@ const converted: Readonly<Record<string, readonly string[]>> = {
     'unicast_peer',
     'use_vmac',
     'nopreempt',
-    'notify',
-    'notify_master',
-    'notify_backup',
+    'preempt',
+    'preempt_delay',
+    'garp_master_refresh',
+    'no_virtual_ipaddress',
+    ...notifyWords,
     'smtp_alert',
   ],
   vrrp_sync_group: [
@@ -51,45 +70,31 @@ const converted: Readonly<Record<string, readonly string[]>> = {
     'track_interface',
     'track_script',
     'track_process',
-    'notify',
-    'notify_master',
-    'notify_backup',
+    'global_tracking',
+    'sync_group_tracking_weight',
+    ...notifyWords,
     'smtp_alert',
   ],
-  vrrp_script: ['script', 'interval', 'timeout', 'weight', 'fall', 'user'],
-  vrrp_track_process: ['process', 'weight'],
-  track_process: ['process', 'weight'],
+  vrrp_script: ['script', 'interval', 'timeout', 'weight', 'fall', 'rise', 'user'],
+  vrrp_track_process: processWords,
+  track_process: processWords,
 };
 
-const numbers = 'priority advert_int down_timer_adverts interval timeout fall'.split(' ');
-
-const scriptWords: ReadonlyMap<string, string> = new Map([
-  ['rise', 'in ha, one successful check is enough'],
-  ['init_fail', 'in ha, a service always waits for a successful check before it starts'],
-  ['delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
-  ['terminate_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
-  ['fork_delay', 'ha has no such delay: it reacts as soon as a check sees the change'],
-  ['quorum', 'ha does not count processes: one running process is enough'],
-  ['quorum_max', 'ha does not count processes: one running process is enough'],
-  ['param_match', 'ha matches only the process name'],
-  ['full_command', 'ha matches only the process name'],
-]);
+const numbers =
+  'priority advert_int down_timer_adverts interval timeout fall rise preempt_delay'.split(' ');
 
 export function planOf(source: KeepalivedSource, path: string): Plan {
   const {statements} = ownView(source);
   const {notes, views, ownNode} = source;
   for (const statement of statements) readWords(source, statement);
   nameDifferences(source);
+  nameScripts(source);
   const instances = named(statements, 'vrrp_instance');
   const units = unitsOf(source, instances);
   const services = units.map((unit) => serviceOf(source, unit));
   const groups = named(statements, 'vrrp_sync_group');
-  const dead = deadTimeOf(instances);
-  const keys: readonly Key[] = [
-    ['name', 'ha'],
-    ['nodes', views.map(({node}) => node).join(' ')],
-    ...(dead === null ? [] : [['dead', dead] as const]),
-  ];
+  const times = timesOf(ownView(source), instances);
+  const nodes = views.map(({node}) => node).join(' ');
   if (instances.length === 0)
     notes.changed(`${path} has no vrrp_instance: no service was imported`);
   if (!source.isForAll && views.length > 1) {
@@ -100,7 +105,11 @@ export function planOf(source: KeepalivedSource, path: string): Plan {
   return {
     source: path,
     cluster: [
-      {name: 'cluster', keys},
+      {
+        name: 'cluster',
+        keys: [['name', 'ha'], ['nodes', nodes], ...times.keys],
+        remarks: times.remarks,
+      },
       ...(instances.length === 0 ? [unknownNetwork] : heartbeatsOf(source, instances)),
       ...alertOf(source, [...instances, ...groups]),
     ],
@@ -113,23 +122,19 @@ export function planOf(source: KeepalivedSource, path: string): Plan {
  * The instances of a vrrp_sync_group become one service, because they move together. Every other
  * instance becomes a service of its own.
  */
-function unitsOf(
-  {notes, views}: KeepalivedSource,
-  instances: readonly Statement[],
-): readonly Unit[] {
+function unitsOf(source: KeepalivedSource, instances: readonly Statement[]): readonly Unit[] {
+  const {notes, views} = source;
   const names = new ServiceNames();
-  const free = new Map(instances.map((one) => [one.words[1] ?? '', one]));
+  const free = firstByName(instances);
   for (const one of instances.filter((own) => free.get(own.words[1] ?? '') !== own)) {
     notes.missing(
       one,
-      `${one.words.join(' ')}: this name is used twice; only the last block with this name is ` +
-        'converted',
+      `${one.words.join(' ')}: this name is used twice; as in keepalived, only the first ` +
+        'block with this name counts',
     );
   }
-  const groups = new Map(
-    views.flatMap(({statements}) =>
-      named(statements, 'vrrp_sync_group').map((one) => [one.words[1] ?? '', one] as const),
-    ),
+  const groups = firstByName(
+    [ownView(source), ...views].flatMap(({statements}) => named(statements, 'vrrp_sync_group')),
   );
   const grouped = [...groups].flatMap(([name, group]) => {
     const members = entriesOf(named(group.body, 'group')).flatMap((member) => {
@@ -148,14 +153,18 @@ function unitsOf(
   return [...grouped, ...single];
 }
 
+function firstByName(statements: readonly Statement[]): Map<string, Statement> {
+  const alike = Map.groupBy(statements, ({words}) => words[1] ?? '');
+  return new Map([...alike].map(([name, [first]]) => [name, first!]));
+}
+
 /** Adds a note for each keyword that does not become a key. */
 function readWords({notes}: KeepalivedSource, statement: Statement): void {
   const [block = ''] = statement.words;
   const isKnown = blocks.includes(block) || processes.includes(block);
   const sort = (one: Statement, own: readonly string[]): void => {
     const word = one.words[0] ?? '{';
-    const script = block === 'vrrp_script' || processes.includes(block);
-    const why = needless.get(word) ?? (script ? scriptWords.get(word) : undefined);
+    const why = needless.get(word);
     const instead = counterparts.get(word);
     const isBad = numbers.includes(word) && !Number.isFinite(Number(one.words[1]));
     if (isBad) notes.missing(one, `${one.words.join(' ')}: expected a number`);

@@ -5,6 +5,7 @@
  */
 
 import type {Statement} from './blocks.ts';
+import {notifyWords} from './notifies.ts';
 import {ownView, type KeepalivedSource} from './view.ts';
 import {needless} from './words.ts';
 
@@ -18,6 +19,10 @@ const forEachNode = [
   'mcast_src_ip',
   'unicast_peer',
   'script',
+  'nopreempt',
+  'preempt',
+  'preempt_delay',
+  ...notifyWords,
 ];
 
 export function nameDifferences(source: KeepalivedSource): void {

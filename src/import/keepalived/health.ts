@@ -1,126 +1,182 @@
-/**
- * Converts the scripts and processes that keepalived tracks. Each of them becomes a standby
- * resource, which runs on every node.
- */
+/** Converts the scripts and processes that keepalived tracks. Each becomes a `[track#N]`. */
 
+import {dayMs, hourMs, secondMs} from '../../config/spans.ts';
+import {trackChecksMax} from '../../config/track-checks.ts';
 import {formatDuration} from '../../kernel/duration.ts';
-import {commandValue, quotedWord} from '../commands.ts';
+import {quotedWord} from '../commands.ts';
 import type {Key, PlannedSection} from '../plan.ts';
 import type {Statement} from './blocks.ts';
+import {isOwner, preempts} from './preference.ts';
+import {accountOf, commandOf} from './scripts.ts';
 import {
   blockOn,
+  isOn,
   keysFor,
   named,
   numberOf,
   ownView,
-  valueOf,
+  within,
   type KeepalivedSource,
+  type NodeView,
+  type Unit,
 } from './view.ts';
 
 const weightRemark =
-  'In keepalived, this check only changed the priority of the node. In ha, a failed check ' +
-  'moves the service, provided that another node can run it.';
-const codesRemark =
-  'If the check exits with a code that is not listed in "retcodes", its result counts as ' +
-  'unknown and the service does not move.';
-/** The usual exit codes of `curl` for a server that is down. */
-const curlCodes = ' 6:down 7:down 22:down 28:down 35:down 52:down 56:down';
+  'This check had a weight. ha does not add weights up: if a check fails on the active node, ' +
+  'the service moves to a node where all checks succeed, however small the weight was. If there ' +
+  'is no such node, the service stays up where it is.';
+const stayedRemark =
+  'With nopreempt, keepalived never moved the address for a check with a weight. ha does.';
+const lateText =
+  'keepalived never ran this check, because it is defined after the block that tracks it. To ' +
+  'use it, remove the comment signs.';
 
-export interface Health {
-  readonly sections: readonly PlannedSection[];
-  /** The shortest interval of the checks, ms. Null if there are none. */
-  readonly intervalMs: number | null;
+const definitions = {
+  track_script: ['vrrp_script'],
+  track_process: ['vrrp_track_process', 'track_process'],
+} as const;
+
+/** One line of `track_script` or `track_process`. */
+interface Tracked {
+  readonly entry: Statement;
+  /** The instance or group that has the line. */
+  readonly tracker: Statement;
+  readonly block: Statement;
+  readonly weight: number;
+  readonly isReversed: boolean;
 }
 
-/**
- * Converts the health checks of one service. `blocks` are its vrrp_instance and vrrp_sync_group
- * blocks.
- */
-export function healthOf(source: KeepalivedSource, blocks: readonly Statement[]): Health {
-  const {notes} = source;
+export function healthOf(source: KeepalivedSource, unit: Unit): readonly PlannedSection[] {
   const {statements} = ownView(source);
-  const tracked = blocks.flatMap(({body}) => [
-    ...named(body, 'track_script').flatMap((one) => one.body ?? []),
-    ...named(body, 'track_process').flatMap((one) => one.body ?? []),
-  ]);
-  const sections = new Map<string, PlannedSection>();
-  const intervals: number[] = [];
-  for (const entry of tracked) {
-    const name = entry.words[0] ?? '';
-    if (sections.has(name)) continue;
-    const kinds = ['vrrp_script', 'vrrp_track_process', 'track_process'];
-    const block = named(statements, ...kinds).find(({words}) => words[1] === name);
-    const check = block === undefined ? null : checkOf(source, block);
-    if (block === undefined || check === null) {
-      notes.missing(entry, `${name}: no script or process of this name is defined`);
+  const sections = new Map<Statement, PlannedSection>();
+  // If a check is tracked twice, the line without a weight is the stronger one.
+  const all = trackedIn(source, unit);
+  const isWeaker = ({block, weight}: Tracked): boolean =>
+    weight !== 0 && all.some((one) => one.block === block && one.weight === 0);
+  for (const one of all.filter((own) => !isWeaker(own))) {
+    const {entry, tracker, block, weight} = one;
+    if (sections.has(block)) continue;
+    const keys = keysOf(source, one);
+    const obstacle =
+      keys === null ? 'it has no script or process' : whyLeftOut(unit, one, sections.size);
+    if (keys === null || obstacle !== null) {
+      source.notes.missing(entry, `${entry.words[0]}: not imported, because ${obstacle}`);
       continue;
     }
-    const {intervalMs, keys} = check;
-    intervals.push(intervalMs);
-    const weight = entry.words.includes('weight') ? entry.words[2] : valueOf(block.body, 'weight');
-    if (entry.words.includes('reverse') || named(block.body, 'weight')[0]?.words[2] === 'reverse') {
-      notes.missing(
-        entry,
-        `${name} reverse: ha can not invert a check; write a check that succeeds on a healthy node`,
-      );
-      continue;
-    }
-    const isWeighed = Number(weight ?? 0) !== 0;
-    const remarks = [...(isWeighed ? [weightRemark] : []), codesRemark];
-    sections.set(name, {name: `app#${sections.size + 1}`, keys, remarks});
+    const stays = unit.instances.some((instance) => !preempts(instance));
+    const isLate = statements.indexOf(block) > statements.indexOf(tracker);
+    sections.set(block, {
+      name: `track#${sections.size + 1}`,
+      keys,
+      comment: `${block.words.join(' ')} of keepalived`,
+      remarks: weight === 0 ? [] : [weightRemark, ...(stays ? [stayedRemark] : [])],
+      ...(isLate && statements.includes(tracker) && {incomplete: lateText}),
+    });
   }
+  return [...sections.values()];
+}
+
+function trackedIn(source: KeepalivedSource, {instances, group}: Unit): readonly Tracked[] {
+  const {statements} = ownView(source);
+  return [...instances, ...(group === null ? [] : [group])].flatMap((tracker) =>
+    Object.entries(definitions).flatMap(([word, kinds]) =>
+      named(tracker.body, word)
+        .flatMap(({body}) => body ?? [])
+        .flatMap((entry) => {
+          const [name = ''] = entry.words;
+          const block = named(statements, ...kinds).find(({words}) => words[1] === name);
+          if (block !== undefined) return [{entry, tracker, block, ...weightOf(entry, block)}];
+          source.notes.missing(entry, `${name}: no script or process of this name is defined`);
+          return [];
+        }),
+    ),
+  );
+}
+
+function weightOf({words}: Statement, {body}: Statement): Pick<Tracked, 'weight' | 'isReversed'> {
+  const [, usual = '0', way] = named(body, 'weight').at(-1)?.words ?? [];
+  const weight = Number(words[1] === 'weight' ? words[2] : usual) || 0;
+  const isReversed = words.includes('reverse', 1) || way === 'reverse';
+  return {weight, isReversed: isReversed && !words.includes('noreverse', 1)};
+}
+
+function whyLeftOut({group}: Unit, {tracker, weight}: Tracked, count: number): string | null {
+  if (count >= trackChecksMax) return `a service can have only ${trackChecksMax} checks`;
+  if (weight === 0 || tracker === group) return null;
+  const counts = ['sync_group_tracking_weight', 'global_tracking'];
+  if (group !== null && !counts.some((word) => isOn(group.body, word))) {
+    return 'keepalived ignores a check with a weight in an instance of a vrrp_sync_group';
+  }
+  return isOwner(tracker) ? 'keepalived ignores a check with a weight at priority 255' : null;
+}
+
+function keysOf(source: KeepalivedSource, tracked: Tracked): readonly Key[] | null {
+  const {block, weight, isReversed} = tracked;
+  const isScript = block.words[0] === 'vrrp_script';
+  const bodyOn = (view: NodeView) => (blockOn(view, block) ?? block).body;
+  const checkOn = (view: NodeView): string | null => {
+    const command = isScript
+      ? commandOf(source, named(bodyOn(view), 'script').at(-1))
+      : processCheck(bodyOn(view));
+    return command !== null && isReversed ? `/bin/sh -c ${quotedWord(`! ${command}`)}` : command;
+  };
+  const checks = keysFor('check', source.views, checkOn);
+  if (checks.length === 0) return null;
+  const written = named(block.body, 'user').at(-1)?.words.slice(1) ?? [];
+  const {user, group} = accountOf(source, ownView(source), isScript ? written : ['root']);
+  const {intervalMs, timeoutMs, fall, rise} = timesOf(block);
+  const [failures, successes] = isReversed ? [rise, fall] : [fall, rise];
+  return [
+    ...checks,
+    ['required', weight === 0 ? 'yes' : 'no'],
+    ['interval', formatDuration(intervalMs)],
+    ['timeout', formatDuration(timeoutMs)],
+    ...(failures === 1 ? [] : [['failures', `${failures}`] as const]),
+    ...(successes === 1 ? [] : [['successes', `${successes}`] as const]),
+    ...(user === null ? [] : [['user', user] as const]),
+    ...(group === null ? [] : [['group', group] as const]),
+  ];
+}
+
+/** keepalived hears of processes from the kernel. We look once a second, and may take a while. */
+const processTimeoutMs = 10 * secondMs;
+
+function timesOf({words, body}: Statement) {
+  const count = (value: number): number => within(value, 1, 1_000);
+  if (words[0] !== 'vrrp_script') {
+    const looks = (word: string): number =>
+      count(1 + (numberOf(body, word) ?? numberOf(body, 'delay') ?? 0));
+    const [fall, rise] = [looks('terminate_delay'), looks('fork_delay')];
+    return {intervalMs: secondMs, timeoutMs: processTimeoutMs, fall, rise};
+  }
+  const intervalMs = within((numberOf(body, 'interval') || 1) * secondMs, 100, dayMs);
+  const timeoutMs = (numberOf(body, 'timeout') ?? 0) * secondMs || intervalMs;
   return {
-    sections: [...sections.values()],
-    intervalMs: intervals.length === 0 ? null : Math.min(...intervals),
+    intervalMs,
+    timeoutMs: within(timeoutMs, secondMs, hourMs),
+    fall: count(numberOf(body, 'fall') ?? 1),
+    rise: count(numberOf(body, 'rise') ?? 1),
   };
 }
 
-const secondMs = 1_000;
+/** The kernel keeps only the first 15 characters of a name. */
+const nameCharsMax = 15;
 
-function checkOf(
-  {views}: KeepalivedSource,
-  block: Statement,
-): {readonly keys: readonly Key[]; readonly intervalMs: number} | null {
-  const {body} = block;
-  const isScript = block.words[0] === 'vrrp_script';
-  const process = named(body, 'process')[0]?.words.slice(1) ?? [];
-  const script = isScript
-    ? scriptOf(named(body, 'script')[0])
-    : process.length === 0
-      ? null
-      : `pgrep -x ${quotedWord(process[0]!.replace(/^.*\//, '').slice(0, 15))}`;
-  if (script === null) return null;
-  const intervalMs = Math.max(secondMs, (numberOf(body, 'interval') ?? 1) * secondMs);
-  const falls = numberOf(body, 'fall') ?? 1;
-  const timeoutMs = Math.max(secondMs, (numberOf(body, 'timeout') ?? 0) * secondMs || intervalMs);
-  const [, user, group] = named(body, 'user')[0]?.words ?? [];
-  const checks = keysFor('check', views, (view) =>
-    commandValue(scriptOf(named(blockOn(view, block)?.body ?? null, 'script')[0]) ?? script),
-  );
-  const more = checks.some(([, one]) => /(?:^|[/'"])curl /.test(one)) ? curlCodes : '';
-  const keys: Key[] = [
-    // keepalived only runs the check script, and has nothing to start or stop. But ha must be able
-    // to tell a started resource from a stopped one, and the check script can succeed in both
-    // cases. So the resource starts a dummy `sleep` process: if that process exists, the resource
-    // is started.
-    ['type', 'simple'],
-    ['start', '/bin/sleep infinity'],
-    ...checks,
-    ['retcodes', `0:up 1:down 2:down 3:down${more}`],
-    ['standby', 'yes'],
-    ['check_timeout', formatDuration(timeoutMs)],
-    ['settle_timeout', formatDuration(intervalMs * Math.max(1, falls))],
-    ...(user === undefined ? [] : [['user', user] as const]),
-    ...(group === undefined ? [] : [['group', group] as const]),
-  ];
-  return {keys, intervalMs};
-}
-
-/**
- * Returns the command of a script statement, which is its first argument. Any further arguments are
- * the user and group.
- */
-export function scriptOf(statement: Statement | undefined): string | null {
-  const command = statement?.words[1] ?? '';
-  return command === '' ? null : command;
+function processCheck(body: Statement['body']): string | null {
+  const [, program, ...words] = named(body, 'process')[0]?.words ?? [];
+  if (program === undefined) return null;
+  const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\^{|]/g, '\\$&');
+  const match = named(body, 'param_match').at(-1);
+  const way = match?.words[1] ?? 'exact';
+  const isExact = (words.length > 0 || match !== undefined) && way === 'exact';
+  const end = isExact ? '$' : way === 'partial' && words.length > 0 ? '' : '( |$)';
+  const isWhole = words.length > 0 || match !== undefined || isOn(body, 'full_command');
+  const pattern = isWhole
+    ? `-f ${quotedWord(`^${literal([program, ...words].join(' '))}${end}`)}`
+    : `-x ${quotedWord(literal(program.replace(/^.*\//, '').slice(0, nameCharsMax)))}`;
+  const most = numberOf(body, 'quorum_max');
+  const least = numberOf(body, 'quorum') ?? (most === 0 ? 0 : 1);
+  if (least === 1 && most === null) return `pgrep ${pattern}`;
+  const upper = most === null ? '' : ` -a $n -le ${most}`;
+  return `/bin/sh -c ${quotedWord(`n=$(pgrep -c ${pattern}); test $n -ge ${least}${upper}`)}`;
 }

@@ -4,6 +4,7 @@
  */
 
 import {isIPv4} from 'node:net';
+import {dayMs, hourMs, secondMs} from '../../config/spans.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {firstLinks} from '../links.ts';
 import type {Key, PlannedSection} from '../plan.ts';
@@ -11,18 +12,17 @@ import type {Statement} from './blocks.ts';
 import {interfaceOn} from './service.ts';
 import {
   blockOn,
+  globalsOf,
   isOn,
   keysFor,
   named,
   numberOf,
   ownView,
   valueOf,
+  within,
   type KeepalivedSource,
   type NodeView,
 } from './view.ts';
-
-const shortestDeadMs = 1_000;
-const secondMs = 1_000;
 
 /** Returns the heartbeat links. Instances with the same interface and addresses share a link. */
 export function heartbeatsOf(
@@ -90,26 +90,40 @@ export function peerAddresses(view: NodeView): readonly string[] {
   return [...new Set(found)];
 }
 
+const trackRemark =
+  'If an interface goes down, the service moves after track_delay, and stays if no other node is ' +
+  'better. keepalived gave the address up at once.';
+
 /**
- * Returns the time without advertisements after which VRRP counts a node as down. It becomes our
- * dead time. Null if no interval is configured.
+ * Returns the keys of [cluster] for the times. `dead` is the time without advertisements after
+ * which VRRP counts a node as down.
  */
-export function deadTimeOf(instances: readonly Statement[]): string | null {
-  const times = instances.flatMap(({body}) => {
-    const interval = numberOf(body, 'advert_int');
-    const count = numberOf(body, 'down_timer_adverts') ?? 3;
-    return interval === null ? [] : [(count + 1) * interval * secondMs];
-  });
-  if (times.length === 0) return null;
-  return formatDuration(Math.max(shortestDeadMs, Math.ceil(Math.max(...times))));
+export function timesOf(
+  view: NodeView,
+  instances: readonly Statement[],
+): {readonly keys: readonly Key[]; readonly remarks: readonly string[]} {
+  if (instances.length === 0) return {keys: [], remarks: []};
+  const valuesOf = (word: string): readonly (number | null)[] =>
+    instances.map(({body}) => numberOf(body, word) ?? numberOf(globalsOf(view), `vrrp_${word}`));
+  const silences = valuesOf('down_timer_adverts').map(
+    (count, at) => ((count ?? 3) + 1) * (numberOf(instances[at]!.body, 'advert_int') ?? 1),
+  );
+  const dead = formatDuration(within(Math.max(...silences) * secondMs, secondMs, hourMs));
+  const refreshes = valuesOf('garp_master_refresh').flatMap((one) => (one ? [one] : []));
+  const refreshMs = within(Math.min(...refreshes) * secondMs, secondMs, dayMs);
+  const keys: readonly Key[] = [
+    ['dead', dead],
+    ['track_delay', dead],
+    ...(refreshes.length === 0 ? [] : [['announce_interval', formatDuration(refreshMs)] as const]),
+  ];
+  return {keys, remarks: [trackRemark]};
 }
 
 export function alertOf(
   source: KeepalivedSource,
   blocks: readonly Statement[],
 ): readonly PlannedSection[] {
-  const {statements} = ownView(source);
-  const body = named(statements, 'global_defs').flatMap((one) => one.body ?? []);
+  const body = globalsOf(ownView(source));
   const receivers = named(body, 'notification_email').flatMap((one) =>
     (one.body ?? []).flatMap(({words}) => words),
   );

@@ -14,7 +14,6 @@ const renamed: Readonly<Record<string, string>> = {gw: 'via', protocol: 'proto'}
 export function routesOf(
   {notes}: KeepalivedSource,
   instances: readonly Statement[],
-  firstNumber: number,
 ): readonly PlannedSection[] {
   const entries = instances
     .flatMap(({body}) => named(body, 'virtual_routes'))
@@ -29,7 +28,7 @@ export function routesOf(
     return [];
   });
   return routes.map(({target, rest, family}, at) => ({
-    name: `app#${firstNumber + at}`,
+    name: `app#${at + 1}`,
     keys: [
       ['start', `ip ${family} route replace ${target} ${rest}`],
       ['stop', `ip ${family} route delete ${target} ${rest}`],

@@ -4,30 +4,14 @@
  */
 
 import {isIP} from 'node:net';
-import {formatDuration} from '../../kernel/duration.ts';
-import {inTurn, quotedWord} from '../commands.ts';
 import type {Key, PlannedSection, PlannedService} from '../plan.ts';
 import type {Statement} from './blocks.ts';
-import {healthOf, scriptOf} from './health.ts';
+import {healthOf} from './health.ts';
+import {notifiesOf} from './notifies.ts';
+import {isOwner, isStrict, preferenceOf} from './preference.ts';
 import {routesOf} from './routes.ts';
-import {
-  blockOn,
-  isOn,
-  keysFor,
-  named,
-  numberOf,
-  valueOf,
-  type KeepalivedSource,
-  type NodeView,
-} from './view.ts';
-
-export interface Unit {
-  readonly name: string;
-  readonly group: Statement | null;
-  readonly instances: readonly Statement[];
-}
-
-const defaultPriority = 100;
+import {blockOn, globalsOf, isOn, keysFor, named, ownView, valueOf} from './view.ts';
+import type {KeepalivedSource, NodeView, Unit} from './view.ts';
 
 const classRemark =
   'class = address: as with VRRP, a node takes over the addresses without proof that the ' +
@@ -37,63 +21,51 @@ const scriptedRemark =
   'class = exclusive was chosen because this service runs scripts when it moves. With this ' +
   'class, a node takes over only with proof that the other node has stopped the service. If ' +
   'the scripts only send notifications, set class = address.';
-const orderRemark =
-  'The order of "nodes" was guessed from the VRRP state and priority of this node. Check it.';
-const preemptRemark =
-  'A running service does not move back by itself when the preferred node returns. Use ha switch.';
+const acceptRemark =
+  'With no_accept or vrrp_strict, keepalived dropped packets that were sent to its addresses. ' +
+  'ha does not: add a firewall rule if they are only meant for routing.';
+
+const flag: PlannedSection = {
+  name: 'fs#1',
+  keys: [['type', 'flag']],
+  remarks: [
+    'The instance had no address, so a flag file shows which node is active. ha can not see ' +
+      'which node keepalived had chosen: the service starts anew, and runs its scripts.',
+  ],
+};
 
 export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService {
-  const {views} = source;
   const blocks = [...unit.instances, ...(unit.group === null ? [] : [unit.group])];
-  const health = healthOf(source, blocks);
   const notifies = notifiesOf(source, blocks);
+  const preference = preferenceOf(source, unit);
   const addresses = unit.instances.flatMap((one) => addressesOf(source, one));
-  nameWeights(source, blocks);
-  const isPreempting = unit.instances.some(({body}) => !isOn(body, 'nopreempt'));
-  const members = source.isForAll
-    ? views.filter((view) => unit.instances.some((one) => blockOn(view, one) !== null))
-    : views;
+  const isScripted = notifies.keys.some(([key]) => /^(?:post_start|on_passive)/.test(key));
+  const drops = unit.instances.some((one) => dropsPackets(ownView(source), one));
   const remarks = [
-    notifies.length === 0 ? classRemark : scriptedRemark,
-    ...(source.isForAll || members.length < 2 ? [] : [orderRemark]),
-    ...(isPreempting ? [preemptRemark] : []),
+    isScripted ? scriptedRemark : classRemark,
+    ...preference.remarks,
+    ...notifies.remarks,
+    ...(drops && addresses.length > 0 ? [acceptRemark] : []),
   ];
   const keys: readonly Key[] = [
-    ['nodes', inOrder(source, unit.instances[0]!, members).join(' ')],
-    ['class', notifies.length === 0 ? 'address' : 'exclusive'],
-    ...(isPreempting ? [['placement', 'nodes order'] as const] : []),
-    ...(health.intervalMs === null
-      ? []
-      : [['monitor', formatDuration(health.intervalMs)] as const]),
-    ...trackKeys(blocks, addresses),
-    ...notifies,
+    ['nodes', preference.nodes.join(' ')],
+    ['class', isScripted ? 'exclusive' : 'address'],
+    ...preference.keys,
+    ...trackKeys(source, unit, addresses),
+    ...notifies.keys,
   ];
-  const numbered = addresses.map((section, at) => ({...section, name: `ip#${at + 1}`}));
-  const routes = routesOf(source, unit.instances, health.sections.length + 1);
-  const sections = [...numbered, ...health.sections, ...routes];
+  const resources = [
+    ...addresses.map((section, at) => ({...section, name: `ip#${at + 1}`})),
+    ...routesOf(source, unit.instances),
+  ];
+  const sections = [...(resources.length === 0 ? [flag] : resources), ...healthOf(source, unit)];
   return {name: unit.name, sections: [{name: 'DEFAULT', keys, remarks}, ...sections]};
 }
 
-/**
- * Returns the nodes in order of preference, by their VRRP priority. If keepalived.conf describes
- * only the local node, the priorities of the others are unknown. The local node then comes first if
- * it has `state MASTER` or a priority above the default, and otherwise last.
- */
-function inOrder(
-  {ownNode, isForAll}: KeepalivedSource,
-  instance: Statement,
-  views: readonly NodeView[],
-): readonly string[] {
-  if (isForAll) {
-    const priority = (view: NodeView): number =>
-      numberOf(blockOn(view, instance)?.body ?? null, 'priority') ?? defaultPriority;
-    return views.toSorted((left, right) => priority(right) - priority(left)).map(({node}) => node);
-  }
-  const others = views.map(({node}) => node).filter((node) => node !== ownNode);
-  const isFirst =
-    valueOf(instance.body, 'state')?.toUpperCase() === 'MASTER' ||
-    (numberOf(instance.body, 'priority') ?? defaultPriority) > defaultPriority;
-  return isFirst ? [ownNode, ...others] : [...others, ownNode];
+function dropsPackets(view: NodeView, instance: Statement): boolean {
+  const last = named(instance.body, 'accept', 'no_accept').at(-1)?.words[0];
+  if (isOwner(instance)) return false;
+  return last === undefined ? isStrict(view, instance) : last === 'no_accept';
 }
 
 function addressesOf(source: KeepalivedSource, instance: Statement): readonly PlannedSection[] {
@@ -156,89 +128,61 @@ function lostOptions(words: readonly string[], isLabelKept: boolean): readonly s
   );
 }
 
-/**
- * Warns about tracked interfaces with a weight. If such an interface fails, keepalived only adjusts
- * the node's priority, but ha moves the service.
- */
-function nameWeights({notes}: KeepalivedSource, blocks: readonly Statement[]): void {
-  const lists = blocks.flatMap(({body}) => named(body, 'track_interface'));
-  for (const entry of lists.flatMap(({body}) => body ?? [])) {
-    const {words} = entry;
-    if (!words.includes('weight') || Number(words[words.indexOf('weight') + 1]) === 0) continue;
-    const way = 'ha ignores the weight, and moves the service if this interface is down';
-    notes.missing(entry, `track_interface ${words.join(' ')}: ${way}`);
-  }
-}
-
 /** Returns the interface that an instance uses on a node. */
 export function interfaceOn(view: NodeView, instance: Statement): string {
-  const block = blockOn(view, instance) ?? instance;
-  const globals = named(view.statements, 'global_defs')[0]?.body ?? null;
-  return valueOf(block.body, 'interface') ?? valueOf(globals, 'default_interface') ?? 'eth0';
+  const {body} = blockOn(view, instance) ?? instance;
+  return valueOf(body, 'interface') ?? valueOf(globalsOf(view), 'default_interface') ?? 'eth0';
 }
 
 /**
- * Returns the option that says which interfaces ha monitors for the service: `track_interface`, or
- * `track = no`. By default, ha monitors the interfaces of the service's addresses. If keepalived
- * tracked exactly those, no option is needed and the result is empty.
+ * Returns the key that says which interfaces ha watches for the service. By default these are the
+ * interfaces of its addresses. keepalived also watches the one that carries its advertisements.
  */
 function trackKeys(
-  blocks: readonly Statement[],
+  source: KeepalivedSource,
+  {instances, group}: Unit,
   addresses: readonly PlannedSection[],
 ): readonly Key[] {
-  const tracked = blocks
-    .flatMap(({body}) => named(body, 'track_interface'))
-    .flatMap(({body}) => (body ?? []).flatMap(({words}) => namesIn(words)));
-  const used = addresses.flatMap(({keys}) =>
-    keys.filter(([key]) => key === 'ipdev').map(([, value]) => value.split(':')[0]!),
-  );
-  const isUntracked = blocks.some(({body}) => isOn(body, 'dont_track_primary'));
-  if (tracked.length === 0) return isUntracked ? [['track', 'no']] : [];
-  const all = new Set(isUntracked ? tracked : [...used, ...tracked]);
-  if (tracked.every((name) => used.includes(name)) && !isUntracked) return [];
-  return [['track_interface', [...all].join(' ')]];
+  const tracked = trackedInterfaces(source, [...instances, ...(group === null ? [] : [group])]);
+  const usedOn = ({node}: NodeView): readonly string[] =>
+    addresses
+      .flatMap(({keys}) => keys.filter(([key]) => key === 'ipdev' || key === `ipdev@${node}`))
+      .map(([, value]) => value.split(':')[0]!);
+  const watchedOn = (view: NodeView): readonly string[] => {
+    const primaries = (isTracked: boolean): readonly string[] =>
+      instances
+        .filter(({body}) => isOn(body, 'dont_track_primary') !== isTracked)
+        .map((one) => interfaceOn(view, one));
+    const used = usedOn(view).filter((name) => !primaries(false).includes(name));
+    return [...new Set([...used, ...primaries(true), ...tracked])];
+  };
+  const {views} = source;
+  if (views.every((view) => watchedOn(view).length === 0)) return [['track', 'no']];
+  const isUsual = (view: NodeView): boolean =>
+    [...new Set(usedOn(view))].join(' ') === watchedOn(view).join(' ');
+  if (views.every(isUsual)) return [];
+  return keysFor('track_interface', views, (view) => watchedOn(view).join(' ') || null);
 }
 
-/** Returns the interfaces in a line such as `eth0 weight 5 reverse` or `eth0 eth1`. */
-function namesIn(words: readonly string[]): readonly string[] {
-  const end = words.indexOf('weight');
-  return end < 0 ? words : words.slice(0, end);
-}
-
-const notifyWords = ['notify', 'notify_master', 'notify_backup'];
-
-/**
- * Converts the notify scripts. Those for MASTER become `post_start`, and those for BACKUP become
- * `post_stop`.
- */
-function notifiesOf({notes}: KeepalivedSource, blocks: readonly Statement[]): readonly Key[] {
-  for (const one of blocks.flatMap(({body}) => named(body, ...notifyWords))) {
-    const [word = '', , user = 'root', group] = one.words;
-    if (user === 'root') continue;
-    const way = `runuser -u ${user}${group === undefined ? '' : ` -g ${group}`} --`;
-    notes.missing(
-      one,
-      `keepalived runs the ${word} script as ${user}, but ha runs it as root. To run it as ` +
-        `${user}, put "${way}" before the command`,
-    );
-  }
-  const commandsFor = (word: string, state: string): readonly string[] =>
-    blocks.flatMap((block) => {
-      const isGroup = block.words[0] === 'vrrp_sync_group';
-      const own = named(block.body, word).flatMap((one) => scriptOf(one) ?? []);
-      const priority = valueOf(block.body, 'priority') ?? String(defaultPriority);
-      const kind = isGroup ? 'GROUP' : 'INSTANCE';
-      const all = named(block.body, 'notify').flatMap((one) => {
-        const script = scriptOf(one);
-        const name = quotedWord(block.words[1] ?? '');
-        return script === null ? [] : [`${script} ${kind} ${name} ${state} ${priority}`];
-      });
-      return [...own, ...all];
+/** Reads lines such as `eth0 weight 5 reverse` or `eth0 eth1`. */
+function trackedInterfaces(
+  {notes}: KeepalivedSource,
+  blocks: readonly Statement[],
+): readonly string[] {
+  const lists = blocks.flatMap(({body}) => named(body, 'track_interface'));
+  return lists
+    .flatMap(({body}) => body ?? [])
+    .flatMap((entry) => {
+      const {words} = entry;
+      const at = words.indexOf('weight');
+      if (at < 0) return words;
+      const line = `track_interface ${words.join(' ')}`;
+      if (words.includes('reverse')) {
+        notes.missing(entry, `${line}: not imported; add a [track#N] that fails while it is up`);
+        return [];
+      }
+      const way = 'ha ignores the weight, and moves the service if this interface is down';
+      if (Number(words[at + 1]) !== 0) notes.missing(entry, `${line}: ${way}`);
+      return words.slice(0, at);
     });
-  const started = commandsFor('notify_master', 'MASTER');
-  const stopped = commandsFor('notify_backup', 'BACKUP');
-  return [
-    ...(started.length === 0 ? [] : [['post_start', inTurn(started)] as const]),
-    ...(stopped.length === 0 ? [] : [['post_stop', inTurn(stopped)] as const]),
-  ];
 }

@@ -22,7 +22,29 @@ export interface KeepalivedSource {
   readonly isForAll: boolean;
   /** The node to which each address in `unicast_peer` belongs, if it is known. */
   readonly nodeOfAddress: ReadonlyMap<string, string>;
+  /** The texts of the scripts that the file names, by path, as they are on this host. */
+  readonly scripts: ReadonlyMap<string, string>;
+  /** The paths in commands that could not be read. */
+  readonly unread: ReadonlySet<string>;
+  /** The local users of this host. */
+  readonly users: ReadonlySet<string>;
   readonly notes: Notes;
+}
+
+/** What becomes one service. */
+export interface Unit {
+  readonly name: string;
+  readonly group: Statement | null;
+  readonly instances: readonly Statement[];
+}
+
+export function globalsOf({statements}: NodeView): readonly Statement[] {
+  return named(statements, 'global_defs').flatMap(({body}) => body ?? []);
+}
+
+/** The nearest whole number that a key of ours accepts. */
+export function within(value: number, least: number, most: number): number {
+  return Math.min(most, Math.max(least, Math.round(value)));
 }
 
 export function ownView({views, ownNode}: KeepalivedSource): NodeView {

@@ -4,7 +4,8 @@
  */
 
 const vrrp = 'understudy does not use VRRP';
-const announce = 'ha repeats its announcements by itself: see "announce_interval"';
+const announce =
+  'ha announces a new address five times within 5 s, and then every announce_interval';
 const process = 'these settings only concern the keepalived daemon itself';
 
 /** For each keyword, why understudy does not need it. */
@@ -36,27 +37,27 @@ export const needless: ReadonlyMap<string, string> = new Map([
     'vrrp_lower_prio_no_advert',
     'vrrp_higher_prio_send_advert',
     'vrrp_allow_no_vips',
-    'track_src_ip',
     'router_id',
-    'promote_secondaries',
     'vrrp_iptables',
     'vrrp_ipsets',
     'iptables',
     'nftables',
-    'global_tracking',
-    'sync_group_tracking_weight',
-    'preempt',
     'nftables_priority',
     'nftables_counters',
     'nftables_ifindex',
     'vmac_prefix',
     'vmac_addr_prefix',
     'vmac_xmit_base',
+    'auth_hmac',
+    'v3_checksum_as_v2',
+    'owner_ignore_adverts',
+    'vrrp_owner_ignore_adverts',
+    'timer_expired_backup',
+    'thread_timer_expired',
   ].map((word) => [word, vrrp] as const),
   ...[
     'garp_master_delay',
     'garp_master_repeat',
-    'garp_master_refresh',
     'garp_master_refresh_repeat',
     'garp_lower_prio_delay',
     'garp_lower_prio_repeat',
@@ -65,13 +66,14 @@ export const needless: ReadonlyMap<string, string> = new Map([
     'vrrp_min_garp',
     'vrrp_garp_master_delay',
     'vrrp_garp_master_repeat',
-    'vrrp_garp_master_refresh',
     'vrrp_garp_master_refresh_repeat',
     'vrrp_garp_lower_prio_delay',
     'vrrp_garp_lower_prio_repeat',
     'vrrp_garp_interval',
     'vrrp_gna_interval',
     'vrrp_garp_extra_if',
+    'vmac_garp_intvl',
+    'vrrp_vmac_garp_intvl',
   ].map((word) => [word, announce] as const),
   ...[
     'enable_script_security',
@@ -86,14 +88,6 @@ export const needless: ReadonlyMap<string, string> = new Map([
     'child_wait_time',
     'linkbeat_use_polling',
     'linkbeat_interfaces',
-    'enable_snmp_vrrp',
-    'enable_snmp_keepalived',
-    'enable_snmp_rfc',
-    'enable_snmp_rfcv2',
-    'enable_snmp_rfcv3',
-    'enable_traps',
-    'snmp_socket',
-    'enable_dbus',
     'dbus_service_name',
     'dbus_no_interface_name',
     'vrrp_priority',
@@ -121,6 +115,14 @@ export const needless: ReadonlyMap<string, string> = new Map([
     'include_check',
     'script_security',
     'umask',
+    'lvs_process_name',
+    'use_symlink_paths',
+    'set_supplementary_groups',
+    'iproute_usr_dir',
+    'iproute_etc_dir',
+    'state_dump_file',
+    'stats_dump_file',
+    'json_dump_file',
     'debug',
     'smtp_helo_name',
     'smtp_connect_timeout',
@@ -131,13 +133,9 @@ export const needless: ReadonlyMap<string, string> = new Map([
     'json_version',
     'startup_script_timeout',
     'shutdown_script_timeout',
-    'vrrp_startup_delay',
     'log_unknown_vrids',
     'disable_local_igmp',
     'vrrp_notify_priority_changes',
-    'vrrp_notify_fifo_script',
-    'notify_fifo_script',
-    'lvs_notify_fifo_script',
     'fifo_write_vrrp_states_on_reload',
     'namespace_with_ipsets',
     'process_monitor_rcv_bufs',
@@ -147,6 +145,7 @@ export const needless: ReadonlyMap<string, string> = new Map([
       `bfd_${word}`,
     ]),
   ].map((word) => [word, process] as const),
+  ['init_fail', 'in ha, a start always waits for the first result of each check'],
 ]);
 
 const network = 'put this setting into the network configuration of each node';
@@ -156,6 +155,10 @@ const balancing =
 const events =
   'ha does not write events to a FIFO: read them with "ha events -f", or add an [alert#N] ' +
   'section with a command';
+
+const monitoring = 'ha has neither SNMP nor D-Bus: use its metrics, or an [alert#N]';
+const files = 'ha does not read this file: add a [track#N] with a check that does';
+const late = 'ha has no such delay: order ha.service after what it must wait for';
 
 /** For each keyword, what to use instead. */
 export const counterparts: ReadonlyMap<string, string> = new Map([
@@ -169,6 +172,9 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
   ['lvs_sync_daemon_interface', balancing],
   ...[
     'smtp_alert_checker',
+    'lvs_flush_onstop',
+    'snmp_vs_stats_update_interval',
+    'snmp_rs_stats_update_interval',
     'checker_log_all_failures',
     'no_checker_emails',
     'enable_snmp_checker',
@@ -181,11 +187,6 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
     'lvs_netlink_monitor_rcv_bufs',
     'lvs_netlink_monitor_rcv_bufs_force',
   ].map((word) => [word, balancing] as const),
-  ['script_user', 'ha runs scripts as root; to use another user, set "user" in each [app#N]'],
-  [
-    'vrrp_down_timer_adverts',
-    'use the key "dead" of [cluster]: a link that is silent for this long counts as down',
-  ],
   ['use_vmac_addr', 'not supported; ha adds the address directly to the interface'],
   ['static_ipaddress', network],
   ['static_routes', network],
@@ -203,24 +204,36 @@ export const counterparts: ReadonlyMap<string, string> = new Map([
     'track_bfd',
     'ha does not support BFD: heartbeats detect a failed node, and [ping] can monitor the gateway',
   ],
-  [
-    'track_file',
-    'ha does not track files: add an [app#N] with standby = yes and a check command that reads ' +
-      'the file',
-  ],
-  [
-    'vrrp_track_file',
-    'ha does not track files: add an [app#N] with standby = yes and a check command that reads ' +
-      'the file',
-  ],
   ['notify_fifo', events],
   ['vrrp_notify_fifo', events],
   ['lvs_notify_fifo', events],
-  ['notify_fault', 'to run a script after a fault, add an [alert#N] section with a command'],
-  ['notify_stop', 'set "post_stop" in the service file; its command runs after each stop'],
-  ['notify_deleted', 'set "post_stop" in the service file; its command runs after each stop'],
-  ['notify_master_rx_lower_pri', 'ha does not support VRRP priorities'],
-  ['preempt_delay', 'a running service never moves back by itself: use ha switch'],
+  ['notify_fifo_script', events],
+  ['vrrp_notify_fifo_script', events],
+  ['lvs_notify_fifo_script', events],
+  ...[
+    'enable_snmp_vrrp',
+    'enable_snmp_keepalived',
+    'enable_snmp_rfc',
+    'enable_snmp_rfcv2',
+    'enable_snmp_rfcv3',
+    'enable_traps',
+    'snmp_socket',
+    'enable_dbus',
+  ].map((word) => [word, monitoring] as const),
+  ['track_file', files],
+  ['vrrp_track_file', files],
+  ['vrrp_startup_delay', late],
+  ['vrrp_delay_after_boot', late],
+  ['track_src_ip', 'add a [track#N] with a check that fails if this address is missing'],
+  [
+    'promote_secondaries',
+    'set the sysctl net.ipv4.conf.INTERFACE.promote_secondaries on each node',
+  ],
+  ['notify_deleted', 'ha runs no script when a service is removed; its last stop runs on_passive'],
+  [
+    'notify_master_rx_lower_pri',
+    'ha runs no script if two nodes were active; an [alert#N] with a command hears of DUAL_ACTIVE',
+  ],
   ['startup_script', 'run this script from a systemd unit of its own, ordered before ha.service'],
   ['shutdown_script', 'run this script from a systemd unit of its own, ordered before ha.service'],
   ['net_namespace', 'run the command "ha daemon" inside that network namespace'],
