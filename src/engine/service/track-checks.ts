@@ -74,6 +74,7 @@ export function onCheckResult(
     if (known?.run?.id !== id) continue;
     known.run = null;
     markDirty(engine, service);
+    if (typeof known.fault === 'string') known.fault = fault ?? known.fault;
     if (!isTurned(service, {check, known, fault})) return;
     const isNews = known.fault !== undefined || fault !== null;
     Object.assign(known, {fault, against: 0, sinceMs: engine.nowMs});
