@@ -26,8 +26,9 @@ const unseenStayRemark =
 const isMaster = ({body}: Statement): boolean => valueOf(body, 'state')?.toUpperCase() === 'MASTER';
 
 export function priorityOf(instance: Statement): number {
-  const written = numberOf(instance.body, 'priority');
-  if (written === null) return isMaster(instance) ? ownerPriority : defaultPriority;
+  const {body} = instance;
+  if (isMaster(instance) && named(body, 'priority').length === 0) return ownerPriority;
+  const written = numberOf(body, 'priority') ?? defaultPriority;
   return written >= 1 && written <= ownerPriority ? written : defaultPriority;
 }
 
