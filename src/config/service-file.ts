@@ -133,10 +133,8 @@ export function readServiceFile(
     ...trackOf(defaults, own, options),
     ...readTrackChecks(sections.tracks, options.ownNode, context),
   };
-  const place = defaults.placeOf('class');
-  const {hasData} = sections;
-  const serviceClass = defaults.get('class');
-  reportWeakClass({serviceClass, place, hasData, nodeCount: nodes.length}, options.report);
+  const asWritten = {serviceClass: defaults.get('class'), place: defaults.placeOf('class')};
+  reportWeakClass({...asWritten, hasData: sections.hasData, nodeCount: nodes.length}, report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
   // Compute the service's checksum from the resources in the order that `draftsOf` returns, because

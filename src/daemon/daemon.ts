@@ -264,9 +264,7 @@ export class Daemon {
     this.#services.announcements.follow();
     apart('following the readiness of the peers', () => this.#requests.checks.heed());
     apart('following the clients', () => this.#services.wake.heed(effects));
-    for (const effect of effects) {
-      if (effect.type === 'run-plan') this.#services.lookAhead(effect.plan);
-    }
+    for (const one of effects) if (one.type === 'run-plan') this.#services.lookAhead(one.plan);
   }
 
   #createServices(): LocalServices {
@@ -294,6 +292,7 @@ export class Daemon {
   }
 
   #effectPorts(): EffectPorts {
+    const give = (input: Input): boolean => this.#loop.give(input);
     return {
       log: this.#setup.log,
       orders: this.#orders,
@@ -309,9 +308,8 @@ export class Daemon {
       runCommand: (effect) => this.#services.runCommand(effect),
       adopt: (effect) => this.#services.adopt(effect),
       expectStart: this.#services.expectStart,
-      tryTransfers: (asked) =>
-        void tryTransfers(this.#copies.data(), asked, (input) => this.#loop.give(input)),
-      give: (input) => this.#loop.give(input),
+      tryTransfers: (asked) => void tryTransfers(this.#copies.data(), asked, give),
+      give,
       drain: () => this.#loop.drain(this.#release),
       exit: (code) => void this.#shutdown.end(code),
       changed: (text) => {

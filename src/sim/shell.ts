@@ -71,11 +71,8 @@ export class SimShell {
         this.#servants[index]?.write(effect.bytes);
         return;
       }
-      case 'probe': {
-        const service = this.#process.service(effect.service);
-        if (service !== undefined) this.runner.probe(service);
-        return;
-      }
+      case 'probe':
+        return this.#probe(effect);
       case 'expect-start':
         return; // The network of the clients is not simulated.
       case 'check-ready':
@@ -222,6 +219,11 @@ export class SimShell {
       case 'self-fence':
         this.perform(effect);
     }
+  }
+
+  #probe(effect: Extract<OutwardEffect, {readonly type: 'probe'}>): void {
+    const service = this.#process.service(effect.service);
+    if (service !== undefined) this.runner.probe(service);
   }
 
   /** No fault of the simulator makes such a command fail. */

@@ -235,9 +235,6 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'check-ready':
       ports.give({type: 'ready-result', service: effect.service, checks: []});
       return;
-    case 'run-command':
-      ports.give({type: 'command-result', service: effect.service, id: effect.id, fault: why});
-      return;
     case 'try-transfers': {
       const faults = effect.nodes.map((node) => ({node, text: why}));
       ports.give({type: 'transfers', service: effect.service, faults});
@@ -276,6 +273,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'send':
     case 'send-beside':
     case 'open-beside':
+    case 'run-command': // The engine's wait for its result has a limit.
     case 'use-config':
     case 'write-slot':
     case 'adopt':
