@@ -7,7 +7,7 @@ import {describe, expect, onTestFinished, test} from 'vitest';
 import {clusterConf, keepalivedConf, serviceConf} from '../bench/address/files.ts';
 import {publish, readFigures} from '../bench/figures.ts';
 import {row} from '../bench/measure.ts';
-import {parse, render} from '../config/support.ts';
+import {parse} from '../config/support.ts';
 import {lineAt, type Check} from '../tidy/files.ts';
 import {gapOf, madeParts} from './figure-parts.ts';
 import {expectPart, expectTable} from './made.ts';
@@ -20,8 +20,11 @@ const marked = /<!-- figures: (\S+) -->\n[\s\S]*?<!-- end -->/g;
 const number = String.raw`(?<![\w.#-])\d[\d,]*(?:\.\d+)?`;
 const quantity = new RegExp(String.raw`${number} (?:[mun]?s|seconds?|[kKMG]B|%|x)(?![\w-])`);
 /** What tells a result from a setting or a limit. */
-const ofResults =
-  /\b(?:measured (?:at|with|on)|took|median|average|percentile|p50|p99|of a core|faster|slower|bench|idle|interruption|gaps? (?:is|was|of)|longest \d)/i;
+const ofResults = new RegExp(
+  String.raw`\b(?:measured (?:at|with|on)|took|median|average|percentile|p50|p99|of a core|` +
+    String.raw`faster|slower|bench|idle|interruption|gaps? (?:is|was|of)|longest \d)`,
+  'i',
+);
 /** On these pages every quantity would be read as a result. */
 const strict = new Set(['README.md', 'docs/benchmarks.md']);
 
@@ -61,8 +64,8 @@ describe('the pages', () => {
     const address = '10.50.0.100';
     const files = [clusterConf, serviceConf(address), keepalivedConf(address, 200)];
     expect(blocksOf(page('docs/benchmarks.md').text)).toEqual(expect.arrayContaining(files));
-    const {findings} = parse({'cluster.conf': clusterConf, 'site.conf': serviceConf(address)});
-    expect(render(findings)).not.toContain('error');
+    const {config} = parse({'cluster.conf': clusterConf, 'site.conf': serviceConf(address)});
+    expect(config?.services.map(({serviceClass}) => serviceClass)).toEqual(['address']);
   });
 });
 
