@@ -52,7 +52,7 @@ clients@node2 = ${client}.node1
 
 /**
  * Logs in from the machine `name`, and runs lines on the device `$disk`. Then the device is
- * removed: `zpool import` reads all disks, and would wait two minutes for one without a target.
+ * removed: `zpool import` reads all disks, and waits two minutes for one that has no target.
  */
 function onLun(
   name: Name,
@@ -261,7 +261,8 @@ describe.each(ways)('a copy from %s to %s', (here, there) => {
 
 /** This comes last, because it cuts the power of both machines. */
 test('multihost keeps a pool from a second host until the first one is off', async () => {
-  const proved = {proof: 'P4', epoch: 3} as const;
+  // The plain import and the forced one each watch the disk for another host, for 20 s and more.
+  const proved = {proof: 'P4', epoch: 3, deadlineMs: 220_000} as const;
   const start = (name: Name, order: Order) => drive(name, poolConf, order, 'start disk#1');
   const [file, isUsed] = ['/run/pool/safe/file', /^failed: .*in use on node/];
   expect(await start('node1', proved)).toBe('done');

@@ -75,7 +75,7 @@ export class DrivenMachine {
 
   async drive(
     conf: string,
-    grounds: Grounds & Pick<DriveOrder, 'epoch'>,
+    grounds: Grounds & Partial<Pick<DriveOrder, 'epoch' | 'deadlineMs'>>,
     ...steps: readonly string[]
   ): Promise<readonly Answer[]> {
     // Nobody answers for udev here: libdevmapper makes its nodes itself.
