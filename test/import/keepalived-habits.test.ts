@@ -109,7 +109,8 @@ describe('a check', () => {
   it('of a real server is named too, also in a script that it calls', async () => {
     const inner = `${folderOf({'end.sh': 'pkill keepalived\n'})}/end.sh`;
     const outer = `${folderOf({down: `#!/bin/sh\n${inner}\n`})}/down`;
-    const server = `virtual_server 192.0.2.10 80 {\nreal_server 10.0.0.1 80 {\nnotify_down ${outer}\n}\n}`;
+    const real = `real_server 10.0.0.1 80 {\nnotify_down ${outer}\n}`;
+    const server = `virtual_server 192.0.2.10 80 {\n${real}\n}`;
     expect((await read(instance(address) + server)).lost).toContain(`${inner} (line 1)`);
   });
 

@@ -36,7 +36,8 @@ async function drive(name: Name, conf: string, order: Order, ...steps: readonly 
     .join(', ');
 }
 
-const keyed = '-o encryption=on -o keyformat=raw -o keylocation=file:///run/key';
+const keyFile = '/run/key';
+const keyed = `-o encryption=on -o keyformat=raw -o keylocation=file://${keyFile}`;
 const client = 'iqn.2026-11.net.example:client';
 
 /** A volume under iSCSI. `number` makes its identity. */

@@ -2,7 +2,6 @@
 
 import type {Role} from '../../config/role-commands.ts';
 import type {TrackCheck} from '../../config/track-checks.ts';
-import type {ServiceRuntime} from './service.ts';
 
 /** A command that the daemon was asked to run. After `untilMs` its result counts as lost. */
 export interface Run {
@@ -33,11 +32,16 @@ export function createTracking(): TrackingRuntime {
   return {checks: new Map(), role: null, roleRun: null, runs: 0};
 }
 
+interface Tracked {
+  readonly config: {readonly trackChecks?: readonly TrackCheck[] | undefined};
+  readonly tracking: TrackingRuntime;
+}
+
 /** `any`: all checks count. `required`: only those that the service must not run without. */
 type Which = 'any' | 'required';
 
 function findCheck(
-  {config, tracking}: ServiceRuntime,
+  {config, tracking}: Tracked,
   which: Which,
   is: (fault: CheckRuntime['fault']) => boolean,
 ): TrackCheck | undefined {
@@ -47,12 +51,12 @@ function findCheck(
 }
 
 /** Names the first check that counts as failed on this node. Null if none does. */
-export function trackFault(service: ServiceRuntime, which: Which): string | null {
+export function trackFault(service: Tracked, which: Which): string | null {
   const id = findCheck(service, which, (fault) => typeof fault === 'string')?.id;
   return id === undefined ? null : `${id} fails: ${service.tracking.checks.get(id)!.fault}`;
 }
 
 /** The first check that has no verdict yet. Null if all have one. */
-export function unansweredCheck(service: ServiceRuntime, which: Which): string | null {
+export function unansweredCheck(service: Tracked, which: Which): string | null {
   return findCheck(service, which, (fault) => fault === undefined)?.id ?? null;
 }

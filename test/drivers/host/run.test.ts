@@ -241,7 +241,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       expect(await folder.read('never.ran')).toBe('');
       const late = await run({argv: [script], deadlineMs: 0});
       expect(late).toMatchObject({kind: 'timed-out', began: false});
-      expect(late.fault).not.toContain('file system');
+      expect(late.fault).toContain('timeout');
     });
 
     test('and can not be killed is reported, not waited for', async () => {

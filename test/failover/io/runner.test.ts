@@ -155,7 +155,7 @@ describe('cancelling', () => {
     expect(await second.outcome).toMatchObject({
       kind: 'failed',
       clean: true,
-      detail: 'cancelled before it began',
+      detail: naming('cancelled', 'it began'),
     });
     open();
     await first;
@@ -217,8 +217,8 @@ describe('cancelling', () => {
     await rig.runner.close();
     expect((await Promise.all(outcomes)).map(({clean, detail}) => [clean, detail])).toEqual([
       [false, expect.stringContaining('ended')],
-      [true, 'cancelled before it began'],
-      [true, 'cancelled before it began'],
+      [true, naming('cancelled', 'it began')],
+      [true, naming('cancelled', 'it began')],
     ]);
     expect(begun).toEqual(['a', 'stop a']);
     expect(await rig.begin(named('d')).outcome).toMatchObject({

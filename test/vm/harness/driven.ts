@@ -13,6 +13,7 @@ import {Machine} from './machine.ts';
 const guest = fileURLToPath(new URL('../guest/drive.ts', import.meta.url));
 /** Everything is slow here, and a deadline is no part of these tests. */
 const deadlineMs = 120_000;
+const bootMs = 600_000;
 const diskBytes = 64 * 1_048_576;
 
 export interface DrivenOptions {
@@ -53,7 +54,7 @@ export class DrivenMachine {
       script: [`hostname ${name}`, 'modprobe virtio_blk', ...setup, `${process.execPath} ${guest}`],
     });
     try {
-      await machine.untilLine(/^vm: ready/);
+      await machine.untilLine(/^vm: ready/, 0, bootMs);
     } catch (error) {
       await machine.kill();
       throw error;

@@ -69,7 +69,7 @@ export class Machine {
   }
 
   /** The first line from `since` on that matches. */
-  async untilLine(pattern: RegExp, since = 0): Promise<string> {
+  async untilLine(pattern: RegExp, since = 0, limitMs = patienceMs): Promise<string> {
     const find = (): string | undefined =>
       this.lines.slice(since).find((line) => pattern.test(line));
     await waitFor(
@@ -78,7 +78,7 @@ export class Machine {
         if (this.isOver || find() !== undefined) return true;
         throw new Error(this.#last());
       },
-      patienceMs,
+      limitMs,
     );
     const line = find();
     if (line !== undefined) return line;
