@@ -1,15 +1,17 @@
 /** Clients that send nothing, on plain sockets, while their node loses its power. */
 
-import {join} from 'node:path';
+import {fileURLToPath} from 'node:url';
 import {expect} from 'vitest';
 import {runCommand} from './harness/command.ts';
-import {projectRoot} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type PairOptions} from './kit/pair.ts';
 import {askView} from './kit/status.ts';
 
 const addresses = ['10.50.0.70', 'fd00:50::70'];
-const program = [process.execPath, join(projectRoot, 'test/cluster/kit/waiting-process.ts')];
+const program = [
+  process.execPath,
+  fileURLToPath(new URL('kit/waiting-process.ts', import.meta.url)),
+];
 /** For each family. They fill several messages and several slices. */
 const count = 300;
 const options: PairOptions = {

@@ -136,7 +136,11 @@ mnt = /run/${src}
 /** Each transfer from `name` meanwhile ends after one megabyte. */
 async function onBrokenLine(name: Name, work: () => Promise<string>): Promise<string> {
   await sh(name, 'touch /run/broken');
-  return work().finally(() => sh(name, 'rm /run/broken'));
+  try {
+    return await work();
+  } finally {
+    await sh(name, 'rm /run/broken');
+  }
 }
 
 /**

@@ -30,7 +30,7 @@ function ioctl(fd, request, data) {
   tell(`pat ${power}`);
   return 0;
 }
-ioctl.async = (fd, request, data, done) => setImmediate(done, null, ioctl(fd, request, data));
+ioctl.async = (fd, request, data, done) => setImmediate(() => done(null, ioctl(fd, request, data)));
 
 const calls = {reboot, ioctl};
 
