@@ -261,7 +261,7 @@ export class Daemon {
   #submit(effects: readonly Effect[], done: (() => void) | undefined): void {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#services.runner.hold();
     this.#executor.submit(effects, done);
-    this.#services.announcements.follow();
+    apart('announcing addresses', () => this.#services.announcements.follow());
     apart('following the readiness of the peers', () => this.#requests.checks.heed());
     apart('following the clients', () => this.#services.wake.heed(effects));
     for (const one of effects) if (one.type === 'run-plan') this.#services.lookAhead(one.plan);

@@ -9,7 +9,7 @@ const disk = '[fs#1]\ntype = ext4\nmnt = /srv\n';
 describe('an error that only another node finds', () => {
   it.each([
     ['nodes = node1 node2', 'dev@node1 = /dev/sdb'],
-    ['nodes = node1\ndrpnodes = node2', 'dev = /dev/sdb\nstandby@drpnodes = true'],
+    ['nodes = node1\ndrpnodes = node2', 'dev@nodes = /dev/sdb'],
   ])('is a warning here: %j, %j', (nodes, lines) => {
     const {service, codes} = readService(`${disk}${lines}\n${app}[DEFAULT]\n${nodes}\n`);
     expect(service).not.toBeNull();

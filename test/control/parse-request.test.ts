@@ -136,7 +136,7 @@ describe('a request', () => {
         'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'storage-ids, connections, still-asked, forget, hello, found "reboot"',
+        'storage-ids, connections, hardware, still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [
