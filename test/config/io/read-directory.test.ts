@@ -268,7 +268,11 @@ describe('the host', () => {
     expect(await findings()).toMatchInlineSnapshot(`
       "web.env:0: warning HA_CONF_SCRIPT_NOT_EXECUTABLE
         the script BASE/conf/web.d/S10web is not executable
-        -> Type "chmod +x BASE/conf/web.d/S10web"."
+        -> Type "chmod +x BASE/conf/web.d/S10web".
+      web.env:1: warning HA_CONF_VALUE_REPLACED
+        web has no key "orchestrate", so it starts and fails over by itself; in OpenSVC it
+        moved only by order
+        -> Write orchestrate = no in [DEFAULT] to keep that, or orchestrate = ha."
     `);
   });
 });
