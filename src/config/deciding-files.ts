@@ -88,7 +88,7 @@ export interface DecidingFile {
   readonly kind: KindName;
   /** The section or line that a finding about the file refers to. */
   readonly place: Place;
-  /** What to do if a folder above the file is unsafe. That folder may be the home of a user. */
+  /** What to do if another user owns a folder above the file, which may be that user's home. */
   readonly instead?: string | null;
 }
 
@@ -197,7 +197,7 @@ export function checkWriters(
   for (const {path, kind, place, instead = null} of deciding) {
     const writer = writers?.get(path);
     if (writer === undefined) continue;
-    if (instead !== null && writer.at !== path) {
+    if (instead !== null && writer.at !== path && writer.command.startsWith('chown')) {
       report(decidingKinds[kind].code, place, writerMessage(path, writer), instead);
       continue;
     }
