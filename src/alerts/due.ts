@@ -4,7 +4,8 @@ import type {AlertConfig} from '../config/alert.ts';
 import {untold, type Entry, type Telling} from './book.ts';
 import {isAtLeast} from './causes.ts';
 
-export type What = 'problem' | 'reminder' | 'clear';
+/** An `event`, such as a move, is told once and has no all-clear. */
+export type What = 'problem' | 'reminder' | 'clear' | 'event';
 
 export interface Turn {
   readonly node: string;

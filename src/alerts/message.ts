@@ -13,6 +13,8 @@ export interface Message {
   readonly cluster: string;
   /** The node that sends the alert. */
   readonly teller: string;
+  /** The position in `nodes`, from 1, of the node with the fault, or else of the teller. */
+  readonly nodeId?: number;
   readonly cause: Cause;
   /** The other services or nodes with this fault, if they share one alert. */
   readonly others: readonly string[];
@@ -29,7 +31,7 @@ export interface Message {
 const namesMax = 20;
 
 export function titleOf({what, cluster, cause, others}: Message): string {
-  const words = {problem: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[what];
+  const words = {problem: '', event: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[what];
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   return printable(`[${cluster}] ${words}${cause.sentence}${more}`);
 }
