@@ -3,12 +3,12 @@
  * key for each sender, each link or disk, and each incarnation. So a signature is not valid for
  * another sender, on another link, or after a restart of the daemon.
  * Each of these keys is derived from the cluster key with the expand step of HKDF (RFC 5869, 2.3).
- * The extract step is not needed, because the cluster key is random.
+ * The extract step is not needed, because the cluster key is random. `hkdfSync` can not leave that
+ * step out, but to expand to 32 bytes is a single HMAC.
  */
 
-import {hash, timingSafeEqual} from 'node:crypto';
+import {createHmac, createSecretKey, timingSafeEqual, type KeyObject} from 'node:crypto';
 import {assert} from '../../kernel/assert.ts';
-import {frameBytesMax} from '../../kernel/limits.ts';
 import {clusterId} from '../cluster-id.ts';
 import {tagBytes} from '../layout.ts';
 import type {Authenticator, KeyScope} from '../types.ts';
@@ -22,26 +22,16 @@ const derivedKeysMax = 256;
 const purpose = new TextEncoder().encode('understudy frame 1');
 const scopeBytes = 22;
 
-/** The sizes for SHA-256, in bytes. */
-const blockBytes = 64;
-const digestBytes = 32;
-
-/** A key, prepared for HMAC (RFC 2104). */
-interface Pads {
-  readonly inner: Uint8Array;
-  readonly outer: Uint8Array;
-}
-
 interface HeldKey {
   readonly id: number;
-  readonly secret: Pads;
+  readonly secret: KeyObject;
 }
 
 export class HmacAuthenticator implements Authenticator {
   readonly cluster: readonly [number, number];
   #keys: readonly HeldKey[] = [];
   /** A cache of derived keys. See `#remember` for which keys are stored. */
-  readonly #derived = new Map<string, Pads>();
+  readonly #derived = new Map<string, KeyObject>();
 
   /** New heartbeats are signed with the first key. All keys are accepted. */
   constructor(clusterName: string, keys: readonly ClusterKey[]) {
@@ -56,7 +46,7 @@ export class HmacAuthenticator implements Authenticator {
   replaceKeys(keys: readonly ClusterKey[]): void {
     assert(keys.length > 0, 'an authenticator without a key');
     for (const key of keys) assert(key.secret.length === 32, 'a cluster key is not 32 bytes long');
-    this.#keys = keys.map(({id, secret}) => ({id, secret: padsOf(secret)}));
+    this.#keys = keys.map(({id, secret}) => ({id, secret: createSecretKey(secret)}));
     this.#derived.clear();
   }
 
@@ -88,7 +78,7 @@ export class HmacAuthenticator implements Authenticator {
     return 'ok';
   }
 
-  #derive(key: HeldKey, scope: KeyScope): Pads {
+  #derive(key: HeldKey, scope: KeyScope): KeyObject {
     const info = new Uint8Array(purpose.length + scopeBytes + 1);
     info.set(purpose);
     const view = new DataView(info.buffer, purpose.length);
@@ -99,14 +89,14 @@ export class HmacAuthenticator implements Authenticator {
     view.setUint16(16, Math.floor(scope.incarnation / 0x1_0000_0000));
     view.setUint32(18, scope.incarnation);
     view.setUint8(scopeBytes, 1);
-    return padsOf(hmac(key.secret, info, info.length));
+    return createSecretKey(hmac(key.secret, info));
   }
 
   /**
    * Caches a derived key. Only call this for a key with which we sign, or with which a received
    * signature has proved valid. Otherwise an attacker could flood the cache with forged heartbeats.
    */
-  #remember(name: string, frameKey: Pads): void {
+  #remember(name: string, frameKey: KeyObject): void {
     if (this.#derived.has(name)) return;
     const oldest = this.#derived.keys().next();
     if (this.#derived.size >= derivedKeysMax && !oldest.done) this.#derived.delete(oldest.value);
@@ -128,39 +118,11 @@ function nameOf(key: HeldKey, scope: KeyScope): string {
   return `${key.id} ${scope.sender} ${scope.medium} ${scope.incarnation}`;
 }
 
-/**
- * Returns the signature of the first `length` bytes. The next call overwrites the returned bytes.
- */
-function tagOf(frameKey: Pads, bytes: Uint8Array, length: number): Uint8Array {
-  return hmac(frameKey, bytes, length).subarray(0, tagBytes);
+/** Returns the signature of the first `length` bytes. */
+function tagOf(frameKey: KeyObject, bytes: Uint8Array, length: number): Uint8Array {
+  return hmac(frameKey, bytes.subarray(0, length)).subarray(0, tagBytes);
 }
 
-function padsOf(secret: Uint8Array): Pads {
-  assert(secret.length <= blockBytes, 'a key is longer than the block size of the hash function');
-  const inner = new Uint8Array(blockBytes).fill(0x36);
-  const outer = new Uint8Array(blockBytes).fill(0x5c);
-  for (const [index, byte] of secret.entries()) {
-    inner[index]! ^= byte;
-    outer[index]! ^= byte;
-  }
-  return {inner, outer};
-}
-
-const first = Buffer.alloc(blockBytes + frameBytesMax);
-const second = Buffer.alloc(blockBytes + digestBytes);
-const result = Buffer.alloc(digestBytes);
-
-/**
- * Computes HMAC-SHA256 directly from two SHA-256 hashes. This is two to three times as fast as
- * `createHmac` of Node.js. The returned buffer is overwritten by the next call.
- */
-function hmac(key: Pads, bytes: Uint8Array, length: number): Uint8Array {
-  assert(length <= frameBytesMax, 'the data to sign is longer than a heartbeat');
-  first.set(key.inner);
-  first.set(bytes.subarray(0, length), blockBytes);
-  second.set(key.outer);
-  const digest = hash('sha256', first.subarray(0, blockBytes + length), 'binary');
-  second.write(digest, blockBytes, 'binary');
-  result.write(hash('sha256', second, 'binary'), 'binary');
-  return result;
+function hmac(key: KeyObject, bytes: Uint8Array): Buffer {
+  return createHmac('sha256', key).update(bytes).digest();
 }

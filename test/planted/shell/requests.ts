@@ -67,9 +67,8 @@ export const requests: readonly Defect[] = [
   {
     name: 'the new key does not sign after a change',
     file: 'heartbeat/io/hmac-auth.ts',
-    find: 'this.#keys = keys.map(({id, secret}) => ({id, secret: padsOf(secret)}));',
-    replace:
-      'this.#keys = keys.toReversed().map(({id, secret}) => ({id, secret: padsOf(secret)}));',
+    find: 'this.#keys = keys.map(',
+    replace: 'this.#keys = keys.toReversed().map(',
     by: {test: 'test/heartbeat/io/hmac-auth.test.ts'},
   },
   {
