@@ -32,8 +32,12 @@ export interface PeerIdentity {
 }
 
 /**
- * TLS 1.2 is used because Node.js does not support pre-shared keys with TLS 1.3. The cipher is the
- * only pre-shared-key cipher with both authenticated encryption (AEAD) and forward secrecy (ECDHE).
+ * The cipher is the only pre-shared-key cipher of TLS 1.2 with both authenticated encryption (AEAD)
+ * and forward secrecy (ECDHE). No handshake with it can succeed without the key.
+ *
+ * Node.js also has pre-shared keys with TLS 1.3, but there the cipher does not demand the key: a
+ * server may ignore it and show a certificate instead, whose name our client does not check. And
+ * release 0.2 speaks only TLS 1.2.
  */
 export const tlsOptions = {
   minVersion: 'TLSv1.2',
