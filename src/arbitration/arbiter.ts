@@ -144,6 +144,8 @@ export type ArbiterOutcome =
       readonly rows: readonly ArbiterRow[];
       /** Set if a write was tested, and failed. The renewal counts all the same. */
       readonly writeFault?: WriteFault;
+      /** What a witness reports about itself: troubles that will keep it from working. */
+      readonly warning?: string;
     }
   | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
 

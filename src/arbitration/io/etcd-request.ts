@@ -170,5 +170,7 @@ function faultOf(error: unknown): HttpOutcome & {readonly ok: false} {
   const code = textIn(error, 'code') ?? '';
   const text = error instanceof Error ? error.message : String(error);
   const fault = tlsPattern.test(code) ? 'tls' : 'unreachable';
-  return {ok: false, fault, detail: text === '' ? code : text};
+  const remedy =
+    code === 'CERT_HAS_EXPIRED' ? '. If it is a witness, type there: ha witness renew' : '';
+  return {ok: false, fault, detail: `${text === '' ? code : text}${remedy}`};
 }

@@ -6,7 +6,7 @@
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
-import {isFull} from '../etcd-answer.ts';
+import {isFull, warningIn} from '../etcd-answer.ts';
 import {
   numberIn,
   rangeBody,
@@ -190,7 +190,8 @@ export class EtcdArbiter {
     if (!result.ok) return result;
     const {clusterId, revision, term, succeeded, rows} = result.reading;
     const done = txn === null || succeeded;
-    return {ok: true, term, outcome: {ok: true, done, clusterId, revision, grantedMs: null, rows}};
+    const outcome = {done, clusterId, revision, grantedMs: null, rows, ...warningIn(asked.body)};
+    return {ok: true, term, outcome: {ok: true, ...outcome}};
   }
 
   /** Tries the members one after the other. Each gets an equal share of the remaining time. */

@@ -35,6 +35,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     everHeld: false,
     fault: null,
     write: {atMs: nowMs, fault: null, lostCount: 0},
+    warning: null,
     answeredMs: null,
     clusterId: null,
     revision: 0,
@@ -212,6 +213,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   if (strange !== null) return failed(engine, {ok: false, fault: 'foreign', detail: strange});
   arbiter.clusterId = outcome.clusterId;
   arbiter.revision = outcome.revision;
+  arbiter.warning = outcome.warning ?? null;
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
   arbiter.answeredMs = issuedMs;
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));

@@ -29,6 +29,8 @@ export interface ArbiterRuntime {
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
   /** The last test of a write that counts, and how many since then have got no answer. */
   write: {readonly atMs: number; readonly fault: WriteFault | null; readonly lostCount: number};
+  /** What a witness has reported about itself in its last answer. */
+  warning: string | null;
   /** The send time of the last request that the arbiter answered. Null if it has answered none. */
   answeredMs: number | null;
   /**
