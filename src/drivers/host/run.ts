@@ -123,11 +123,13 @@ async function runHere(options: RunOptions): Promise<RunResult> {
   const deadline = watch(options, startedMs);
   try {
     const [program = ''] = options.argv;
+    if (options.deadlineMs <= 0 && deadline.state() === 'timed-out') {
+      return finish({kind: 'timed-out', fault: `${program}: ${noTimeLeft}`});
+    }
     const checked = await Promise.race([checkBoth(options), deadline.reached]);
     if (checked === 'aborted') return finish({kind: 'aborted'});
     if (checked === 'timed-out') {
-      const why = options.deadlineMs > 0 ? 'its file system does not answer' : noTimeLeft;
-      return finish({kind: 'timed-out', fault: `${program}: ${why}`});
+      return finish({kind: 'timed-out', fault: `${program}: its file system does not answer`});
     }
     if (!checked.ok) {
       const missing = checked.missing === true ? {missing: true as const} : {};
