@@ -265,14 +265,6 @@ describe('the host', () => {
     await mkdir(join(base, 'not-mounted'));
     await executable(join(base, 'not-mounted', 'S10web'), 0o600);
     await executable(join(base, 'not-mounted', 'C10web'));
-    expect(await findings()).toMatchInlineSnapshot(`
-      "web.env:0: warning HA_CONF_SCRIPT_NOT_EXECUTABLE
-        the script BASE/conf/web.d/S10web is not executable
-        -> Type "chmod +x BASE/conf/web.d/S10web".
-      web.env:1: warning HA_CONF_VALUE_REPLACED
-        web has no key "orchestrate", so it starts and fails over by itself; in OpenSVC it
-        moved only by order
-        -> Write orchestrate = no in [DEFAULT] to keep that, or orchestrate = ha."
-    `);
+    expect(await findings()).toMatchSnapshot();
   });
 });
