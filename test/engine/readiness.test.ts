@@ -163,6 +163,20 @@ const moves: readonly Command[] = [
 ];
 
 describe.each(moves)('$verb', (command) => {
+  it('waits until the nodes have heard each other after a change of the links', () => {
+    const desks = pair();
+    const [one] = desks;
+    const before = one.engine.config;
+    const links = before.links.map((link) => ({...link, deadMs: link.deadMs + 1}));
+    for (const desk of desks) desk.give({type: 'reload', config: {...before, links}});
+    run(desks, 50);
+    expect(one.engine.peers.get(node2)?.proven).toBe(false);
+    one.command(command);
+    run(desks, 2_500);
+    expect(replies(one).filter(({exit}) => exit !== exitCodes.done)).toEqual([]);
+    expect(one.state()).toBe('STOPPING');
+  });
+
   it('is refused with the reason if a new check fails, although the last one passed', () => {
     const desks = pair();
     const [one, two] = desks;

@@ -5,7 +5,7 @@ import {lacksCopy} from '../../ownership/copies.ts';
 import {neededBy} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseHere, forgetFailbacks} from '../service/failback.ts';
-import {chooseTarget} from '../service/hand-over.ts';
+import {chooseTarget, targetsOf} from '../service/hand-over.ts';
 import {openOrder} from '../service/orders.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, notice, reply} from '../state/emit.ts';
@@ -15,7 +15,13 @@ import type {Asked, Command} from '../state/types.ts';
 import {drainServices} from './drain.ts';
 import {failBack} from './failback.ts';
 import {beginLeave} from './leave.ts';
-import {askOthers, endedPreparations, prepare, shutdownRefusal} from './prepare-move.ts';
+import {
+  askOthers,
+  endedPreparations,
+  isReconnecting,
+  prepare,
+  shutdownRefusal,
+} from './prepare-move.ts';
 import {busy, isNeeded, redirect} from './refusals.ts';
 
 type Switch = Command & {readonly verb: 'switch'};
@@ -39,6 +45,7 @@ export function onSwitch(
 /** False if the switch is refused however ready the other nodes are. */
 function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
   if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
+  if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
   return lacksCopy(service) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number';
 }
 

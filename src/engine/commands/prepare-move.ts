@@ -99,6 +99,11 @@ function candidates(
   );
 }
 
+/** After a change of nodes or links it takes some heartbeats to show that a peer hears us again. */
+export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerRuntime): boolean {
+  return isAlive(peer) && !peer.proven && nowMs - viewSinceMs < config.timing.deadMs;
+}
+
 function goesOnWaiting(engine: Engine, move: Preparation): boolean {
   const {nowMs} = engine;
   let found: Wait | null = null;
@@ -136,7 +141,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
     if (claim === undefined) return null;
     const isStopped = claimOf(service, peer)?.state === 'STOPPED';
     const found = unreadyOn(engine, service, peer.name);
-    if (isStopped && !claim.isFresh) {
+    if (isReconnecting(engine, peer) || (isStopped && !claim.isFresh)) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
       return {text, stillMsMax, isShown: isLong};
     }
