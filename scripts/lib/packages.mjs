@@ -31,6 +31,7 @@ export const wanted = {
   'procps': 'pgrep: its process 1',
   'udev': 'udevadm: what the kernel says of disks',
   'chromium': 'opens the page of the HTTP port',
+  'libnss3-tools': 'checks certificates with the library of Firefox',
   'curl': 'asks a web server through its socket',
   'openipmi': 'ipmi_sim: the management controller of a node',
   'ipmitool': 'what fence_ipmilan calls',

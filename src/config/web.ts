@@ -19,6 +19,9 @@ export const webKeys = {
   key: {type: 'path', fallback: '-', scoped: true},
 } as const satisfies KeyTable;
 
+/** The authority of `tls = yes`. `ha apply` and `ha join` carry all files of this folder. */
+export const authorityFile = 'secrets/web-authority.pem';
+
 export interface WebAddress {
   /** An IP address. Null for all addresses of the node. */
   readonly host: string | null;
@@ -38,10 +41,9 @@ export interface WebConfig {
    * allowed.
    */
   readonly names: readonly string[];
-  /**
-   * The TLS certificate: given as files, or `own` to derive it from the cluster key. Null if TLS is
-   * off.
-   */
+  /** Those of `names` that are not the name of another node. */
+  readonly ownNames: readonly string[];
+  /** The TLS certificate: given as files, or `own` if the node makes it. Null if TLS is off. */
   readonly tls: WebFiles | 'own' | null;
   readonly place: Place;
 }
@@ -58,6 +60,7 @@ const webDefault = {
   user: 'nobody',
   look: 'everyone',
   orders: false,
+  ownNames: [],
   tls: null,
 } as const;
 
@@ -83,12 +86,14 @@ export function readWeb(
         '[web] listens on the network without TLS, so others can read and use the access tokens';
       report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
     }
+    const more = wordsIn(values.get('names', node) ?? '');
     return {
       listen,
       user: values.get('user', node) ?? webDefault.user,
       look: values.get('look', node) ?? webDefault.look,
       orders: values.get('orders', node) ?? webDefault.orders,
-      names: namesOf([...nodes, ...wordsIn(values.get('names', node) ?? '')]),
+      names: namesOf([...nodes, ...more]),
+      ownNames: namesOf([node, ...more]),
       tls,
       place,
     };

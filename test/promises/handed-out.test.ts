@@ -7,7 +7,7 @@ import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import type {Result} from '../../src/kernel/result.ts';
-import {ownIdentity} from '../../src/web/io/own-certificate.ts';
+import {derivedAuthority, ownIdentity} from '../../src/web/io/own-certificate.ts';
 import {sumOf} from '../../src/web/io/token-list.ts';
 import {readTokens} from '../../src/web/tokens.ts';
 import {accessText, readCode} from '../../src/witness/code.ts';
@@ -39,9 +39,9 @@ describe.each(releases)('of what %s handed out', (release) => {
 
   test('the authority of the HTTP port vouches for the certificate that a node makes now', () => {
     const [key] = must(parseKeyFile(text('conf/secret.key'), 'secret.key'));
-    const own = {cluster: 'test', names: ['node1', 'node2'], addresses: []};
-    const {cert} = ownIdentity(key!.secret, own, Date.now());
-    expect(isIssued(cert.toString(), text('handed/authority.pem'))).toBe(true);
+    const authority = derivedAuthority(key!.secret, 'test', ['node1', 'node2']);
+    const {cert} = ownIdentity(authority, ['node1'], Date.now());
+    expect(isIssued(cert, text('handed/authority.pem'))).toBe(true);
   });
 
   test('the code of a witness gives a node the same file', () => {

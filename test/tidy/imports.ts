@@ -271,6 +271,8 @@ const packageRooms: Readonly<Record<string, (room: string) => boolean>> = {
   'zod': (room) => room === 'web',
   'preact': (room) => room === 'web/page',
   'nodemailer': (room) => room === 'alerts/io',
+  '@peculiar/asn1-schema': (room) => room === 'drivers/host',
+  '@peculiar/asn1-x509': (room) => room === 'drivers/host',
   'ssh2': (room) => room === 'drivers/host',
   'raw-socket': (room) => room === 'drivers/host',
   'node:dgram': (room) => room === 'heartbeat/io',

@@ -163,7 +163,7 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'serve HTTP for load balancers and browsers',
     operands: ['ACTION', 'WORD', 'WORD'],
     needed: 0,
-    options: [...base, 'json', 'role'],
+    options: [...base, 'json', 'role', 'yes'],
     examples: [
       ['ha web', 'run the HTTP server in the foreground'],
       [
@@ -172,6 +172,8 @@ export const setupCommands: readonly CommandSpec[] = [
       ],
       ['ha web token list', 'list who has a token'],
       ['ha web certificate', 'print the certificate that clients must trust'],
+      ['ha web certificate new', 'give all nodes a new authority'],
+      ['ha web certificate extend', 'let the authority cover new nodes and names'],
       ['ha web openapi', 'print the OpenAPI description'],
     ],
     load: async (program) => (await import('../verbs/web.ts')).webBy(program),

@@ -1,12 +1,14 @@
 /** `ha key change` gives all nodes a new cluster key, in rounds that keep them in contact. */
 
 import {randomBytes} from 'node:crypto';
+import {existsSync} from 'node:fs';
 import {readFile} from 'node:fs/promises';
 import {setTimeout as delay} from 'node:timers/promises';
 import type {Refusal} from '../../config/edit-services.ts';
 import {keyRounds, type KeyRound} from '../../config/key-rounds.ts';
 import {isKeyText} from '../../config/key-text.ts';
 import type {ClusterConfig} from '../../config/types.ts';
+import {authorityFile} from '../../config/web.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {formatDuration} from '../../kernel/duration.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
@@ -26,6 +28,7 @@ const effects: Readonly<Record<KeyRound['step'], string>> = {
   'sign-new': 'sign with the new key',
   'drop-old': 'refuse the old key',
 };
+const newTrust = 'Clients of the HTTP port must trust a new certificate';
 const again = 'type "ha key change" again. It goes on where it has ended.';
 
 export async function key(invocation: Invocation): Promise<number> {
@@ -53,7 +56,11 @@ export async function key(invocation: Invocation): Promise<number> {
     return refuse(invocation, {message, hint: 'First type: ha apply'}, exitCodes.unsafe);
   }
   const isTrial = flags['dry-run'] === true;
-  const warning = 'This replaces the cluster key on all nodes. Services keep running.';
+  const isDerived =
+    [...(loaded.config.web?.values() ?? [])].some(({tls}) => tls === 'own') &&
+    !existsSync(`${invocation.paths.conf}/${authorityFile}`);
+  const also = isDerived ? ` ${newTrust}.` : '';
+  const warning = `This replaces the cluster key on all nodes. Services keep running.${also}`;
   const exit = isTrial
     ? exitCodes.done
     : ((await confirm(invocation, {flag: 'yes', warning})) ??
@@ -62,9 +69,7 @@ export async function key(invocation: Invocation): Promise<number> {
   const steps = rounds.map(({step}) => step);
   if (isTrial)
     say(invocation, `All nodes would ${steps.map((one) => effects[one]).join(', then ')}.`);
-  else if ([...(loaded.config.web?.values() ?? [])].some(({tls}) => tls === 'own')) {
-    say(invocation, 'Clients of the HTTP port must trust a new certificate: ha web certificate');
-  }
+  else if (isDerived) say(invocation, `${newTrust}: ha web certificate`);
   if (flags['json'] === true) {
     printJson(world, {exit, dryRun: isTrial, steps, nodes: view.nodes.map(({name}) => name)});
   }

@@ -11,7 +11,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {Answerer, type Printed} from '../../web/io/answerer.ts';
 import {Gate} from '../../web/io/gate.ts';
-import {authorityText, tlsTexts, watchTls} from '../../web/io/tls-source.ts';
+import {tlsTexts, watchTls} from '../../web/io/tls-source.ts';
 import type {TlsTexts} from '../../web/messages.ts';
 import {tokenFile} from '../../web/tokens.ts';
 import type {Program} from '../command-line/command-spec.ts';
@@ -27,7 +27,10 @@ export function webBy(program: Program): Verb {
     const {operands, world, command} = invocation;
     if (operands[0] === 'token') return (await import('./web-token.ts')).webToken(invocation);
     if (operands[0] === 'openapi') return printOpenapi(world);
-    if (operands[0] !== undefined && operands[0] !== 'certificate') {
+    if (operands[0] === 'certificate') {
+      return (await import('./web-certificate.ts')).webCertificate(invocation);
+    }
+    if (operands[0] !== undefined) {
       const expected = 'expected token, certificate, openapi or no argument';
       return misuse(world, command, `${expected}, found "${operands[0]}"`);
     }
@@ -37,23 +40,12 @@ export function webBy(program: Program): Verb {
     const name = invocation.paths.nodeName ?? hostname();
     const own = [...(config.web ?? [])].find(([node]) => node === name)?.[1];
     const settings = {...(own ?? defaultWeb(config.nodes)), cluster: config.name};
-    if (operands[0] === 'certificate') return printAuthority(invocation, settings);
     return runWeb(invocation, settings, program);
   };
 }
 
 export interface WebSettings extends WebConfig {
   readonly cluster: string;
-}
-
-async function printAuthority(
-  {world, paths}: Invocation,
-  {cluster, ...web}: WebSettings,
-): Promise<number> {
-  const text = await authorityText({conf: paths.conf, cluster, web});
-  if (text.ok) world.stdout.write(text.value);
-  else world.stderr.write(`ha: ${printable(text.error)}\n`);
-  return text.ok ? exitCodes.done : exitCodes.configuration;
 }
 
 /** Prints the OpenAPI description of the HTTP port. conf/openapi.json is this output. */

@@ -1,59 +1,93 @@
 /**
- * Issues certificates for the HTTP port without an external certificate authority (CA). All nodes
- * derive the same CA from the cluster key, and each node issues itself a certificate at every
- * start. A client that trusts this CA can therefore connect to any node.
+ * The certificates of `tls = yes`. All nodes have the same authority, and each issues itself a
+ * certificate. A client that trusts the authority can therefore connect to any node.
  */
 
+import {createECDH, createPrivateKey, hkdfSync, randomBytes, type KeyObject} from 'node:crypto';
+import {BlockList, isIP, isIPv6} from 'node:net';
 import {
-  createECDH,
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  hkdfSync,
-  randomBytes,
-  type KeyObject,
-} from 'node:crypto';
-import {isIPv4} from 'node:net';
-import type {Identity} from '../../drivers/host/tls-identity.ts';
-import * as x509 from '../../drivers/host/der.ts';
-
-const {oids, der, sequence, octets, extension} = x509;
-
-export interface OwnNames {
-  readonly cluster: string;
-  /**
-   * The host names of all nodes, plus any extra names. The list is part of the CA certificate that
-   * each node generates for itself, so it must be the same on every node.
-   */
-  readonly names: readonly string[];
-  /** The addresses of this node. Only private IPv4 addresses can be certified. */
-  readonly addresses: readonly string[];
-}
+  issue,
+  newKey,
+  scopeOf,
+  selfSigned,
+  type Certified,
+} from '../../drivers/host/certificates.ts';
 
 const dayMs = 86_400_000;
 /** The validity period of a node's certificate. Browsers reject longer periods. */
 const leafMs = 397 * dayMs;
-/**
- * The validity period of the CA certificate. The dates are fixed, so that every node derives the
- * same CA at every start.
- */
-const authorityMs = [Date.UTC(2020, 0, 1), Date.UTC(2049, 11, 31)] as const;
-const curve = 'prime256v1';
-/**
- * The private networks, as address and mask. The CA is restricted to addresses in these networks,
- * so that someone who knows the cluster key can not impersonate public sites.
- */
-const privateNetworks = [
-  [127, 0, 0, 0, 255, 0, 0, 0],
-  [10, 0, 0, 0, 255, 0, 0, 0],
-  [172, 16, 0, 0, 255, 240, 0, 0],
-  [192, 168, 0, 0, 255, 255, 0, 0],
-].map((bytes) => Buffer.from(bytes));
+/** The authority's dates are fixed, so that a wrong clock can not spoil it. */
+const validMs = [Date.UTC(2020, 0, 1), Date.UTC(2049, 11, 31)] as const;
+/** An authority covers no public address, so its key can not imitate a public site. */
+const privateIpv4 = ['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'];
+const privateIpv6 = ['::1/128', 'fc00::/7'];
+/** The longest common name that RFC 5280 allows. */
+const nameCharsMax = 64;
 
-/** Derives the CA's private key, which is the same on every node. */
-function authorityKey(secret: Uint8Array, cluster: string): KeyObject {
-  const ecdh = createECDH(curve);
+const hostNames = (names: readonly string[]): readonly string[] =>
+  [...new Set([...names, 'localhost'])].filter((name) => isIP(name) === 0);
+
+/** Each has another name, so that a client can trust the old and the new one together. */
+export function newAuthority(cluster: string, names: readonly string[]): Certified {
+  const name = `understudy ${randomBytes(4).toString('hex')} ${cluster}`.slice(0, nameCharsMax);
+  const networks = [...privateIpv4, ...privateIpv6];
+  return selfSigned({name, validMs}, newKey(), {names: hostNames(names), networks});
+}
+
+/** The authority of a cluster that has stored none. Clients of 0.2 trust its name and its key. */
+export function derivedAuthority(
+  secret: Uint8Array,
+  cluster: string,
+  names: readonly string[],
+): Certified {
+  const subject = {name: `understudy cluster ${cluster}`, validMs};
+  const scope = {names: hostNames(names), networks: privateIpv4};
+  return selfSigned(subject, derivedKey(secret, cluster), scope);
+}
+
+export function uncovered(authority: Certified, names: readonly string[]): readonly string[] {
+  const covered = scopeOf(authority).names;
+  return hostNames(names).filter((name) => !covered.includes(name));
+}
+
+/** The same authority for more names. It also vouches for all that was issued before. */
+export function extended(authority: Certified, names: readonly string[]): Certified {
+  const more = uncovered(authority, names);
+  if (more.length === 0) return authority;
+  const {name, networks, names: covered} = scopeOf(authority);
+  const scope = {names: [...covered, ...more], networks};
+  return selfSigned({name, validMs}, createPrivateKey(authority.key), scope);
+}
+
+/**
+ * Certifies those of a node's names and addresses that the authority covers. A single other one
+ * would make clients refuse the whole certificate.
+ */
+export function ownIdentity(
+  authority: Certified,
+  hosts: readonly string[],
+  nowMs: number,
+): Certified {
+  const scope = scopeOf(authority);
+  const networks = new BlockList();
+  for (const [address = '', bits] of scope.networks.map((one) => one.split('/'))) {
+    networks.addSubnet(address, Number(bits), familyOf(address));
+  }
+  const names = hostNames(hosts).filter((name) => scope.names.includes(name));
+  const addresses = hosts.filter((host) => networks.check(host, familyOf(host)));
+  const name = names.find(({length}) => length <= nameCharsMax) ?? 'localhost';
+  // Backdated, in case a client's clock is behind.
+  const fromMs = nowMs - dayMs;
+  return issue(authority, {name, validMs: [fromMs, fromMs + leafMs]}, [
+    ...names,
+    ...new Set(addresses),
+  ]);
+}
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
+
+function derivedKey(secret: Uint8Array, cluster: string): KeyObject {
+  const ecdh = createECDH('prime256v1');
   for (let attempt = 0; ; attempt += 1) {
     const d = Buffer.from(hkdfSync('sha256', secret, cluster, `understudy web ${attempt}`, 32));
     try {
@@ -68,79 +102,4 @@ function authorityKey(secret: Uint8Array, cluster: string): KeyObject {
     const key = {kty: 'EC', crv: 'P-256', d: d.toString('base64url'), x: x!, y: y!};
     return createPrivateKey({key, format: 'jwk'});
   }
-}
-
-function keyId(key: KeyObject): Uint8Array {
-  const spki = createPublicKey(key).export({type: 'spki', format: 'der'});
-  return createHash('sha256').update(spki).digest().subarray(0, 20);
-}
-
-const authorityName = (cluster: string): string => `understudy cluster ${cluster}`;
-
-/**
- * Returns the CA certificate. Its name constraints allow only the nodes' names and private IP
- * addresses.
- */
-export function authorityCertificate(secret: Uint8Array, {cluster, names}: OwnNames): string {
-  const signer = authorityKey(secret, cluster);
-  const permitted = [
-    ...names.map(x509.dnsName),
-    ...privateNetworks.map((network) => x509.addressName(network)),
-  ].map((name) => sequence(name));
-  return x509.certificate({
-    subject: authorityName(cluster),
-    issuer: authorityName(cluster),
-    publicKey: createPublicKey(signer),
-    signer,
-    serial: Buffer.from([1]),
-    validMs: authorityMs,
-    extensions: [
-      extension(oids.constraints, true, sequence(Buffer.from('0101ff020100', 'hex'))),
-      extension(oids.keyUsage, true, Buffer.from('03020204', 'hex')),
-      extension(oids.subjectKey, false, octets(keyId(signer))),
-      extension(oids.nameConstraints, true, sequence(der(0xa0, ...permitted))),
-    ],
-  });
-}
-
-/** Creates a key and a certificate for this node. The CA certificate is appended as the chain. */
-export function ownIdentity(secret: Uint8Array, own: OwnNames, nowMs: number): Identity {
-  const signer = authorityKey(secret, own.cluster);
-  const {privateKey, publicKey} = generateKeyPairSync('ec', {namedCurve: curve});
-  const serial = randomBytes(16);
-  serial[0] = (serial[0]! & 0x7f) | 0x40;
-  const addresses = own.addresses.filter(isPrivate).map((address) => bytesOf(address));
-  const leaf = x509.certificate({
-    subject: own.names[0] ?? own.cluster,
-    issuer: authorityName(own.cluster),
-    publicKey,
-    signer,
-    serial,
-    // Backdate the certificate by one day, in case a client's clock is behind.
-    validMs: [nowMs - dayMs, nowMs - dayMs + leafMs],
-    extensions: [
-      extension(oids.constraints, true, sequence()),
-      extension(oids.keyUsage, true, Buffer.from('03020780', 'hex')),
-      extension(oids.extendedUsage, false, sequence(oids.forServers)),
-      extension(oids.issuerKey, false, sequence(der(0x80, keyId(signer)))),
-      extension(
-        oids.otherNames,
-        false,
-        sequence(...own.names.map(x509.dnsName), ...addresses.map(x509.addressName)),
-      ),
-    ],
-  });
-  const key = privateKey.export({type: 'pkcs8', format: 'pem'});
-  const cert = `${leaf}${authorityCertificate(secret, own)}`;
-  return {cert: Buffer.from(cert), key: Buffer.from(key)};
-}
-
-const bytesOf = (address: string): Buffer => Buffer.from(address.split('.').map(Number));
-
-function isPrivate(address: string): boolean {
-  if (!isIPv4(address)) return false;
-  const bytes = bytesOf(address);
-  return privateNetworks.some((network) =>
-    bytes.every((byte, index) => (byte & network[4 + index]!) === network[index]),
-  );
 }
