@@ -78,7 +78,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'engine': ['kernel', ...pureCore, 'ownership'],
   'status': ['kernel', 'engine:types', 'control:types'],
   'control': ['kernel', 'engine:types'],
-  'sim': ['kernel', ...pureCore, 'ownership', 'engine', 'status'],
+  'sim': ['kernel', ...pureCore, 'ownership', 'engine', 'status', 'alerts', 'control:types'],
   'drivers': [
     'kernel',
     'failover:types',
