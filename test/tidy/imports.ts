@@ -268,7 +268,7 @@ const packageRooms: Readonly<Record<string, (room: string) => boolean>> = {
   'xstate': (room) => room === 'fsm' || room === 'engine',
   'pino': (room) => room === 'daemon' || isIo(room),
   'koffi': (room) => room === 'drivers/host' || room === 'os',
-  'zod': (room) => room === 'web',
+  'zod': (room) => room === 'web' || room === 'witness',
   'preact': (room) => room === 'web/page',
   'nodemailer': (room) => room === 'alerts/io',
   '@peculiar/asn1-schema': (room) => room === 'drivers/host',
