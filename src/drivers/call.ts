@@ -4,6 +4,7 @@
  * OpenSVC.
  */
 
+import {hideInOutput} from '../kernel/secret-names.ts';
 import type {ArrayConfig} from '../config/array.ts';
 import type {RsyncResource} from '../config/resources/sync-rsync.ts';
 import type {ResourceConfig} from '../config/types.ts';
@@ -20,7 +21,7 @@ import type {Platform} from './ip/commands.ts';
 import {markName} from './host/action-records.ts';
 import type {ActionRecord, ActionRecords} from './host/action-records.ts';
 import {lostInShell} from './host/enter-group.ts';
-import {lastLine, printable} from './host/output.ts';
+import {lastLine, printable, quotedOutput} from './host/output.ts';
 import {recentChecks} from './host/recent-checks.ts';
 import {run, type RunResult} from './host/run.ts';
 import {launchFault} from './host/run-as.ts';
@@ -175,7 +176,7 @@ export function prepareCall(program: string | undefined): void {
 
 async function callHere(order: Call): Promise<RunResult> {
   const isLogged = order.action !== 'status';
-  const program = order.argv.map((part) => printable(part, loggedCharsMax)).join(' ');
+  const program = hideInOutput(order.argv.map((part) => printable(part, loggedCharsMax)).join(' '));
   if (isLogged) order.context.log(isLauncher(order) ? `spawn: ${program}` : program);
   const sinceMs = performance.now();
   const record = isLogged ? await enter(order) : null;
@@ -334,7 +335,7 @@ function isLauncher({argv}: Call): boolean {
 
 function outputLines(result: RunResult): readonly string[] {
   const lines = `${result.stdout}\n${result.stderr}`.split('\n').filter((line) => line.trim());
-  const kept = lines.slice(-loggedLinesMax).map((line) => printable(line.trim(), loggedCharsMax));
+  const kept = lines.slice(-loggedLinesMax).map((line) => quotedOutput(line, loggedCharsMax));
   const leftOut = lines.length - kept.length;
   return leftOut > 0 ? [`(${leftOut} lines left out)`, ...kept] : kept;
 }

@@ -6,7 +6,7 @@
 
 import type {ProbeOutcome} from '../failover/types.ts';
 import {formatDuration} from '../kernel/duration.ts';
-import {printable} from './host/output.ts';
+import {quotedOutput} from './host/output.ts';
 import type {RunResult} from './host/run.ts';
 import {codeOf, sentence} from './outcome.ts';
 import {answer} from './verdict.ts';
@@ -56,7 +56,8 @@ export function ocfSentence(call: {
   // If the agent gives no reason, `sentence` quotes its last line of output.
   if (reason === '') return `${sentence(call)} (${means})`;
   const took = formatDuration(result.durationMs);
-  return `${printable(program, 200)}: exit code ${result.code} after ${took} (${means}): ${reason}`;
+  const name = quotedOutput(program, 200);
+  return `${name}: exit code ${result.code} after ${took} (${means}): ${reason}`;
 }
 
 /**
@@ -65,7 +66,7 @@ export function ocfSentence(call: {
  */
 export function exitReason(stderr: string): string {
   const found = [...stderr.matchAll(/^ocf-exit-reason:(.*)$/gm)].at(-1)?.[1] ?? '';
-  return printable(found.trim(), 200);
+  return quotedOutput(found, 200);
 }
 
 /**

@@ -8,7 +8,7 @@ import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {StepOutcome} from '../failover/types.ts';
 import {unreachable} from '../kernel/assert.ts';
 import {formatDuration} from '../kernel/duration.ts';
-import {lastLine, printable} from './host/output.ts';
+import {lastLine, printable, quotedOutput} from './host/output.ts';
 import type {RunResult} from './host/run.ts';
 
 /** The result of a step without its duration. */
@@ -75,7 +75,7 @@ export function sentence(call: {
   if (result.fault !== '') return printable(result.fault, 400);
   const said = lastLine(result.stderr) || lastLine(result.stdout);
   const quote = said === '' ? '' : `, last output "${said}"`;
-  return `${printable(call.program, 200)}: ${happening(result, call.deadlineMs)}${quote}`;
+  return `${quotedOutput(call.program, 200)}: ${happening(result, call.deadlineMs)}${quote}`;
 }
 
 function happening(result: RunResult, deadlineMs: number): string {

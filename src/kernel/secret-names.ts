@@ -40,23 +40,44 @@ export const isPath = (value: string): boolean => value.startsWith('/');
 
 /**
  * Masks the secrets in a text with the placeholder `instead`. It recognizes assignments
- * (`PGPASSWORD=...`), options (`--token ...`) and passwords in URLs.
+ * (`PGPASSWORD=...`), options (`--token ...`), HTTP credentials and passwords in URLs.
+ * `isHidden` says which names hold secrets.
  */
-export function hideSecretWords(text: string, instead: string): string {
+export function hideSecretWords(text: string, instead: string, isHidden = isHiddenName): string {
   const hide = (word: string, name: string, between: string, value: string): string =>
-    isHiddenName(name) && !isPath(value) ? `${name}${between}${instead}` : word;
+    isHidden(name) && !isPath(value) ? `${name}${between}${instead}` : word;
   // Masks the value if the quotes enclose both name and value, as in `"PASSWORD=a b"`. The last
   // `replaceAll` below finds these pairs; it limits the name to 100 characters to keep the search
   // fast.
   const hideWhole = (word: string, quote: string, name: string): string =>
-    isHiddenName(name) ? `${quote}${name}=${instead}${quote}` : word;
+    isHidden(name) ? `${quote}${name}=${instead}${quote}` : word;
   // Matches NAME=VALUE. A comma or semicolon ends an unquoted value only if another `NAME=`
   // follows.
   const pair =
     /(?<![\w.-])([\w.-]+)(=)("[^"]*"|'[^']*'|[^\s"',;]+(?:[,;](?![\w.-]+=)[^\s"',;]*)*)/g;
+  // An innocent value may contain a pair of its own, as in `url=//db?user=a&password=b`.
+  const inner = /(?<![\w.-])([\w.-]+)(=)([^\s"'&=][^\s"'&]*)/g;
+  const hideNested = (word: string, name: string, between: string, value: string): string =>
+    isHidden(name) ? hide(word, name, between, value) : `${name}=${value.replaceAll(inner, hide)}`;
   return text
-    .replaceAll(pair, hide)
+    .replaceAll(pair, hideNested)
     .replaceAll(/(--[\w-]{1,100})( +)("[^"]*"|'[^']*'|[^\s"'-]\S*)/g, hide)
-    .replaceAll(/(:\/\/[^\s:/@]{1,500}:)[^\s@]{1,5000}@/g, `$1${instead}@`)
+    .replaceAll(/(:\/\/[^\s:/@]{0,500}:)[^\s@]{1,5000}@(?:[^\s/,"']{0,200}@)?/g, `$1${instead}@`)
+    .replaceAll(/(authorization: *(?:basic|bearer|token) +)[\w+/=.~-]+/gi, `$1${instead}`)
     .replaceAll(/(["'])([\w.-]{1,100})=(?:(?!\1).)*\1/g, hideWhole);
+}
+
+/** In output a UUID names a disk, and ZFS, LUKS and test runs have harmless words like these. */
+const harmless = /^--no-|uuid|key-?(?:location|format|status|file|slot)|^pass(?:ed|no)$/i;
+/** `"password": "x"` of JSON, and `password = x` or `password: x` as a line of a file. */
+const spaced = new RegExp(
+  String.raw`((?:^\s{0,40}|["'])[\w.-]{0,40}(?:password|passwd|secret|token|api_?key)` +
+    String.raw`(?:["'] ?: ?|: | = ))(?:"[^"]*"|'[^']*'|\S{1,500}$)`,
+  'gi',
+);
+
+/** Masks the secrets in one line that a program has printed. */
+export function hideInOutput(line: string): string {
+  const isHidden = (name: string): boolean => isHiddenName(name) && !harmless.test(name);
+  return hideSecretWords(line, '***', isHidden).replaceAll(spaced, '$1***');
 }

@@ -54,6 +54,19 @@ describe('commands', () => {
     ]);
   });
 
+  test('leave no password in the result or the log, even where the line is cut in it', async () => {
+    const line = `${'x'.repeat(130)} postgres://app:${'geheim'.repeat(60)}@db`;
+    const script = await folder.script('app', `echo ${line} >&2; exit 1`);
+    const resource = appResource({start: [script, '--token', 'geheim']});
+    const lines: string[] = [];
+    const context = {...contextFor(resource), log: (text: string) => void lines.push(text)};
+    const outcome = await driverFor(resource).start(resource, context);
+    for (const text of [JSON.stringify(outcome), lines.join('\n')]) {
+      expect(text).toContain('postgres://app:***@db');
+      expect(text).not.toContain('geheim');
+    }
+  });
+
   test('that are not given do nothing, and without a check nothing can be asked', async () => {
     const resource = appResource({start: ['/bin/true']});
     expect(await act(resource, 'stop')).toMatchObject({kind: 'done', code: 'nothing-to-do'});

@@ -5,6 +5,7 @@
  */
 
 import {mkdir, open, readFile, rm, writeFile} from 'node:fs/promises';
+import {hideInOutput} from '../../kernel/secret-names.ts';
 import {system} from '../../os/system.ts';
 import {replaceDurably} from './durable-file.ts';
 import {isOnlyZombies, signalGroup} from './process-group.ts';
@@ -141,5 +142,6 @@ function linesOf(bytes: Buffer): readonly string[] {
   return bytes
     .toString('utf8')
     .split(/[\r\n]/)
-    .filter((line) => line.trim() !== '');
+    .filter((line) => line.trim() !== '')
+    .map(hideInOutput);
 }

@@ -4,6 +4,8 @@
  * line.
  */
 
+import {hideInOutput} from '../../kernel/secret-names.ts';
+
 export interface OutputKeeper {
   push(chunk: Buffer): void;
   /** Number of received bytes, including those that were not kept. */
@@ -52,10 +54,21 @@ export function keepOutput(bytesMax: number): OutputKeeper {
   };
 }
 
-/** Returns the last non-empty line, truncated and with control characters replaced. */
+/** Returns the last non-empty line, as `quotedOutput` does. */
 export function lastLine(text: string, charsMax = 160): string {
   const line = text.trimEnd().split('\n').at(-1) ?? '';
-  return printable(line.trim(), charsMax);
+  return quotedOutput(line, charsMax);
+}
+
+/** So much of a line is searched for secrets. A URL shows only at its `@` that it has one. */
+const searchedCharsMax = 6_000;
+
+/**
+ * Makes a line of a program fit to be recorded. The journal, the status, the HTTP port and the
+ * alerts all repeat it, so its secrets are masked here, and before it is shortened.
+ */
+export function quotedOutput(line: string, charsMax: number): string {
+  return printable(hideInOutput(line.trim().slice(0, searchedCharsMax)), charsMax);
 }
 
 /**
