@@ -193,6 +193,20 @@ describe('ha join', () => {
     expect(readFileSync(confOf(first, 'cluster.conf'), 'utf8')).not.toBe(before);
   });
 
+  it('gives no key unasked to a machine with the name of a node', async () => {
+    const [first, stranger, second] = [await configured('node1 node2'), new Place(), new Place()];
+    const questions: string[] = [];
+    const {guests} = await meet(
+      first,
+      async (code, port) => [await join(stranger, code, port), await join(second, code, port)],
+      {terminal: true, answer: (question) => (questions.push(question) === 1 ? 'no' : 'yes')},
+    );
+    expect(questions).toEqual([naming('node2', here), naming('node2', here)]);
+    expect(guests.map(({exit}) => exit)).toEqual([1, 0]);
+    const keys = [stranger, second].map((place) => existsSync(confOf(place, 'secret.key')));
+    expect(keys).toEqual([false, true]);
+  });
+
   it('ends after three wrong codes, and nothing was written', async () => {
     const [first, second] = [await configured('node1 node2'), new Place()];
     const {host, guests} = await meet(first, async (code, port) => {

@@ -48,13 +48,13 @@ export async function whyNoCluster(invocation: Invocation): Promise<string | nul
 
 /**
  * Returns the files for the new node, or why the node is refused. `agree` asks the operator whether
- * the node may join.
+ * the node may join, also if its name is known: any machine can claim a name.
  */
 export async function admit(
   invocation: Invocation,
   own: string,
   guest: Guest,
-  agree: () => Promise<boolean>,
+  agree: (isKnown: boolean) => Promise<boolean>,
 ): Promise<Admitted | string> {
   const {paths} = invocation;
   const loaded = await loadConfiguration(paths);
@@ -69,7 +69,7 @@ export async function admit(
     isKnown ? new Map() : withGuest(await loadConfiguration(paths), guest.node);
   const fault = await edit();
   if (typeof fault === 'string') return fault;
-  if (!isKnown && !(await agree()))
+  if (!(await agree(isKnown)))
     return `the operator of ${own} has refused to add ${guest.node} to the cluster`;
   // Read the files and add the new node again, because somebody may have edited them while we
   // waited for the operator's answer.

@@ -109,7 +109,9 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
     }),
     async admit({node}) {
       const guest = {node, address};
-      const admitted = await admit(invocation, own, guest, () => agree(invocation, guest));
+      const admitted = await admit(invocation, own, guest, (isKnown) =>
+        agree(invocation, guest, isKnown),
+      );
       if (typeof admitted === 'string') return admitted;
       return {
         ...admitted,
@@ -151,10 +153,14 @@ function untold(
   return `${who} not know ${guest} yet. ${first}${next}\n`;
 }
 
-async function agree({world, flags}: Invocation, guest: Guest): Promise<boolean> {
+async function agree({world, flags}: Invocation, guest: Guest, isKnown: boolean): Promise<boolean> {
   // With `--ssh`, the joining machine has logged in here as root, which is authorization enough.
   if (flags['yes'] === true || flags['ssh'] === true) return true;
-  const answer = await world.ask(`Add ${guestLine(guest)} to the cluster? Type yes: `);
+  const who = guestLine(guest);
+  const question = isKnown
+    ? `The cluster already lists ${printable(guest.node)}. Give its key to ${who}?`
+    : `Add ${who} to the cluster?`;
+  const answer = await world.ask(`${question} Type yes: `);
   return answer?.trim().toLowerCase() === 'yes';
 }
 

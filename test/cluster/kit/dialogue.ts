@@ -6,7 +6,7 @@ import {Terminal} from './terminal.ts';
 
 /**
  * `ha invite` on one node, and `ha join` on another one, which then has key and configuration. A
- * node that `cluster.conf` does not have is `unknown`, and must be agreed to.
+ * node that `cluster.conf` does not have is `unknown`, and gets another question.
  */
 export async function joinNodes(
   first: ClusterNode,
@@ -18,7 +18,8 @@ export async function joinNodes(
   const code = (await inviting.reads('\n')).trim();
   const joining = await Terminal.type(second, `ha join ${first.name}`);
   await joining.answers('Code: ', code.toLowerCase());
-  if (unknown) await inviting.answers('Type yes: ', 'yes');
+  await inviting.reads(unknown ? `Add ${second.name}` : `lists ${second.name}`);
+  await inviting.answers('Type yes: ', 'yes');
   for (const terminal of [joining, inviting]) {
     const {code: exit, screen} = await terminal.ends();
     expect(exit, screen).toBe(0);
