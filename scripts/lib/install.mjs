@@ -39,8 +39,10 @@ export async function install() {
   const kinds = ['--include=dev', '--include=optional'];
   // With its scripts npm would build too, by "prepare".
   const flags = ['--ignore-scripts', '--no-global', ...kinds, '--no-audit', '--no-fund'];
+  // Standard output belongs to the caller: `npm pack` prints the name of its file there.
+  const stdio = ['inherit', process.stderr, 'inherit'];
   // Node 20 only carries npm here; that other packages want a newer one is no news.
-  const code = await spawned(['npm', 'ci', '--loglevel=error', ...flags], env);
+  const code = await spawned(['npm', 'ci', '--loglevel=error', ...flags], env, stdio);
   if (code !== 0) {
     say('npm ci failed: its message above says why. It needs the registry and write access here');
   }

@@ -47,9 +47,9 @@ export async function run(argv, extra = {}) {
 }
 
 /** Like run, in the environment given and with whatever Node there is. */
-export function spawned([command, ...args], env) {
+export function spawned([command, ...args], env, stdio = 'inherit') {
   return new Promise((done) => {
-    const child = spawn(command, args, {cwd: root, env, stdio: 'inherit'});
+    const child = spawn(command, args, {cwd: root, env, stdio});
     const pass = (signal) => child.kill(signal);
     // A Ctrl-C reaches the whole process group by itself: the parent only has to wait.
     const wait = () => undefined;

@@ -21,14 +21,14 @@ afterAll(() => rm(folder, {recursive: true, force: true}));
 
 test.each([
   ['a folder', () => projectRoot],
+  ['a fresh clone', () => join(folder, 'clone')],
   ['a git URL', () => `git+file://${join(folder, 'clone')}`],
 ])('npm packs %s, and the installed package plays the demo', async (title, source) => {
   const own = await mkdtemp(join(folder, 'own-'));
   await call('git', ['clone', '--quiet', projectRoot, join(folder, 'clone')]).catch(() => null);
   const quiet = ['--no-audit', '--no-fund', '--loglevel=error'];
-  await call('npm', ['pack', '--pack-destination', own, ...quiet, source()], {env, cwd: own});
-  const {version} = (await import('../../package.json', {with: {type: 'json'}})).default;
-  const file = join(own, `understudy-${version}.tgz`);
+  const packed = await call('npm', ['pack', '--silent', source()], {env, cwd: own});
+  const file = join(own, packed.stdout.trimEnd());
   await call('npm', ['install', '--global', '--prefix', own, ...quiet, file], {env});
   const {stdout} = await call(join(own, 'bin/ha'), ['demo', '--once'], {env});
   expect(stdout, title).toContain('The demo succeeded');
