@@ -158,3 +158,16 @@ test('the second node is not touched if the first one does not come back', async
     versionOf('next'),
   );
 });
+
+test('with another directory the key, the check and the daemons use that one', async () => {
+  await pair.node1.run(`dpkg -i /packages/${fileOf('next')}`);
+  for (const machine of [pair.node1, pair.node2]) {
+    await machine.run('systemctl stop ha; rm -r /var/lib/ha /etc/ha/*');
+  }
+  await write('web.conf', serviceConf.replace('/usr/local/bin/web', '/srv/ha/web'));
+  expect(await play('next', ['-e', 'understudy_directory=/srv/ha'])).toMatchObject({code: 0});
+  for (const machine of [pair.node1, pair.node2]) {
+    expect(await machine.run('find /etc/ha /srv/ha -name secret.key')).toBe('/srv/ha/secret.key\n');
+    await well(machine);
+  }
+});

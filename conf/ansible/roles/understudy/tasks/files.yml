@@ -11,6 +11,11 @@
   changed_when: false
   failed_when: false
 
+- name: Make the directory
+  ansible.builtin.command:
+    argv: [install, -d, -m, '755', '{{ understudy_directory }}']
+    creates: '{{ understudy_directory }}'
+
 - name: Keep the present files
   ansible.builtin.shell: |
     rm -rf /var/lib/ha/before-ansible
@@ -31,7 +36,7 @@
   ansible.builtin.include_tasks: key.yml
 
 - name: Check the configuration
-  ansible.builtin.command: ha check
+  ansible.builtin.command: ha check --conf {{ understudy_directory | quote }}
   register: understudy_check
   changed_when: false
   failed_when: false

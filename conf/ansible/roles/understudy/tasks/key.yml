@@ -19,7 +19,7 @@
 
 - name: Make the key on the first node
   when: understudy_holders == [] and inventory_hostname == ansible_play_hosts[0]
-  ansible.builtin.shell: ha init --yes --nodes "$(uname -n)"
+  ansible.builtin.shell: ha init --yes --nodes "$(uname -n)" --conf {{ understudy_directory | quote }}
   no_log: true
 
 - name: Give the key to the nodes that lack it

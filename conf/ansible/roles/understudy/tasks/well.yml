@@ -1,5 +1,5 @@
 - name: Wait until the cluster is well
-  ansible.builtin.command: ha status --check
+  ansible.builtin.command: ha status --check --conf {{ understudy_directory | quote }}
   register: understudy_status
   until: >-
     understudy_status.stdout is search('cluster \S+: (' ~ understudy_words | join('|') ~ ') ')
