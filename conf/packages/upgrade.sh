@@ -4,6 +4,7 @@ program=/usr/lib/understudy
 previous=$program.previous
 refused=$program.refused
 unit=ha.service
+local_units=/etc/systemd/system
 # Says that the daemon was stopped for an upgrade. A reboot ends that too: the unit is enabled.
 paused=/run/understudy.paused
 safety_net=understudy-upgrade
@@ -245,6 +246,7 @@ undo_put_back() {
 	mv "$refused" "$program"
 }
 
+# On purpose without policy-rc.d: this daemon ran before the upgrade, and its services still run.
 start_unit() {
 	systemctl reset-failed "$unit" 2>/dev/null || :
 	systemctl start "$unit" && daemon_answers
@@ -373,8 +375,37 @@ prepare_upgrade() {
 	undo_put_back
 }
 
-# Fails while services run here. Else stops the daemon.
+# Writes the units of the new version, and restarts the port. The leases stay.
+renew_witness() {
+	[ -e "${HA_CONF:-/etc/ha}/witness/witness.json" ] && has_systemd || return 0
+	[ "$(systemctl is-active ha-witness.service 2>/dev/null)" = active ] || return 0
+	"$program/bin/ha" witness renew ||
+		say "the witness did not start with the new version. Type: ha witness create"
+}
+
+# A witness needs the program, and its clusters would lose it unawares.
+refuse_witness() {
+	has_systemd || return 0
+	running=$(systemctl list-units --plain --no-legend --state=active,activating,reloading \
+		'ha-witness*.service')
+	[ -n "$running" ] || return 0
+	say "this machine is a witness. Nothing was removed. To see its clusters: ha witness" \
+		"Give them another witness, then type: systemctl stop 'ha-witness*'" \
+		"Then repeat the removal."
+	return 1
+}
+
+# Its settings stay, so "ha witness create" can bring it back.
+remove_witness_units() {
+	! has_systemd || systemctl stop 'ha-witness*' 2>/dev/null || :
+	for kind in service timer; do
+		rm -f "$local_units"/ha-witness*."$kind" "$local_units"/*.wants/ha-witness*."$kind"
+	done
+}
+
+# Fails while services or a witness run here. Else stops the daemon.
 prepare_removal() {
+	refuse_witness || return 1
 	use_directories_of_unit
 	if ! services=$(services_here); then
 		unit_runs || return 0
@@ -395,4 +426,5 @@ prepare_removal() {
 	fi
 	! has_systemd || systemctl stop "$unit" 2>/dev/null || ! unit_runs || return 1
 	"$program/bin/ha" hook uninstall >/dev/null 2>&1 || :
+	remove_witness_units
 }

@@ -34,6 +34,10 @@ async function specification(work, {tree, version, date, level}) {
 export async function makeRpm({work, target, version, date, level}) {
   const tree = join(work, 'rpm-tree');
   await laySystem(tree, {cpu: 'x64', version, work, zsh: 'zsh/site-functions'});
+  // RHEL and SUSE disable each unit that no preset names. One with a lower number overrides ours.
+  const presets = join(tree, 'usr/lib/systemd/system-preset');
+  await mkdir(presets);
+  await writeFile(join(presets, '90-understudy.preset'), 'enable ha.service\n');
   await setModes(tree);
   const top = join(work, 'rpm');
   await mkdir(top);

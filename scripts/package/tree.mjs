@@ -85,6 +85,9 @@ export async function laySystem(target, {cpu, version, zsh, work}) {
   await symlink('../lib/understudy/bin/ha', join(target, 'usr/bin/ha'));
   await layShare(target, {share: '/usr/share', zsh, version});
   await put(join(target, 'usr/lib/systemd/system/ha.service'), await unitText('ha.service'));
+  await cp(join(root, 'conf/firewalld'), join(target, 'usr/lib/firewalld/services'), {
+    recursive: true,
+  });
   const examples = readdirSync(join(root, 'conf')).filter((name) => name.endsWith('.example'));
   for (const name of examples) {
     await put(join(target, 'etc/ha', name), await readFile(join(root, 'conf', name)));

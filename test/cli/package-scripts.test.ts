@@ -35,6 +35,7 @@ beforeEach(() => {
   program(
     'bin/systemctl',
     `case $1 in
+list-units) cat "${folder}/running" 2>/dev/null || : ;;
 is-active) echo "$STATE" ;;
 show) cat "${folder}/unit" 2>/dev/null | grep "^\${2#--property=}=" ;;
 *) echo "systemctl $*"; [ "$1" != "$FAILS" ] ;;
@@ -61,7 +62,7 @@ function type(
 . ${common}
 program=${folder}/program
 previous=$program.previous refused=$program.refused
-paused=${folder}/paused trial=${folder}/trial/trial.conf
+paused=${folder}/paused trial=${folder}/trial/trial.conf local_units=${folder}/units
 has_systemd() { :; }
 services_here() { :; }
 set -e
@@ -238,9 +239,10 @@ test.each([
   expect(existsSync(join(folder, 'program.refused'))).toBe(false);
 });
 
-test('a purge of the old package spares a cluster that runs from the sources', () => {
+test('a purge spares a cluster that runs from the sources, and the files of the operator', () => {
+  const kept = ['etc/ha/web.conf', 'etc/ha/web.d/start', 'etc/ha/witness/witness.json'];
   const files = ['usr/lib/understudy/bin/ha', 'etc/ha/cluster.conf', 'var/lib/ha/journal'];
-  for (const file of files) {
+  for (const file of [...files, ...kept]) {
     mkdirSync(join(folder, file, '..'), {recursive: true});
     writeFileSync(join(folder, file), '');
   }
@@ -255,4 +257,52 @@ test('a purge of the old package spares a cluster that runs from the sources', (
   expect(left()).toBe(3);
   rmSync(join(folder, 'usr/lib/understudy/package-lock.json'));
   expect(left()).toBe(0);
+  expect(kept.filter((file) => existsSync(join(folder, file)))).toEqual(kept);
+});
+
+test('a witness is not removed while it runs, and then leaves no unit behind', () => {
+  program('program/bin/ha', answers);
+  mkdirSync(join(folder, 'units/timers.target.wants'), {recursive: true});
+  const units = ['ha-witness.service', 'timers.target.wants/ha-witness-renew.timer', 'db.service'];
+  for (const name of units) writeFileSync(join(folder, 'units', name), '');
+  const left = (): string[] => units.filter((name) => existsSync(join(folder, 'units', name)));
+  writeFileSync(join(folder, 'running'), 'ha-witness.service loaded active running\n');
+  expect(type('prepare_removal')).toEqual({status: 1, text: naming('ha witness')});
+  expect(left()).toEqual(units);
+  rmSync(join(folder, 'running'));
+  expect(type('prepare_removal').status).toBe(0);
+  expect(left()).toEqual(['db.service']);
+});
+
+/** A scriptlet of the rpm, which runs without `set -e`. */
+function scriptlet(name: string): string {
+  const spec = readFileSync(join(common, '../rpm/understudy.spec'), 'utf8');
+  return `set +e; HA_CONF=${folder}\n${spec.split(`\n%${name}\n@COMMON@\n`)[1]!.split('\n%')[0]!}`;
+}
+
+test.each([
+  ['', 0],
+  ['start', 1],
+])('rpm learns whether the new daemon runs, if "%s" fails', (fails, status) => {
+  program('program/bin/ha', answers);
+  writeFileSync(join(folder, 'paused'), 'unpacked\n');
+  expect(type(scriptlet('posttrans'), {fails}).status).toBe(status);
+});
+
+test.each([
+  ['', ['systemctl start ha.service']],
+  ['is-enabled', null],
+])('rpm starts only a unit that the presets enable, if "%s" fails', (fails, starts) => {
+  const {text} = type(`configuration() { :; }; set -- 1; ${scriptlet('post')}`, {fails});
+  expect(text.match(/^systemctl start .*/gm)).toEqual(starts);
+});
+
+test('an upgrade renews only a witness that runs', () => {
+  program('program/bin/ha', 'echo "ha $*"');
+  const calls = (state: string): unknown =>
+    type(scriptlet('posttrans'), {state}).text.match(/^ha .*/gm);
+  expect(calls('active')).toBeNull();
+  mkdirSync(join(folder, 'witness'));
+  writeFileSync(join(folder, 'witness/witness.json'), '{}');
+  expect([calls('inactive'), calls('active')]).toEqual([null, ['ha witness renew']]);
 });

@@ -160,7 +160,7 @@ head -c $((free - 40000))K /dev/zero >/root/fill`);
   });
 });
 
-test('the package is removed only where no service runs, and a purge leaves nothing', async () => {
+test('the package is removed only where no service runs, and a purge spares web.conf', async () => {
   const {node1, node2} = pair;
   const refused = await node1.type('apt-get remove -y understudy');
   expect(refused.code).not.toBe(0);
@@ -169,6 +169,8 @@ test('the package is removed only where no service runs, and a purge leaves noth
   await node1.run(block('apt remove').replace('apt remove', 'apt-get remove -y'));
   expect(await node1.run('ls /etc/ha')).toContain('cluster.conf\n');
   await node1.run('apt-get purge -y understudy');
+  expect(await node1.run('ls -A /etc/ha')).toBe('web.conf\n');
+  await node1.run('rm -r /etc/ha');
   const left =
     'find / -xdev -iname "*understudy*" -o -xdev -path "/*/ha" -o -xdev -name ha.service';
   expect(await node1.run(left)).toBe('');

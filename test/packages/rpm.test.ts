@@ -72,6 +72,18 @@ ls $root/etc/ha $root/usr/lib | grep -E 'understudy|cluster'`);
   expect(text.trim().split('\n').at(-1)).toBe('cluster.conf');
 });
 
+test('the unit is enabled where all others are disabled, unless the site forbids it', async () => {
+  const round = `install understudy-0.3.0.x86_64.rpm
+systemctl --root $root is-enabled ha || :
+rpm --root $root -e understudy`;
+  const text = await besideRoot(`mkdir -p $root/etc/systemd/system-preset
+echo 'disable *' >$root/usr/lib/systemd/system-preset/99-default-disable.preset
+${round}
+echo 'disable ha.service' >$root/etc/systemd/system-preset/10-site.preset
+${round}`);
+  expect(text.match(/^(?:en|dis)abled$/gm)).toEqual(['enabled', 'disabled']);
+});
+
 test('an upgrade that fails in the middle leaves the old version in charge', async () => {
   const pair = await startPair({base: await debianBase(), packages: folder});
   const {node1} = pair;

@@ -53,14 +53,17 @@ fi
 @COMMON@
 use_directories_of_unit
 has_systemd && systemctl daemon-reload
-end_transaction
+status=0
+end_transaction || status=$?
+[ "$status" != 0 ] || renew_witness
 rm -rf "$previous"
+exit "$status"
 
 %post
 @COMMON@
 [ ! -e "$paused" ] || echo unpacked >"$paused"
-[ "$1" != 1 ] || systemctl enable "$unit" >/dev/null 2>&1 || :
-if [ "$1" = 1 ] && has_systemd && configuration; then
+[ "$1" != 1 ] || systemctl preset "$unit" >/dev/null 2>&1 || :
+if [ "$1" = 1 ] && has_systemd && configuration && systemctl is-enabled --quiet "$unit"; then
 	systemctl daemon-reload
 	systemctl start "$unit" || say "the daemon did not start. Type: ha check"
 fi
@@ -82,7 +85,9 @@ fi
 %config(noreplace) /etc/ha
 %config(noreplace) /etc/needrestart
 /usr/bin/ha
+/usr/lib/firewalld/services/*.xml
 /usr/lib/systemd/system/ha.service
+/usr/lib/systemd/system-preset/90-understudy.preset
 /usr/lib/understudy
 /usr/share/bash-completion/completions/ha
 /usr/share/fish/vendor_completions.d/ha.fish
