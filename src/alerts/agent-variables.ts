@@ -21,6 +21,7 @@ export function agentVariables(
     CRM_alert_version: '2.1.5',
     CRM_alert_recipient: recipient ?? '',
     CRM_alert_node: cause.node ?? teller,
+    CRM_alert_nodeid: String(message.nodeId ?? 0),
     CRM_alert_node_sequence: String(sequence),
     CRM_alert_timestamp: at.toISOString(),
     CRM_alert_timestamp_epoch: String(Math.floor(nowMs / 1_000)),
@@ -43,9 +44,10 @@ export function agentVariables(
  * attribute change.
  */
 function subject({what, cause}: Message): Readonly<Record<string, string>> {
-  const isOver = what === 'clear';
+  // A move is reported when the service runs again.
+  const isOver = what === 'clear' || what === 'event';
   const sentence = printable(cause.sentence);
-  const desc = isOver ? `over: ${sentence}` : sentence;
+  const desc = what === 'clear' ? `over: ${sentence}` : sentence;
   if (cause.kind === 'NODE_LOST') {
     return {CRM_alert_kind: 'node', CRM_alert_desc: isOver ? 'member' : 'lost'};
   }

@@ -5,29 +5,14 @@ import {textOf, titleOf, type Message} from './message.ts';
 
 type Json = string | number | boolean | null | readonly Json[] | {readonly [key: string]: Json};
 
-/**
- * Escapes `&`, `<` and `>`. Otherwise Slack would read a text such as `<!channel>` as a command.
- */
-const forSlack = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
-
 export function bodyOf(form: WebhookWay['form'], message: Message, key: string | null): Json {
-  const title = titleOf(message);
-  const text = textOf(message);
   switch (form) {
     case 'json':
       return plain(message);
-    case 'slack': {
-      const lines = {type: 'plain_text', text: title.slice(0, 150)};
-      const body = {type: 'mrkdwn', text: `\`\`\`${forSlack(text).slice(0, 2_900)}\`\`\``};
-      const blocks = [
-        {type: 'header', text: lines},
-        {type: 'section', text: body},
-      ];
-      return {text: forSlack(title), blocks};
-    }
+    case 'slack':
+      return chat(message);
     case 'teams':
-      return card(title, text);
+      return card(titleOf(message), textOf(message));
     case 'pagerduty':
       return incident(message, key);
   }
@@ -55,6 +40,28 @@ function plain(message: Message): Readonly<Record<string, Json>> {
     teller,
     events,
     text: textOf(message),
+  };
+}
+
+/** Slack and its relatives read `<!channel>` and `@channel` as mentions. U+200B has no width. */
+const forChat = (text: string): string =>
+  text
+    .replaceAll(/&(?=#?\w+;)/g, '&amp;')
+    .replaceAll(/<([^<>]*)>/g, '<$1&gt;')
+    .replaceAll('<', '&lt;')
+    .replaceAll(/(?<![a-z\d])@/gi, '@\u200B')
+    .replaceAll(/`(?=`)|\](?=\()/g, '$&\u200B');
+
+/** The text is an attachment, because Mattermost ignores the blocks of Slack. */
+function chat(message: Message): Json {
+  const title = titleOf(message);
+  const fence = '```';
+  const text = `${fence}\n${forChat(textOf(message)).slice(0, 2_900).toWellFormed()}\n${fence}`;
+  const header = {type: 'plain_text', text: title.slice(0, 150).toWellFormed()};
+  return {
+    text: forChat(title),
+    blocks: [{type: 'header', text: header}],
+    attachments: [{fallback: forChat(title), text, mrkdwn_in: ['text']}],
   };
 }
 

@@ -13,20 +13,25 @@ const secondMs = 1_000;
 const hourMs = 3_600 * secondMs;
 
 const forms = ['json', 'slack', 'teams', 'pagerduty'] as const;
+const tlsChoices = ['offered', 'required', 'unverified', 'never'] as const;
 const severities = ['critical', 'warning', 'note'] as const;
 
 export const alertKeys = {
   mail: {type: 'text', fallback: '-'},
   from: {type: 'word', fallback: '`understudy@` and the name of the node'},
   smtp: {type: 'word', fallback: '`sendmail` of the node'},
+  starttls: {type: 'choice', choices: tlsChoices, fallback: '`offered`'},
   webhook: {type: 'word', fallback: '-'},
   webhook_file: {type: 'path', fallback: '-'},
   form: {type: 'choice', choices: forms, fallback: '`json`'},
   template: {type: 'path', fallback: '-'},
+  proxy: {type: 'word', fallback: '-'},
+  proxy_password_file: {type: 'path', fallback: '-'},
   command: {type: 'command', fallback: '-', pathOnly: true},
   recipient: {type: 'text', fallback: '-'},
+  user: {type: 'name', fallback: 'as the daemon'},
   password_file: {type: 'path', fallback: '-'},
-  ca_file: {type: 'path', fallback: 'the CA certificates of Node.js'},
+  ca_file: {type: 'path', fallback: 'the CA certificates of the system and of Node.js'},
   severity: {type: 'choice', choices: severities, fallback: '`warning`'},
   services: {type: 'names', fallback: 'all'},
   nodes: {type: 'names', fallback: 'all'},
@@ -41,6 +46,7 @@ export interface MailWay {
   readonly from: string | null;
   /** `smtp://USER@HOST:PORT` or `smtps://...`. Null: mails are sent with the program `sendmail`. */
   readonly smtp: string | null;
+  readonly starttls?: (typeof tlsChoices)[number];
 }
 
 export interface WebhookWay {
@@ -50,12 +56,16 @@ export interface WebhookWay {
   readonly form: (typeof forms)[number];
   /** A file with a template for the JSON to send. */
   readonly template: string | null;
+  /** `http://USER@HOST:PORT` or `https://...`. */
+  readonly proxy?: string;
+  readonly proxyPasswordFile?: string;
 }
 
 export interface CommandWay {
   readonly kind: 'command';
   readonly argv: readonly string[];
   readonly recipient: string | null;
+  readonly user?: string;
 }
 
 export interface AlertConfig {
@@ -118,6 +128,7 @@ function readAlert(
   const values = readSection(section, alertKeys, {report, nodes});
   const way = wayOf(values, report);
   if (way === null) return [];
+  reportIdleKeys(values, report);
   const named = values.get('nodes');
   const strange = named?.find((node) => !nodes.includes(node));
   if (strange !== undefined) {
@@ -141,6 +152,21 @@ function readAlert(
   ];
 }
 
+const companions = [
+  ['starttls', ['smtp']],
+  ['proxy', ['webhook', 'webhook_file']],
+  ['proxy_password_file', ['proxy']],
+  ['user', ['command']],
+] as const;
+
+function reportIdleKeys(values: Values, report: Report): void {
+  for (const [key, needed] of companions) {
+    if (!values.has(key) || needed.some((other) => values.has(other))) continue;
+    const message = `the key "${key}" has no effect without the key "${needed[0]}"`;
+    report('HA_CONF_UNKNOWN_KEY', values.placeOf(key), message, 'Remove this line.');
+  }
+}
+
 function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
   const ways = ['mail', 'webhook', 'webhook_file', 'command'] as const;
   const written = ways.filter((key) => values.has(key));
@@ -158,7 +184,9 @@ function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
   if (kind === 'mail') return mailOf(values, report);
   if (kind !== 'command') return webhookOf(values, report);
   const argv = values.get('command');
-  return argv === null ? null : {kind, argv, recipient: values.get('recipient')};
+  if (argv === null) return null;
+  const user = values.get('user');
+  return {kind, argv, recipient: values.get('recipient'), ...(user !== null && {user})};
 }
 
 const addressForm = /^[^\s@<>"(),;:\\]+@[^\s@<>"(),;:\\]+$/;
@@ -181,7 +209,8 @@ function mailOf(values: Values, report: Report): MailWay | null {
     return null;
   }
   const smtp = values.get('smtp');
-  if (smtp === null || isServer(smtp)) return {kind: 'mail', to, from, smtp};
+  if (smtp === null) return {kind: 'mail', to, from, smtp};
+  if (isServer(smtp, 'smtp')) return {kind: 'mail', to, from, smtp, ...tlsOf(values, smtp, report)};
   const message = 'the key "smtp" must be an smtp or smtps URL without a password or path';
   const hint =
     'Write smtp://USER@HOST:PORT or smtps://USER@HOST. ' +
@@ -190,16 +219,28 @@ function mailOf(values: Values, report: Report): MailWay | null {
   return null;
 }
 
+function tlsOf(values: Values, smtp: string, report: Report): Pick<MailWay, 'starttls'> {
+  const starttls = values.get('starttls');
+  if (starttls === null) return {};
+  const {protocol, username} = new URL(smtp);
+  const isWeak = starttls === 'unverified' || starttls === 'never';
+  if (!isWeak || (protocol === 'smtp:' && username === '')) return {starttls};
+  const message = `starttls = ${starttls} is not allowed with a user, or with smtps`;
+  const hint = 'Remove this line, and name the authority of the mail server in ca_file.';
+  report('HA_CONF_BAD_VALUE', values.placeOf('starttls'), message, hint);
+  return {};
+}
+
 /**
  * True for an email address, and for a local user such as `root`, which `sendmail` also accepts.
  */
 const isAddress = (word: string): boolean => addressForm.test(word) || /^[a-z][\w.-]*$/i.test(word);
 
-function isServer(text: string): boolean {
+function isServer(text: string, scheme: 'smtp' | 'http'): boolean {
   const url = URL.parse(text);
   return (
     url !== null &&
-    ['smtp:', 'smtps:'].includes(url.protocol) &&
+    [`${scheme}:`, `${scheme}s:`].includes(url.protocol) &&
     url.hostname !== '' &&
     url.password === '' &&
     ['', '/'].includes(url.pathname)
@@ -231,7 +272,21 @@ function webhookOf(values: Values, report: Report): WebhookWay | null {
     return null;
   }
   const address = webhook ?? {file: file!};
-  return {kind: 'webhook', webhook: address, form, template: values.get('template')};
+  const template = values.get('template');
+  return {kind: 'webhook', webhook: address, form, template, ...proxyOf(values, report)};
+}
+
+function proxyOf(values: Values, report: Report): Pick<WebhookWay, 'proxy' | 'proxyPasswordFile'> {
+  const proxy = values.get('proxy');
+  const file = values.get('proxy_password_file');
+  if (proxy === null) return {};
+  if (isServer(proxy, 'http')) return {proxy, ...(file !== null && {proxyPasswordFile: file})};
+  const message = 'the key "proxy" must be an http or https URL without a password or path';
+  const hint =
+    'Write http://HOST:PORT or http://USER@HOST:PORT. ' +
+    'Put the password into a file, and set proxy_password_file to its path.';
+  report('HA_CONF_BAD_VALUE', values.placeOf('proxy'), message, hint);
+  return {};
 }
 
 export function isHook(text: string): boolean {
@@ -239,10 +294,11 @@ export function isHook(text: string): boolean {
   return url !== null && ['http:', 'https:'].includes(url.protocol) && url.hostname !== '';
 }
 
-/** Returns the paths of an alert's password file, CA file and webhook file. */
+/** Returns the paths of an alert's password files, CA file and webhook file. */
 export function alertSecrets({way, passwordFile, caFile}: AlertConfig): readonly string[] {
   const hook = way.kind === 'webhook' && typeof way.webhook === 'object' ? way.webhook.file : null;
-  return [passwordFile, caFile, hook].filter((path) => path !== null);
+  const proxy = way.kind === 'webhook' ? (way.proxyPasswordFile ?? null) : null;
+  return [passwordFile, caFile, hook, proxy].filter((path) => path !== null);
 }
 
 /** Returns the program or the template that an `[alert#N]` names. */

@@ -10,7 +10,8 @@ import {join} from 'node:path';
 import {SMTPServer, type SMTPServerOptions} from 'smtp-server';
 import {afterAll, afterEach, beforeAll, expect, test} from 'vitest';
 import {deliver} from '../../src/alerts/io/deliver.ts';
-import type {AlertConfig} from '../../src/config/alert.ts';
+import type {AlertConfig, MailWay} from '../../src/config/alert.ts';
+import {naming} from '../naming.ts';
 import {alertOf, causeOf, messageOf} from './support.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ha-alerts-'));
@@ -51,6 +52,7 @@ async function mailServer(options: SMTPServerOptions = {}): Promise<MailServer> 
     key: readFileSync(inFolder('key')),
     cert: readFileSync(inFolder('crt')),
     authOptional: true,
+    disableReverseLookup: true,
     onAuth: ({username = '', password}, _session, done) =>
       password === 'geheim' ? done(null, {user: username}) : done(new Error('wrong password')),
     onData(stream, session, done) {
@@ -144,14 +146,16 @@ const {deliver} = await import(path);
 console.log(JSON.stringify(await deliver(JSON.parse(alert), JSON.parse(message), 1)));
 `;
 
-function bySendmail(port: number): Promise<unknown> {
-  const alert = alertOf({way: {kind: 'mail', to: ['ops@example.com'], from: null, smtp: null}});
+function bySendmail(port: number, to = ['ops@example.com']): Promise<unknown> {
+  const alert = alertOf({way: {kind: 'mail', to, from: null, smtp: null}});
   const path = new URL('../../src/alerts/io/deliver.ts', import.meta.url).href;
   const node = [process.execPath, '--input-type=module', '-e', delivering, path];
   const own = mkdtempSync(inFolder('etc-'));
   const shell = ['--mount', 'sh', '-ec', inOwnEtc, own, ...node];
   const child = execFile('unshare', [...shell, JSON.stringify(alert), JSON.stringify(messageOf())]);
-  child.stdin!.end(`account default\nhost 127.0.0.1\nport ${port}\nfrom ha@example.com\n`);
+  const aliases = secret('aliases', 'root: admin@example.com\n');
+  const account = `account default\naliases ${aliases}`;
+  child.stdin!.end(`${account}\nhost 127.0.0.1\nport ${port}\nfrom ha@example.com\n`);
   return new Promise((resolve, reject) => {
     let said = '';
     child.stdout!.on('data', (more: string) => (said += more));
@@ -176,6 +180,66 @@ test('what sendmail says when it fails is in the answer', async () => {
     text: expect.stringMatching(/^sendmail: exit code \d+, .*no such user/),
   };
   expect(await bySendmail(port)).toMatchObject(answer);
+});
+
+/** An address such as 550@example.com is refused with that code. */
+const picky: SMTPServerOptions = {
+  onRcptTo({address}, _session, done) {
+    const responseCode = Number.parseInt(address, 10);
+    done(responseCode > 0 ? Object.assign(new Error('no'), {responseCode}) : undefined);
+  },
+};
+
+function mailWith(port: number, way: Partial<MailWay>, more = {}): ReturnType<typeof deliver> {
+  const alert = mailTo(`smtp://localhost:${port}`, more);
+  return deliver({...alert, way: {...(alert.way as MailWay), ...way}}, messageOf(), 1);
+}
+
+test('sendmail applies the alias of root, also beside a bad address', async () => {
+  const {port, mails} = await mailServer(picky);
+  const refused = ['550@example.com'];
+  expect(await bySendmail(port, [...refused, 'root'])).toMatchObject({ok: true, refused});
+  expect(mails).toMatchObject([{to: ['admin@example.com']}]);
+});
+
+test('a mail that one address takes is sent, and only a 5yz for all is final', async () => {
+  const {port, mails} = await mailServer(picky);
+  const [gone, later] = ['550@example.com', '450@example.com'];
+  expect(await mailWith(port, {to: [gone, 'root', later]})).toEqual({
+    ok: true,
+    text: naming(gone),
+    refused: [gone, later],
+    deferred: [later],
+  });
+  expect(await mailWith(port, {to: [gone]})).toMatchObject({ok: false, isPermanent: true});
+  expect(await mailWith(port, {to: [later, gone]})).toEqual({ok: false, text: naming('450')});
+  expect(mails).toMatchObject([{to: [expect.stringMatching(/^root@./)]}]);
+});
+
+test('a relay with an unknown certificate gets mail only if starttls allows it', async () => {
+  const {port, mails} = await mailServer();
+  const unknown = {caFile: null};
+  expect(await mailWith(port, {}, unknown)).toEqual({
+    ok: false,
+    text: naming('ca_file', 'starttls'),
+  });
+  await mailWith(port, {starttls: 'unverified'}, unknown);
+  await mailWith(port, {starttls: 'never'}, unknown);
+  expect(mails).toMatchObject([{isSecure: true}, {isSecure: false}]);
+  const plain = await mailServer({disabledCommands: ['STARTTLS']});
+  expect(await mailWith(plain.port, {starttls: 'required'})).toMatchObject({ok: false});
+});
+
+test('smtps is encrypted from the start, and checks the name of the server', async () => {
+  const {port, mails} = await mailServer({secure: true});
+  expect(await mailWith(port, {smtp: `smtps://localhost:${port}`})).toMatchObject({ok: true});
+  expect(await mailWith(port, {smtp: `smtps://127.0.0.1:${port}`})).toMatchObject({ok: false});
+  expect(mails).toMatchObject([{isSecure: true}]);
+});
+
+test('a mail server that never greets is left', async () => {
+  const {port} = await mailServer({onConnect: () => undefined});
+  expect(await mailWith(port, {}, {timeoutMs: 300})).toEqual({ok: false, text: naming('0.3 s')});
 });
 
 type Answerer = (request: IncomingMessage, response: ServerResponse) => void;
@@ -235,6 +299,58 @@ test('each form has what its receiver needs, and text stays text', async () => {
   const dedup = {routing_key: 'key-1', dedup_key: 'blue/id-1'};
   expect(incident).toMatchObject({...dedup, event_action: 'trigger'});
   expect(end).toMatchObject({...dedup, event_action: 'resolve'});
+});
+
+const date = 'Fri, 20 Nov 2026 22:10:00 GMT';
+
+test.each([
+  [429, {'retry-after': '120'}, {retryAfterMs: 120_000}],
+  [503, {date, 'retry-after': date.replace(':10:', ':15:')}, {retryAfterMs: 300_000}],
+  [429, {'retry-after': '999999'}, {retryAfterMs: 3_600_000}],
+  [429, {'retry-after': 'soon'}, {retryAfterMs: 60_000}],
+  [400, {}, {isPermanent: true}],
+  [404, {}, {}],
+])('status %i with %j means %j, and the page keeps no secret', async (status, headers, meaning) => {
+  const {url} = await receiver((asked, response) =>
+    response.writeHead(status, headers).end(asked.url),
+  );
+  const text = `${new URL(url).host}: status ${status}, ***`;
+  expect(await deliver(alertOf({way: hook(url)}), messageOf(), 1)).toEqual({
+    ok: false,
+    text,
+    ...meaning,
+  });
+});
+
+test.each(['test', 'event'] as const)('PagerDuty keeps no incident of a %s', async (what) => {
+  const {url, bodies} = await receiver((_, response) => response.writeHead(202).end());
+  await deliver(alertOf({way: hook(url, {form: 'pagerduty'})}), messageOf({what}), 1);
+  expect(bodies).toMatchObject([
+    {dedup_key: 'blue/id-1', event_action: 'trigger'},
+    {dedup_key: 'blue/id-1', event_action: 'resolve'},
+  ]);
+});
+
+test('a chat gets an attachment with one code block, and without mentions', async () => {
+  const {url, bodies} = await receiver((_, response) => response.end('ok'));
+  const cause = causeOf({sentence: '````` @channel ops@example.com'});
+  await deliver(alertOf({way: hook(url, {form: 'slack'})}), messageOf({cause}), 1);
+  const {text, attachments} = bodies[0] as {text: string; attachments: [{text: string}]};
+  expect(text.match(/```|@\w+/g)).toEqual(['@example']);
+  expect(attachments[0].text.match(/```|@\w+/g)).toEqual(['```', '@example', '```']);
+  expect(attachments[0].text).toContain('ha explain web');
+});
+
+test('a program runs as its user or not at all, and learns the number of the node', async () => {
+  const argv = ['/bin/sh', '-c', 'echo $(id -un) $CRM_alert_nodeid token=abc'];
+  const as = (user: string): Promise<unknown> =>
+    deliver(
+      alertOf({way: {kind: 'command', argv, recipient: null, user}}),
+      messageOf({nodeId: 2}),
+      1,
+    );
+  expect(await as('nobody')).toEqual({ok: true, text: 'exit code 0: nobody 2 token=***'});
+  expect(await as('no-such-user')).toEqual({ok: false, text: naming('no-such-user')});
 });
 
 test('a template is filled, and stays JSON', async () => {

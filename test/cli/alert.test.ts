@@ -81,7 +81,13 @@ describe('ha alert test', () => {
     const {place, mails, posts} = await withReceivers(200);
     const {stdout} = await place.ha(['alert', 'test', 'alert#2', '--json']);
     expect(JSON.parse(stdout)).toEqual([
-      {alert: 'alert#2', to: 'webhook, form json', ok: true, text: expect.stringMatching(/200$/)},
+      {
+        alert: 'alert#2',
+        to: 'webhook, form json',
+        ok: true,
+        text: expect.stringMatching(/200$/),
+        byDaemon: false,
+      },
     ]);
     expect(await place.ha(['alert', 'test', 'alert#3'])).toEqual({
       exit: 5,

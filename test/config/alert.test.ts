@@ -33,6 +33,11 @@ test.each([
   ['mail = root\nservices = wbe\n', 'HA_CONF_UNKNOWN_SERVICE'],
   ['webhook = ftp://example.com/\n', 'HA_CONF_BAD_VALUE'],
   ['webhook = https://events.pagerduty.com/\nform = pagerduty\n', 'HA_CONF_MISSING_KEY'],
+  ['webhook = https://example.com/\nproxy = proxy:3128\n', 'HA_CONF_BAD_VALUE'],
+  ['webhook = https://example.com/\nproxy = http://ha:x@proxy\n', 'HA_CONF_BAD_VALUE'],
+  ['mail = root\nsmtp = smtp://ha@mail\nstarttls = unverified\n', 'HA_CONF_BAD_VALUE'],
+  ['mail = root\nsmtp = smtps://mail\nstarttls = never\n', 'HA_CONF_BAD_VALUE'],
+  ['mail = root\nproxy = http://proxy\n', 'HA_CONF_UNKNOWN_KEY'],
   ['command = alert.sh\n', 'HA_CONF_RELATIVE_PATH'],
 ])('%j is refused with %s', (text, code) => {
   expect(parse(conf(text)).findings.map((finding) => finding.code)).toContain(code);
@@ -55,4 +60,15 @@ test('no finding repeats a password', () => {
 test('nodes may differ in their alerts', () => {
   const {digest} = accept({'cluster.conf': twoLinks});
   expect(accept(conf('mail = root\n')).digest).toBe(digest);
+});
+
+test.each([
+  ['mail = root\nsmtp = smtp://mail\nstarttls = never\n', {starttls: 'never'}],
+  ['command = /bin/true\nuser = hacluster\n', {user: 'hacluster'}],
+  [
+    'webhook_file = /etc/ha/hook\nproxy = https://ha@proxy\nproxy_password_file = /etc/ha/pw\n',
+    {proxy: 'https://ha@proxy', proxyPasswordFile: '/etc/ha/pw'},
+  ],
+])('%j says how to reach the receiver', (text, way) => {
+  expect(accept(conf(text)).alerts).toMatchObject([{way}]);
 });

@@ -1,7 +1,9 @@
 /** Sends one alert by email, webhook or command, within a time limit. Never rejects. */
 
-import type {AlertConfig} from '../../config/alert.ts';
+import type {AlertConfig, CommandWay} from '../../config/alert.ts';
 import {orLate} from '../../drivers/host/in-time.ts';
+import {quotedOutput} from '../../drivers/host/output.ts';
+import {wordsBefore} from '../../drivers/host/run-as.ts';
 import {run} from '../../drivers/host/run.ts';
 import type {Answer} from '../answer.ts';
 import {agentVariables} from '../agent-variables.ts';
@@ -21,7 +23,7 @@ export async function deliver(
   const late = {ok: false, text: `timed out after ${alert.timeoutMs / 1_000} s`};
   const deadlineMs = alert.timeoutMs + beyondMs;
   const answer = await orLate({deadlineMs, late}, send(alert, message, sequence));
-  return {...answer, text: answer.text.slice(0, answerCharsMax)};
+  return {...answer, text: quotedOutput(answer.text, answerCharsMax)};
 }
 
 async function send(alert: AlertConfig, message: Message, sequence: number): Promise<Answer> {
@@ -34,12 +36,23 @@ async function send(alert: AlertConfig, message: Message, sequence: number): Pro
       case 'command': {
         const {argv, recipient} = alert.way;
         const environment = agentVariables(message, {recipient, sequence});
-        return await runProgram({argv, environment, deadlineMs: alert.timeoutMs});
+        const before = await asUser(alert.way, alert.timeoutMs);
+        return await runProgram({argv, before, environment, deadlineMs: alert.timeoutMs});
       }
     }
   } catch (error) {
     return {ok: false, text: error instanceof Error ? error.message : String(error)};
   }
+}
+
+async function asUser({user}: CommandWay, deadlineMs: number): Promise<readonly string[]> {
+  if (user === undefined) return [];
+  const words = await wordsBefore(
+    {user, group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()},
+    {deadlineMs, signal: AbortSignal.timeout(deadlineMs)},
+  );
+  if (!words.ok) throw new Error(words.error);
+  return words.value;
 }
 
 async function runProgram(options: Parameters<typeof run>[0]): Promise<Answer> {

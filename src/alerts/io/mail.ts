@@ -2,23 +2,28 @@
 
 import {readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
-import {createTransport, type SendMailOptions} from 'nodemailer';
+import {createTransport} from 'nodemailer';
 import type {AlertConfig, MailWay} from '../../config/alert.ts';
 import {run} from '../../drivers/host/run.ts';
-import {readSecret} from '../../drivers/host/secret-file.ts';
 import type {Answer} from '../answer.ts';
+import {atHost, fullName} from '../mail-names.ts';
 import {textOf, titleOf, type Message} from '../message.ts';
+import {bySmtp, type Letter, type Receipt} from './smtp.ts';
+
+/** EX_NOUSER of sysexits.h. */
+const noSuchUser = 67;
 
 export async function sendMail(
   alert: AlertConfig,
-  {to, from, smtp}: MailWay,
+  way: MailWay,
   message: Message,
 ): Promise<Answer> {
   const {cluster, id, what} = message;
   const thread = `<${cluster}.${id}@understudy>`;
-  const mail: SendMailOptions = {
-    from: from ?? `understudy@${hostname()}`,
-    to: [...to],
+  const host = fullName(hostname(), await readFile('/etc/hosts', 'utf8').catch(() => ''));
+  const mail: Letter = {
+    from: atHost(way.from ?? 'understudy', host),
+    to: way.to.map((address) => atHost(address, host)),
     subject: titleOf(message),
     text: `${textOf(message)}\n`,
     // Mail programs show messages with these headers as one thread: the alert, its reminders, and
@@ -28,53 +33,45 @@ export async function sendMail(
     disableFileAccess: true,
     disableUrlAccess: true,
   };
-  return smtp === null ? bySendmail(mail, alert.timeoutMs) : bySmtp(mail, URL.parse(smtp)!, alert);
+  if (way.smtp === null) return answerOf('sendmail', await bySendmail(mail, way, alert.timeoutMs));
+  const server = new URL(way.smtp);
+  return answerOf(server.host, await bySmtp(mail, {alert, way, server, host}));
 }
 
-async function bySmtp(
-  mail: SendMailOptions,
-  server: URL,
-  {passwordFile, caFile, timeoutMs}: AlertConfig,
-): Promise<Answer> {
-  const user = decodeURIComponent(server.username);
-  const password = passwordFile === null ? null : await readSecret(passwordFile);
-  if (password?.ok === false) return {ok: false, text: password.fault};
-  const isSecure = server.protocol === 'smtps:';
-  const transport = createTransport({
-    host: server.hostname.replace(/^\[|\]$/g, ''),
-    port: server.port === '' ? (isSecure ? 465 : 25) : Number(server.port),
-    secure: isSecure,
-    // A password is never sent over an unencrypted connection.
-    requireTLS: user !== '',
-    ...(user === '' ? {} : {auth: {user, pass: password?.text ?? ''}}),
-    tls: caFile === null ? {} : {ca: await readFile(caFile)},
-    connectionTimeout: timeoutMs,
-    greetingTimeout: timeoutMs,
-    socketTimeout: timeoutMs,
-  });
-  try {
-    const {response, rejected} = await transport.sendMail(mail);
-    const refused = rejected.map(String).join(', ');
-    const text = refused === '' ? response : `${response}; refused: ${refused}`;
-    return {ok: refused === '', text: `${server.host}: ${text}`};
-  } catch (error) {
-    return {ok: false, text: `${server.host}: ${(error as Error).message}`};
-  } finally {
-    transport.close();
+/** A mail that one address has got counts as sent. Otherwise it would get it again and again. */
+function answerOf(server: string, receipts: readonly Receipt[]): Answer {
+  const taken = receipts.find(({end}) => end === 'taken');
+  const others = receipts.filter(({end}) => end !== 'taken');
+  const deferred = others.filter(({end}) => end === 'deferred').map(({address}) => address);
+  const why = [...new Set(others.map(({text}) => text))].join('; ');
+  if (taken === undefined) {
+    return {
+      ok: false,
+      text: `${server}: ${why}`,
+      ...(deferred.length === 0 && {isPermanent: true}),
+    };
   }
+  if (others.length === 0) return {ok: true, text: `${server}: ${taken.text}`};
+  const refused = others.map(({address}) => address);
+  const text = `${server}: ${taken.text}; refused: ${refused.join(', ')}: ${why}`;
+  return {ok: true, text, refused, deferred};
 }
 
-async function bySendmail(mail: SendMailOptions, deadlineMs: number): Promise<Answer> {
-  const composer = createTransport({streamTransport: true, buffer: true});
-  const {message} = await composer.sendMail(mail);
-  const argv = ['/usr/sbin/sendmail', '-i', '-t'];
-  const {kind, code, stderr, fault} = await run({
-    argv,
-    deadlineMs,
-    input: (message as Buffer).toString('utf8'),
-  });
-  const why = [fault, stderr.trim().replace(/\s*\n\s*/g, '; ')].find((text) => text !== '');
-  const end = kind === 'exited' ? `exit code ${code}` : kind;
-  const text = `sendmail: ${end}${why === undefined ? '' : `, ${why}`}`;
-  return {ok: kind === 'exited' && code === 0, text};
+/**
+ * One call for each address, because some programs send nothing if one address is bad. A local user
+ * stays without a domain, so that the aliases of the node apply.
+ */
+async function bySendmail(mail: Letter, {to}: MailWay, deadlineMs: number): Promise<Receipt[]> {
+  const composer = createTransport({streamTransport: true, buffer: true, newline: 'unix'});
+  const input = ((await composer.sendMail(mail)).message as Buffer).toString('utf8');
+  const send = async (address: string): Promise<Receipt> => {
+    const argv = ['/usr/sbin/sendmail', '-i', '--', address];
+    const {kind, code, stderr, fault} = await run({argv, deadlineMs, input});
+    const why = [fault, stderr.trim().replace(/\s*\n\s*/g, '; ')].find((text) => text !== '');
+    const how = kind === 'exited' ? `exit code ${code}` : kind;
+    const text = why === undefined ? how : `${how}, ${why}`;
+    if (kind === 'exited' && code === 0) return {address, end: 'taken', text};
+    return {address, end: code === noSuchUser ? 'refused' : 'deferred', text};
+  };
+  return Promise.all([...new Set(to)].map(send));
 }

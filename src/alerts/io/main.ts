@@ -8,6 +8,9 @@ import {createInterface} from 'node:readline';
 import type {AlertConfig} from '../../config/alert.ts';
 import {controlSocketPath} from '../../control/paths.ts';
 import {DaemonSocket} from './daemon-socket.ts';
+import {retryingDeferred} from './deferred-mail.ts';
+import {deliver} from './deliver.ts';
+import {serveTests} from './test-socket.ts';
 import {Watch} from './watch.ts';
 
 interface Place {
@@ -21,10 +24,22 @@ const lookMs = 3_000;
 const {node, state, run} = JSON.parse(process.argv[2]!) as Place;
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const daemon = new DaemonSocket(controlSocketPath(run));
-const watch = new Watch({node, state, daemon, say, nowMs: () => Date.now()});
+const watch = new Watch({
+  node,
+  state,
+  daemon,
+  say,
+  nowMs: () => Date.now(),
+  deliver: retryingDeferred(deliver, say),
+});
+let alerts: readonly AlertConfig[] = [];
 
 const settings = createInterface({input: process.stdin});
-settings.on('line', (line) => watch.apply(JSON.parse(line) as readonly AlertConfig[]));
+settings.on('line', (line) => {
+  alerts = JSON.parse(line) as readonly AlertConfig[];
+  watch.apply(alerts);
+});
+settings.once('line', () => serveTests(run, () => alerts, say));
 settings.on('close', () => process.exit(0));
 
 for (;;) {

@@ -117,14 +117,16 @@ function failbackWords(failback: ServiceConfig['failback']): object {
 function alertText({name, way, services, nodes, ...limits}: AlertConfig): string {
   const rest = {services: services ?? 'all', nodes: nodes ?? 'all', ...limits};
   if (way.kind === 'mail') {
-    return sectionText(name, {mail: way.to, from: way.from, smtp: way.smtp, ...rest});
+    const {kind: _, to, ...own} = way;
+    return sectionText(name, {mail: to, ...own, ...rest});
   }
   if (way.kind === 'command') {
-    return sectionText(name, {command: way.argv, recipient: way.recipient, ...rest});
+    const {kind: _, argv, ...own} = way;
+    return sectionText(name, {command: argv, ...own, ...rest});
   }
-  const {webhook, form, template} = way;
+  const {kind: _, webhook, ...own} = way;
   const address = typeof webhook === 'string' ? {webhook} : {webhookFile: webhook.file};
-  return sectionText(name, {...address, form, template, ...rest});
+  return sectionText(name, {...address, ...own, ...rest});
 }
 
 /** Returns the section of a fence device. Each parameter of the agent is a key, as in the file. */

@@ -7,6 +7,7 @@ import {randomUUID} from 'node:crypto';
 import {hostname} from 'node:os';
 import {bookPath, readBook} from '../../alerts/io/book-file.ts';
 import {deliver} from '../../alerts/io/deliver.ts';
+import {askForTest} from '../../alerts/io/test-socket.ts';
 import type {Entry, Telling} from '../../alerts/book.ts';
 import type {Message} from '../../alerts/message.ts';
 import type {AlertConfig} from '../../config/alert.ts';
@@ -35,21 +36,16 @@ async function test(invocation: Invocation, name: string | undefined): Promise<n
   const {world, flags} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const {alerts = [], name: cluster} = loaded.config;
+  const {alerts = [], name: cluster, nodes} = loaded.config;
   const chosen = alerts.filter((one) => name === undefined || one.name === name);
   if (chosen.length === 0) {
     const what = name === undefined ? 'no [alert#N]' : `no [${printable(name)}]`;
     world.stderr.write(`ha: cluster.conf has ${what}\n`);
     return exitCodes.noSuch;
   }
-  const message = testMessage(invocation, cluster);
-  const answers = await Promise.all(
-    chosen.map(async (one) => ({
-      alert: one.name,
-      to: receiverOf(one),
-      ...(await deliver(one, message, 0)),
-    })),
-  );
+  const sample = testMessage(invocation, cluster);
+  const message = {...sample, nodeId: 1 + nodes.findIndex((node) => node === sample.teller)};
+  const answers = await Promise.all(chosen.map((one) => testOne(invocation, one, message)));
   if (flags['json'] === true) printJson(world, answers);
   else {
     for (const one of answers) {
@@ -57,7 +53,30 @@ async function test(invocation: Invocation, name: string | undefined): Promise<n
       world.stdout.write(`${one.alert} ${end} ${printable(`${one.to} (${one.text})`)}\n`);
     }
   }
+  const unused = answers.filter(({byDaemon}) => !byDaemon).map((one) => one.alert);
+  if (unused.length > 0) {
+    world.stderr.write(
+      `Tested only from this shell: ${unused.join(', ')}. No daemon uses these settings.\n` +
+        'Start the daemon or type "ha apply", then repeat the test.\n',
+    );
+  }
   return answers.every(({ok}) => ok) ? exitCodes.done : exitCodes.failed;
+}
+
+interface Tested {
+  readonly alert: string;
+  readonly to: string;
+  /** True if every address has got the message. */
+  readonly ok: boolean;
+  readonly text: string;
+  readonly byDaemon: boolean;
+}
+
+async function testOne({paths}: Invocation, one: AlertConfig, message: Message): Promise<Tested> {
+  const asked = await askForTest(paths.run, one, message);
+  const {ok, text, refused} = asked ?? (await deliver(one, message, 0));
+  const isWhole = ok && refused === undefined;
+  return {alert: one.name, to: receiverOf(one), ok: isWhole, text, byDaemon: asked !== null};
 }
 
 /** Describes where the alert goes. A webhook's URL is omitted, because it may be a secret. */

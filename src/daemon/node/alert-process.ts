@@ -6,16 +6,24 @@
 import type {AlertConfig} from '../../config/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptServant} from '../../drivers/host/kept-servant.ts';
-import type {WebProcessPorts} from './web-process.ts';
+
+interface Ports {
+  readonly node: string;
+  readonly options: {readonly state: string; readonly run: string};
+  readonly log: (level: 'info' | 'warn', line: string) => void;
+}
 
 const flags = ['--max-old-space-size=128', '--max-semi-space-size=4', '--disable-sigusr1'];
+/** The variables of the daemon that say how to reach and to trust a receiver. */
+const passedOn =
+  /^(?:(?:https?|no|NODE_USE_ENV)_proxy|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR))$/i;
 
 export class AlertProcess {
-  readonly #ports: WebProcessPorts;
+  readonly #ports: Ports;
   #servant: KeptServant | null = null;
   #settings = '';
 
-  constructor(ports: WebProcessPorts) {
+  constructor(ports: Ports) {
     this.#ports = ports;
   }
 
@@ -35,6 +43,9 @@ export class AlertProcess {
       script: alertScript(),
       flags,
       argument: JSON.stringify({node, state, run}),
+      environment: Object.fromEntries(
+        Object.entries(process.env).filter(([name]) => passedOn.test(name)),
+      ),
       onStart: (servant) => {
         // Pass the settings on standard input, not as arguments: they may contain secrets, and any
         // user can see the arguments of a process.

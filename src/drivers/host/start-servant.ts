@@ -13,6 +13,8 @@ export interface ServantOptions {
   /** Options of Node.js itself. */
   readonly flags: readonly string[];
   readonly argument: string;
+  /** The variables of the process. Default: none. */
+  readonly environment?: NodeJS.ProcessEnv;
   /** Gives the process a higher priority, which the programs that it starts would inherit. */
   readonly isUrgent?: true;
   /** Called with each piece of the process's standard output, as latin1. */
@@ -57,7 +59,7 @@ export function startServant(options: ServantOptions): Servant {
       // can then shut down cleanly.
       detached: true,
       cwd: '/',
-      env: {},
+      env: options.environment ?? {},
       stdio: ['pipe', 'pipe', 'pipe'],
     }),
   );
