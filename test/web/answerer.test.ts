@@ -26,3 +26,17 @@ test.each([
   const answer = await answerer.answer({kind: 'order', token: 'one', from: '127.0.0.1', order});
   expect(answer.status).toBe(status);
 });
+
+test.each([
+  ['node2 is silent for 3 s', 409],
+  ['the stop has failed', 500],
+])('exit code 1 with "%s" gets %i', async (said, status) => {
+  const run = async (line: readonly string[]) => {
+    const text = line.includes('--dry-run') ? 'refused: node2 is silent for 4 s' : said;
+    return {exit: 1, stdout: JSON.stringify({steps: [{exit: 1, text}]}), stderr: ''};
+  };
+  const answerer = new Answerer({socketPath: '', run, tokens, orders: true});
+  const order = {scope: 'services', name: 'web', verb: 'switch', body: {}} as const;
+  const answer = await answerer.answer({kind: 'order', token: 'one', from: '127.0.0.1', order});
+  expect(answer.status).toBe(status);
+});

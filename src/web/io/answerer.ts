@@ -12,7 +12,7 @@ import {statusJson} from '../../status/json.ts';
 import {metricsText} from '../../status/metrics.ts';
 import {fault, json, nodeAnswer, serviceAnswer, word} from '../answers.ts';
 import type {Answer, Question} from '../messages.ts';
-import {lineOf} from '../orders.ts';
+import {lineOf, type Order} from '../orders.ts';
 import {mayAct, type Holder, type Role} from '../tokens.ts';
 import {holderOf} from './token-list.ts';
 
@@ -110,10 +110,23 @@ export class Answerer {
     const found = lineOf(order);
     if (typeof found === 'string') return fault(400, found);
     return this.#withToken(token, found.role, async ({name}) => {
-      const answer = await this.#command(found.line, `${name} (web, ${from})`);
+      const actor = `${name} (web, ${from})`;
+      const answer = await this.#command(found.line, actor);
       const isFinal = answer.status === needsConfirm && !found.mayConfirm;
-      return isFinal ? {...answer, status: 409} : answer;
+      const isRefused = answer.status === 500 && (await this.#wasRefused(order, answer, actor));
+      return isFinal || isRefused ? {...answer, status: 409} : answer;
     });
+  }
+
+  /**
+   * Some refusals have the exit code of a failure, such as "no node can take it". They differ in
+   * that a dry run gives the same reason.
+   */
+  async #wasRefused(order: Order, answer: Answer, actor: string): Promise<boolean> {
+    const why = failureIn(answer);
+    const trial = lineOf({...order, body: {...order.body, dryRun: true}});
+    if (why === '' || typeof trial === 'string') return false;
+    return failureIn(await this.#command(trial.line, actor)).endsWith(why);
   }
 
   async #withToken(
@@ -182,6 +195,12 @@ export class Answerer {
     const request = {v: protocolVersion, id: 1, node: null, actor: 'reader', ...wish} as Request;
     return call({socketPath: this.#ports.socketPath, request, silenceMs, onEvent});
   }
+}
+
+/** The text of the step that has failed, or nothing. Numbers are left out, because ages grow. */
+function failureIn({body}: Answer): string {
+  const {steps = []} = JSON.parse(body) as {readonly steps?: readonly CallEnd[]};
+  return steps.find(({exit}) => exit === exitCodes.failed)?.text.replace(/[\d.]+/g, '') ?? '';
 }
 
 type Wish = Request extends infer Each
