@@ -27,6 +27,8 @@ export interface Asked {
 
 const reading = 'GET, HEAD, OPTIONS';
 const eventsDefault = 100;
+/** The default for a stream that is resumed. */
+const resumedDefault = 1_000;
 
 export function routeOf(asked: Asked): Route {
   const {method} = asked;
@@ -108,13 +110,14 @@ function eventsRoute(query: URLSearchParams, {accept, lastEvent}: Asked): Route 
   const node = query.get('node');
   if (node !== null && !isName(node)) return bad('"node": expected the name of a node');
   const most = limits.running.events.most;
-  const limit = numberIn(query.get('limit'), eventsDefault);
+  const isStream = accept.includes('text/event-stream');
+  const isResumed = isStream && (lastEvent !== '' || query.has('since'));
+  const limit = numberIn(query.get('limit'), isResumed ? resumedDefault : eventsDefault);
   if (limit === null || limit < 1 || limit > most)
     return bad(`"limit": expected a number from 1 to ${most}`);
   // When a browser connects again, it sends the sequence number of the last event that it received.
   const since = numberIn(/^\d+$/.test(lastEvent) ? lastEvent : query.get('since'), 0);
   if (since === null) return bad('"since" must be the sequence number of an event');
-  const isStream = accept.includes('text/event-stream');
   if (isStream && node !== null) return bad('"node" can not be combined with text/event-stream');
   const question = {kind: 'events', service, node, since, limit} as const;
   return isStream ? {kind: 'stream', question} : {kind: 'ask', question};

@@ -136,3 +136,35 @@ test('a client that does not take its answer loses its place', async () => {
     await text;
   });
 });
+
+/** What a client gets that asks for the events after `since`, if the stored ones begin with 5. */
+async function resumed(asked: {since: number; service?: string}, count: number): Promise<string> {
+  const body = JSON.stringify(Array.from({length: count}, (_, n) => ({...record, seq: 5 + n})));
+  let got = '';
+  await talk(async ({response, text}) => {
+    const streams = new Streams(() => undefined);
+    await streams.open(response, {...question, ...asked}, async () => ({...stored, body}));
+    streams.lose('the end');
+    got = await text;
+  });
+  return got;
+}
+
+test.each([
+  [{since: 4}, 10, null],
+  [{since: 0}, 10, null],
+  [{since: 2}, 3, {after: 2, next: 5}],
+  [{since: 2, service: 'web'}, 3, null],
+  [{since: 2, service: 'web'}, 10, {after: 2, next: 5}],
+])('a stream for %j with %i stored events reports the gap %j', async (asked, count, gap) => {
+  const said = /^event: gap\ndata: (.*)$/m.exec(await resumed(asked, count))?.[1];
+  expect(JSON.parse(said ?? 'null')).toEqual(gap);
+});
+
+test('a history that is too long for one connection arrives up to an orderly end', async () => {
+  const got = await resumed({since: 4}, 10_000);
+  const ids = [...got.matchAll(/^id: (\d+)$/gm)].map(([, id]) => Number(id));
+  expect(ids.length).toBeGreaterThan(1_000);
+  expect(ids).toEqual(ids.map((_, index) => 5 + index));
+  expect(got).toMatch(/\n\nevent: end\n.*\n\n$/);
+});

@@ -22,7 +22,7 @@ export const safeHeaders = {
  * A client that reads nothing for this many ms is disconnected. Otherwise it would keep occupying
  * one of the few connection slots.
  */
-const stuckMs = 60_000;
+export const stuckMs = 60_000;
 
 export function send(response: ServerResponse, {status, type, body}: Answer): void {
   response.writeHead(status, {

@@ -1,7 +1,8 @@
 /**
  * Streams journal records as server-sent events. Each client first gets the history and then the
  * live records, without a gap. A client that reads too slowly is disconnected. It can reconnect and
- * resume by sending the sequence number of the last event that it received.
+ * resume by sending the sequence number of the last event that it received. If it has missed more
+ * than it can get, the event `gap` says so.
  */
 
 import type {ServerResponse} from 'node:http';
@@ -9,6 +10,7 @@ import {concerns} from '../../journal/concerns.ts';
 import {limits} from '../../kernel/limit-table.ts';
 import {isEventRecord} from '../../status/events.ts';
 import type {Answer, Question} from '../messages.ts';
+import {stuckMs} from './respond.ts';
 
 type EventsQuestion = Extract<Question, {readonly kind: 'events'}>;
 
@@ -66,7 +68,7 @@ export class Streams {
    */
   async open(
     response: ServerResponse,
-    {service, since}: EventsQuestion,
+    {service, since, limit}: EventsQuestion,
     stored: (isFresh: boolean) => Promise<Answer>,
   ): Promise<void> {
     // The client may have disconnected while its token was checked. In that case `close` has
@@ -94,7 +96,23 @@ export class Streams {
       return;
     }
     stream.held = null;
-    for (const record of [...(JSON.parse(answer.body) as unknown[]), ...held]) send(stream, record);
+    const history = JSON.parse(answer.body) as readonly unknown[];
+    const next = seqOf(history[0]) ?? 0;
+    // The numbers of one service's events always have holes.
+    if (since > 0 && next > since + 1 && (service === null || history.length >= limit)) {
+      response.write(`event: gap\ndata: ${JSON.stringify({after: since, next})}\n\n`);
+    }
+    for (const record of [...history, ...held]) {
+      // Nothing leaves during this loop. If it were cut, the client would never get further.
+      if (response.writableLength > unsentBytesMax - longChars) {
+        return this.#end(stream, 'connect again for the next events');
+      }
+      send(stream, record);
+    }
+  }
+
+  dismiss(response: ServerResponse, why: string): void {
+    for (const stream of this.#streams) if (stream.response === response) this.#end(stream, why);
   }
 
   tell(record: unknown): void {
@@ -128,6 +146,7 @@ export class Streams {
   }
 
   #end(stream: Stream, why: string): void {
+    stream.response.socket?.setTimeout(stuckMs);
     stream.response.end(`event: end\ndata: ${JSON.stringify({error: why})}\n\n`);
     this.#leave(stream);
   }
