@@ -1,10 +1,14 @@
 /**
  * The program that the daemon starts if cluster.conf has a section `[web]`. It gets its settings
- * from the daemon, so it works even if the configuration files have an error. It ends when the
- * daemon ends.
+ * from the daemon, so it works even if the configuration files have an error. If the daemon
+ * ends without killing it, it stays until the port of the next daemon takes its place.
  */
 
 import type {WebConfig} from '../config/web.ts';
+import {followServing} from '../control/io/serving-file.ts';
+import {apart} from '../drivers/host/faults.ts';
+import {beginPulse} from '../drivers/host/kept-servant.ts';
+import {linger, mark, retireOthers} from '../web/io/succession.ts';
 import {program} from './command-table/run-command.ts';
 import type {Paths} from './terminal/paths.ts';
 import type {Output, World} from './terminal/process-context.ts';
@@ -19,30 +23,51 @@ interface Settings {
 
 const {paths, cluster, web} = JSON.parse(process.argv[2]!) as Settings;
 
-const output = (stream: NodeJS.WriteStream): Output => ({
-  write: (text) => void stream.write(text),
+const serving = followServing(paths.run);
+let retired: Promise<void> | undefined;
+await mark(paths.run, null);
+beginPulse();
+
+const ending = new AbortController();
+process.stdin.once('end', () => void linger(serving).then(() => ending.abort())).resume();
+
+const tell = (said: object): void => void process.stdout.write(`${JSON.stringify(said)}\n`);
+
+/** The predecessors also go after a failure: they may be in the way, or have laxer settings. */
+function report(fault: string | null, frontPid: number | null): void {
+  tell({fault});
+  // Without a daemon the others are successors.
+  if (process.stdin.readableEnded) return;
+  apart('ending the previous port', () => (retired = retireOthers(paths.run, frontPid)));
+}
+
+const output: Output = {
+  write: (text) => tell({log: text.trimEnd()}),
   isTerminal: false,
   columns: 100,
   rows: 0,
-});
+};
 
 const world: World = {
   programName: 'ha',
   args: [],
   env: {},
   platform,
-  stdout: output(process.stdout),
-  stderr: output(process.stderr),
+  stdout: output,
+  stderr: output,
   canAsk: false,
   ask: () => Promise.resolve(null),
   runAtTerminal: () => Promise.resolve('there is no terminal'),
   onKey: () => () => undefined,
   onInterrupt(listener) {
-    process.stdin.once('end', listener).resume();
-    return () => process.stdin.off('end', listener);
+    if (ending.signal.aborted) setImmediate(listener);
+    ending.signal.addEventListener('abort', listener);
+    return () => ending.signal.removeEventListener('abort', listener);
   },
   actor: () => Promise.resolve('ha web'),
   wallMs: () => Date.now(),
 };
 
-process.exit(await runWeb({world, paths}, {...web, cluster}, program));
+const exit = await runWeb({world, paths}, {...web, cluster}, program, report);
+await retired;
+process.exit(exit);

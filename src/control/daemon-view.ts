@@ -43,6 +43,8 @@ export interface DaemonView extends EngineView {
   readonly faultCount?: number;
   /** For each service, how many connections this node would wake after a takeover. */
   readonly knownConnections?: Readonly<Record<string, number>>;
+  /** True if the daemon has stalled, and does not know yet what has happened meanwhile. */
+  readonly hasStalled?: boolean;
   /** Absent unless `ha patch` is under way or has stopped. */
   readonly patch?: PatchView;
 }

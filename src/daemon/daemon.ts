@@ -10,15 +10,9 @@ import type {UnixServer} from '../control/io/unix-server.ts';
 import {renamesBetween} from '../config/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../drivers/host/faults.ts';
-import {
-  newNames,
-  nextDueMs,
-  rehearse,
-  reloadBarrier,
-  step,
-  view,
-  proposalView,
-} from '../engine/index.ts';
+import {newNames, nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
+import {hasStalled} from '../engine/serving.ts';
+import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
 import {watchOf} from './guard/watch-order.ts';
@@ -127,7 +121,7 @@ export class Daemon {
       this.#services.announcements.announcer.heed(hint);
       this.#requests.heed(hint);
     });
-    this.#sideProcesses = new SideProcesses({node: this.#node, options, log});
+    this.#sideProcesses = new SideProcesses({...this.#sharedPorts(), options}, prepared.bootId);
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
     this.#executor = createExecutor(prepared, this.#effectPorts());
     this.#peers = new Peers({
@@ -171,6 +165,7 @@ export class Daemon {
     await writePid(pidFilePath(options.run), prepared.bootId);
     for (const [line, level] of levelsOf(prepared.findings)) log[level](line);
     await inTurn({'finding the guard': () => this.#services.guard.open(this.#config)});
+    await inTurn({'finding the HTTP port': () => this.#sideProcesses.open(this.#config)});
     this.#media.apply(this.#config);
     this.#arbiter.apply(this.#config);
     this.#startEngine();
@@ -264,6 +259,7 @@ export class Daemon {
     apart('announcing addresses', () => this.#services.announcements.follow());
     apart('following the readiness of the peers', () => this.#requests.checks.heed());
     apart('following the clients', () => this.#services.wake.heed(effects));
+    apart('informing the HTTP port', () => this.#sideProcesses.heed(effects));
     for (const one of effects) if (one.type === 'run-plan') this.#services.lookAhead(one.plan);
   }
 
@@ -399,7 +395,7 @@ export class Daemon {
       turns: this.#turns,
       news: this.#services.news,
       clocks,
-      view: (about) => this.#view(about),
+      view: (about) => ({...this.#view(about), hasStalled: hasStalled(this.#live())}),
       identity: () => ({cluster: this.#config.name, node: this.#node, ...life}),
       give: (input, done) => this.#loop.give(input, done),
       registry: this.#services.registry,
@@ -450,7 +446,7 @@ export class Daemon {
       wallMs: clocks().wallMs,
       loopLag: this.#loop.lag,
       drops: {'queue-full': this.#loop.refusedCount, 'peer-refused': this.#peers.refusedCount},
-      channelAlarms: this.#peers.alarms(shown),
+      channelAlarms: [...this.#peers.alarms(shown), ...this.#sideProcesses.alarms()],
       mediaPids: this.#media.pids(),
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],

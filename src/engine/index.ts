@@ -22,7 +22,7 @@ import type {EngineView} from './state/view.ts';
 import {beginChange} from './change/change.ts';
 
 export {firstConfig} from './change/first-config.ts';
-export {proposalView, waitText} from './status/change-view.ts';
+export {waitText} from './status/change-view.ts';
 export {engineName} from './state/host-names.ts';
 export {rehearse} from './rehearse.ts';
 export {reloadBarrier} from './reload.ts';

@@ -40,6 +40,7 @@ export function serviceAnswer(view: DaemonView, name: string, standby: boolean):
   if (standby && !mayStart(view, service, here)) return word(503, here.state);
   if (standby) return isReadyThere(here) ? word(200, here.state) : word(503, 'NOT_READY');
   if (!isRunning(here)) return word(503, here.state);
+  if (view.hasStalled === true) return word(503, 'STALLED');
   return isWell(here) ? word(200, here.state) : word(503, 'WARN');
 }
 

@@ -52,6 +52,11 @@ const message = z.union([
 export type Question = z.infer<typeof question>;
 export type FrontMessage = z.infer<typeof message>;
 
+/** True for the questions of load balancers. They share no limit with the others. */
+export function isCheck({kind}: Question): boolean {
+  return kind === 'service' || kind === 'node';
+}
+
 /** Returns the message. Null if the line is not a valid message. */
 export function readFrontMessage(line: string): FrontMessage | null {
   try {
@@ -92,6 +97,8 @@ export interface FrontSettings {
    * not started by root.
    */
   readonly user: string | null;
+  /** The run directory of the daemon that has started the port. Null if it was started by hand. */
+  readonly run: string | null;
   /** The certificate of the port. Null if TLS is not used. */
   readonly tls: TlsTexts | null;
   readonly look: 'everyone' | 'token';

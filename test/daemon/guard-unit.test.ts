@@ -22,6 +22,8 @@ port@other = 7004
 type = disk
 device = /var/disk
 lease = 5m
+[web]
+listen@other = 7781
 `;
 
 const layout = `
@@ -76,6 +78,22 @@ describe.skipIf(!hasNspawn)('the guard of the shipped unit', {timeout: 2 * deadl
     await eventually(async () => expect([daemon, '0']).not.toContain(await mainPid()), deadlineMs);
     await untilStarted();
     expect([await guardPid(), await workers()]).toEqual([guard, before]);
+  });
+
+  test('leaves the HTTP port open after --keep, and the next start replaces it', async () => {
+    const ask = "curl --noproxy '*' -s -m 9 -w '%{http_code}' 127.0.0.1:7780/service/web || true";
+    const healthy = async (): Promise<void> => expect(await inside(ask)).toBe('STARTED\n200');
+    const gates = "pgrep -f '[w]eb-main.*/run/ha\"'";
+    const replaced = async (): Promise<void> =>
+      expect(await inside(gates)).toBe(await inside(`${gates} -P ${await mainPid()}`));
+    await eventually(replaced, deadlineMs);
+    await eventually(healthy, deadlineMs);
+    await inside(`${program} daemon stop --keep --yes`);
+    await eventually(async () => expect(await mainPid()).toBe('0'), deadlineMs);
+    await healthy();
+    await inside('systemctl start ha');
+    await eventually(replaced, deadlineMs);
+    await eventually(healthy, deadlineMs);
   });
 
   test('gives its service the ordinary priority', async () => {

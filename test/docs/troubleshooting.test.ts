@@ -42,6 +42,7 @@ describe('the page of troubleshooting', () => {
       'health-alarms.ts',
       'reach-alarm.ts',
       'node/peers.ts',
+      'node/web-process.ts',
       'requests/daemon-view.ts',
       'change-view.ts',
     );

@@ -32,3 +32,9 @@ test.each([
   const {status, body} = serviceAnswer(views.healthy({services: [db]}), 'db', true);
   expect(`${status} ${body}`).toBe(expected);
 });
+
+test('a daemon that has just woken from a stall does not say that a service runs', () => {
+  const view = views.healthy({services: [views.service('db')]});
+  expect(serviceAnswer(view, 'db', false).status).toBe(200);
+  expect(serviceAnswer({...view, hasStalled: true}, 'db', false).status).toBe(503);
+});

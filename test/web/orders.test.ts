@@ -94,6 +94,22 @@ describe('an order', () => {
   });
 });
 
+test('a switch for which no node is there is refused, and has not failed', async () => {
+  await order('/v1/services/web/unfreeze', {role: 'operate'});
+  await node1.reaches('web', 'STARTED');
+  expect(await order('/v1/services/web/switch', {role: 'operate'})).toMatch(/^409 .*"exit": ?1,/s);
+  await order('/v1/services/web/stop', {role: 'operate'});
+  await web.says('/service/web', /^503 (?:FROZEN_STOP|STOPPED)$/);
+});
+
+test('a stream ends when its token is removed', async () => {
+  const headers = {authorization: `Bearer ${tokens['look']}`, accept: 'text/event-stream'};
+  const response = await web.get('/v1/events', {headers});
+  expect(response.status).toBe(200);
+  site.writeConf(tokenFile, tokensText([]));
+  expect(await response.text()).toMatch(/event: end\n.*token.*\n\n$/);
+});
+
 test('whoever guesses tokens is refused after a few, and logged once', async () => {
   const headers = {authorization: 'Bearer guess'};
   const statuses = [];

@@ -10,7 +10,7 @@ import {controlSocketPath} from '../../control/paths.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {Answerer, type Printed} from '../../web/io/answerer.ts';
-import {Gate} from '../../web/io/gate.ts';
+import {Gate, type GatePorts} from '../../web/io/gate.ts';
 import {tlsTexts, watchTls} from '../../web/io/tls-source.ts';
 import type {TlsTexts} from '../../web/messages.ts';
 import {tokenFile} from '../../web/tokens.ts';
@@ -56,11 +56,12 @@ async function printOpenapi(world: World): Promise<number> {
   return exitCodes.done;
 }
 
-/** Serves the HTTP port until a signal ends the program. */
+/** Serves the HTTP port until a signal ends the program. Only the daemon's port has `report`. */
 export async function runWeb(
   {world, paths}: Pick<Invocation, 'world' | 'paths'>,
   {cluster, ...web}: WebSettings,
   program: Program,
+  report?: GatePorts['report'],
 ): Promise<number> {
   const {listen, user, look, orders, names} = web;
   const say = (text: string): void => world.stdout.write(`${printable(text)}\n`);
@@ -68,6 +69,7 @@ export async function runWeb(
   const tls = await tlsTexts(place);
   if (!tls.ok) {
     say(tls.error);
+    report?.(tls.error, null);
     return exitCodes.configuration;
   }
   const socketPath = controlSocketPath(paths.run);
@@ -78,9 +80,10 @@ export async function runWeb(
     orders,
   });
   const isRoot = process.getuid?.() === 0;
+  const run = report === undefined ? null : paths.run;
   const gate = new Gate(
-    {listen, look, orders, names, tls: tls.value, user: isRoot ? user : null},
-    {socketPath, answer: (question) => answerer.answer(question), say},
+    {listen, look, orders, names, tls: tls.value, user: isRoot ? user : null, run},
+    {socketPath, answer: (question) => answerer.answer(question), say, report},
   );
   const renew = (next: TlsTexts): void => gate.renew(next);
   const watch = tls.value === null ? undefined : watchTls(place, tls.value, {renew, say});

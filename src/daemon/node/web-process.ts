@@ -1,10 +1,13 @@
 /**
  * Runs `ha web` if there is a `[web]` section. It is a separate process, so that it can not delay a
- * heartbeat.
+ * heartbeat, and can outlive the daemon. A new one ends its predecessors once it listens.
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptServant} from '../../drivers/host/kept-servant.ts';
+import {programUrl} from '../../drivers/host/start-servant.ts';
+import type {AlarmView} from '../../engine/index.ts';
+import {readLines} from '../../guard/io/wire.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
@@ -14,50 +17,90 @@ export interface WebProcessPorts {
   readonly log: (level: 'info' | 'warn', line: string) => void;
 }
 
+/** A line of the process. `fault` says why the port is closed, and is null when it has opened. */
+type Said = {readonly log: string} | {readonly fault: string | null};
+
 const flags = ['--max-old-space-size=192', '--max-semi-space-size=4', '--disable-sigusr1'];
 
 export class WebProcess {
   readonly #ports: WebProcessPorts;
   #servant: KeptServant | null = null;
+  /** The process with the previous settings. It answers until its successor does. */
+  #former: KeptServant | null = null;
   /** The settings of the running process. */
   #argument: string | null = null;
+  #isOpen = false;
+  #fault: {readonly why: string; readonly sinceMs: number} | null = null;
 
   constructor(ports: WebProcessPorts) {
     this.#ports = ports;
   }
 
   apply({web, name: cluster}: ClusterConfig): void {
-    const {node, options, log} = this.#ports;
+    const {node, options} = this.#ports;
     const {conf, state, run} = options;
     const own = web?.get(node);
+    if (own === undefined) return this.close();
     const paths = {conf, state, run, nodeName: node};
-    const argument = own === undefined ? null : JSON.stringify({paths, cluster, web: own});
+    // A section that has only moved in its file needs no new process.
+    const argument = JSON.stringify({
+      paths,
+      cluster,
+      web: {...own, place: {...own.place, line: 0}},
+    });
     if (argument === this.#argument) return;
-    this.close();
+    if (this.#isOpen) {
+      this.#former?.close();
+      this.#former = this.#servant;
+      this.#former?.release();
+    } else this.#servant?.close();
+    this.#isOpen = false;
     this.#argument = argument;
-    if (argument === null) return;
-    this.#servant = new KeptServant({
-      script: webScript(),
+    this.#servant = this.#start(argument);
+  }
+
+  alarms(): readonly AlarmView[] {
+    if (this.#fault === null) return [];
+    const text = `the HTTP port of ${this.#ports.node} does not work: ${this.#fault.why}`;
+    const ageMs = performance.now() - this.#fault.sinceMs;
+    return [{code: 'PORT_FAILED', severity: 'warning', text, remedies: [], ageMs}];
+  }
+
+  close(): void {
+    this.#former?.close();
+    this.#servant?.close();
+    this.#servant = this.#former = this.#argument = null;
+    this.#fault = null;
+    this.#isOpen = false;
+  }
+
+  #start(argument: string): KeptServant {
+    const {log} = this.#ports;
+    let told: string | null = null;
+    const hear = (said: Said): void => {
+      if ('log' in said) log('info', `ha web: ${said.log}`);
+      else if (argument === this.#argument) this.#note((told = said.fault));
+    };
+    return new KeptServant({
+      script: programUrl(new URL('../../cli/web-main.js', import.meta.url)),
       flags,
       argument,
-      onStart: () => (text) => {
-        const lines = Buffer.from(text, 'latin1').toString('utf8').split('\n');
-        for (const line of lines) if (line !== '') log('info', `ha web: ${line}`);
+      hasPulse: true,
+      onStart: () => {
+        told = null;
+        const take = readLines((said) => hear(said as Said));
+        return (text) => take(Buffer.from(text, 'latin1').toString('utf8'));
       },
       onEnd: (how, pauseMs) => {
+        this.#former?.close();
+        this.#note(told ?? `its process has ended (${how})`);
         log('warn', `ha web has exited (${how}); restarting it in ${pauseMs} ms`);
       },
     });
   }
 
-  close(): void {
-    this.#servant?.close();
-    this.#servant = null;
-    this.#argument = null;
+  #note(why: string | null): void {
+    this.#isOpen = why === null;
+    this.#fault = why === null ? null : {why, sinceMs: this.#fault?.sinceMs ?? performance.now()};
   }
-}
-
-function webScript(): URL {
-  const built = new URL('../../cli/web-main.js', import.meta.url);
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }

@@ -13,11 +13,25 @@ export interface KeptOptions extends Omit<ServantOptions, 'onText' | 'onEnd'> {
   readonly onStart: (servant: Servant) => (text: string) => void;
   /** Called when the process has exited. `how` is the reason, and `pauseMs` the restart delay. */
   readonly onEnd: (how: string, pauseMs: number) => void;
+  /** Set if the process calls `beginPulse`. It is then replaced if it hangs. */
+  readonly hasPulse?: true;
 }
 
 const pausesMs = [250, 30_000] as const;
 /** If the process ran for more than this many ms, the restart delay is reset to its minimum. */
 const wellMs = 60_000;
+const pulseMs = 1_000;
+/**
+ * A process hangs if it has missed this many pulses in a row. Pulses are counted, not time, because
+ * a stall of the whole machine is not its fault.
+ */
+const missedMax = {starting: 120, running: 10};
+
+/** Writes empty lines, to show the parent that this process does not hang. */
+export function beginPulse(): void {
+  process.stdout.on('error', () => undefined); // The parent may end first.
+  setInterval(() => process.stdout.write('\n'), pulseMs);
+}
 
 export class KeptServant {
   readonly #options: KeptOptions;
@@ -25,6 +39,8 @@ export class KeptServant {
   #timer: NodeJS.Timeout | null = null;
   #pauseMs = pausesMs[0] / 2;
   #closed = false;
+  #startedMs = 0;
+  #pulse: NodeJS.Timeout | undefined;
 
   constructor(options: KeptOptions) {
     this.#options = options;
@@ -43,44 +59,59 @@ export class KeptServant {
   /** Kills the helper process, which is then restarted. Call this if its output is invalid. */
   refuse(why: string): void {
     this.#servant?.kill();
-    this.#ended(why, performance.now());
+    this.#ended(why);
+  }
+
+  /** Lets the process run on, but does not start it again. */
+  release(): void {
+    this.#closed = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearInterval(this.#pulse);
   }
 
   close(): void {
-    this.#closed = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.release();
     this.#servant?.kill();
     this.#servant = null;
   }
 
   #start(): void {
-    const startedMs = performance.now();
-    const {onStart, onEnd: _, ...order} = this.#options;
+    this.#startedMs = performance.now();
+    const {onStart, onEnd: _, hasPulse, ...order} = this.#options;
+    let pulsesLeft = missedMax.starting;
+    const look = (): void => {
+      pulsesLeft -= 1;
+      if (pulsesLeft === 0) this.refuse('it hung, and was killed');
+    };
+    if (hasPulse) this.#pulse = setInterval(look, pulseMs);
     attempt(
       'starting a process',
       () => {
         let take: (text: string) => void = () => undefined;
         const servant = startServant({
           ...order,
-          onText: (text) =>
+          onText: (text) => {
+            pulsesLeft = missedMax.running;
             attempt(
               'reading the output of a helper process',
               () => take(text),
               (why) => this.refuse(why),
-            ),
-          onEnd: (how) => this.#ended(how, startedMs),
+            );
+          },
+          onEnd: (how) => this.#ended(how),
         });
         this.#servant = servant;
         take = onStart(servant);
       },
-      (why) => this.#ended(why, startedMs),
+      (why) => this.#ended(why),
     );
   }
 
-  #ended(how: string, startedMs: number): void {
+  #ended(how: string): void {
+    clearInterval(this.#pulse);
     if (this.#closed) return;
     this.#servant = null;
-    const wasWell = performance.now() - startedMs > wellMs;
+    const wasWell = performance.now() - this.#startedMs > wellMs;
     this.#pauseMs = wasWell ? pausesMs[0] : Math.min(2 * this.#pauseMs, pausesMs[1]);
     this.#timer = setTimeout(() => this.#start(), this.#pauseMs);
     this.#options.onEnd(how, this.#pauseMs);

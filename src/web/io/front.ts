@@ -4,6 +4,7 @@
  */
 
 import type {IncomingMessage, ServerResponse} from 'node:http';
+import type {ServingList} from '../../kernel/serving.ts';
 import {fault, json} from '../answers.ts';
 import {strangerFault} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';
@@ -11,6 +12,7 @@ import type {Answer, FrontMessage, FrontSettings, Question, TlsTexts} from '../m
 import {orderBody, type Order} from '../orders.ts';
 import {routeOf, type Route} from '../route.ts';
 import {readBody} from './body.ts';
+import {checkService} from './health-check.ts';
 import type {PageFiles} from './page-files.ts';
 import {openPorts, type OpenPorts} from './ports.ts';
 import {safeHeaders, send, sendFile} from './respond.ts';
@@ -21,6 +23,7 @@ export interface FrontPorts {
   readonly ask: (question: Question, isFresh?: boolean) => Promise<Answer>;
   readonly tell: (message: FrontMessage) => void;
   readonly page: PageFiles;
+  readonly serving: () => ServingList;
 }
 
 interface Talk {
@@ -42,6 +45,8 @@ const forLookers: readonly Question['kind'][] = [
   'metrics',
 ];
 
+/** How often the token of an open stream is checked again, ms. */
+const tokenAgainMs = 1_000;
 const largeChars = 64 * 1_024;
 const unreadCharsMax = 32 * 1_024 * 1_024;
 
@@ -71,6 +76,11 @@ export class Front {
 
   renew(tls: TlsTexts): void {
     this.#open?.renew(tls);
+  }
+
+  /** Leaves new connections to the successor. */
+  retire(): void {
+    this.#open?.close();
   }
 
   record(record: unknown): void {
@@ -138,9 +148,15 @@ export class Front {
         const refusal = forLookers.includes(question.kind) ? await this.#mayLook(talk) : null;
         if (refusal !== null) send(response, refusal);
         else if (route.kind === 'stream') await this.#stream(route.question, talk);
-        else this.#answer(response, await this.#ports.ask(question));
+        else this.#answer(response, await this.#ask(question));
       }
     }
+  }
+
+  #ask(question: Question): Promise<Answer> {
+    const asked = this.#ports.ask(question);
+    if (question.kind !== 'service' || question.standby) return asked;
+    return checkService(question.service, asked, this.#ports.serving);
   }
 
   /** Refuses a large answer while the clients have left too much of the earlier ones unread. */
@@ -194,7 +210,7 @@ export class Front {
   }
 
   async #withToken({request, from}: Talk, question: (token: string) => Question): Promise<Answer> {
-    const token = /^Bearer ([\w.~+/=-]{1,200})$/i.exec(request.headers.authorization ?? '')?.[1];
+    const token = tokenOf(request);
     if (token === undefined)
       return fault(401, 'this request needs a token; create one with: ha web token add NAME');
     if (this.#door.isBarred(from, performance.now())) {
@@ -220,8 +236,20 @@ export class Front {
     if (request.method === 'HEAD') response.end();
     else {
       const stored = (isFresh: boolean): Promise<Answer> => this.#ports.ask(question, isFresh);
+      if (this.#settings.look === 'token') this.#watchToken(tokenOf(request)!, response);
       await this.#streams.open(response, question, stored);
     }
+  }
+
+  /** Ends a stream when its token is no longer known to be valid. */
+  #watchToken(token: string, response: ServerResponse): void {
+    const look = async (): Promise<void> => {
+      if (response.destroyed || response.writableEnded) return;
+      const {status, body} = await this.#ports.ask({kind: 'look', token});
+      if (status === 200) timer.refresh();
+      else this.#streams.dismiss(response, (JSON.parse(body) as {error: string}).error);
+    };
+    const timer = setTimeout(() => void look(), tokenAgainMs);
   }
 
   #file(path: string, request: IncomingMessage, response: ServerResponse): void {
@@ -231,4 +259,8 @@ export class Front {
     else if (path === '/') send(response, json(200, {routes: 'docs/web.md'}));
     else send(response, fault(404, 'not found: unknown path'));
   }
+}
+
+function tokenOf({headers}: IncomingMessage): string | undefined {
+  return /^Bearer ([\w.~+/=-]{1,200})$/i.exec(headers.authorization ?? '')?.[1];
 }

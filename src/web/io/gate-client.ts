@@ -5,7 +5,8 @@
  */
 
 import {LineSplitter} from '../../control/line-splitter.ts';
-import {fault} from '../answers.ts';
+import {fault, word} from '../answers.ts';
+import {isCheck} from '../messages.ts';
 import {patienceMs} from '../orders.ts';
 import type {
   Answer,
@@ -30,16 +31,22 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
 };
 /**
  * How many requests of a kind are passed to the gate at a time. The others wait here. Clients can
- * vary these requests without end, so the cache does not limit them, and they would crowd out the
- * health checks.
+ * vary these requests without end, so the cache does not limit them, and they would use up the
+ * daemon's connections.
  */
-const atOnce: Readonly<Partial<Record<Question['kind'], number>>> = {events: 3, explain: 4};
+const atOnce: Readonly<Partial<Record<Question['kind'], number>>> = {
+  service: 16,
+  events: 3,
+  explain: 4,
+};
 /**
  * The timeout for a response from the gate process, in ms. This only matters if the gate hangs,
  * because the gate has shorter timeouts of its own.
  */
 const answerMsMax = 20_000;
-/** With this many open requests, no further one may wait. */
+/** The answer to a health check is worthless after this many ms. */
+const checkMsMax = 1_000;
+/** With this many open requests, no further one may wait, except for a health check. */
 const openMax = 256;
 /** Maximum number of cached responses. */
 const keptMax = 256;
@@ -106,25 +113,26 @@ export class GateClient {
   }
 
   #send(question: Question): Promise<Answer> {
-    if (question.kind in atOnce && this.#open.size >= openMax) {
+    const isQuick = isCheck(question);
+    if (!isQuick && question.kind in atOnce && this.#open.size >= openMax) {
       return Promise.resolve(
         fault(503, 'too many requests at the same time: try again in a moment'),
       );
     }
     this.#lastId += 1;
     const id = this.#lastId;
+    const askedMs = performance.now();
+    const late = isQuick ? word(503, 'STALLED') : fault(504, 'timeout: no answer from the daemon');
     return new Promise((resolve) => {
       const end = (answer: Answer): void => {
         clearTimeout(timer);
         this.#open.delete(id);
-        resolve(answer);
+        // After a pause of the machine an old answer can come before the timer.
+        resolve(isQuick && performance.now() - askedMs > checkMsMax ? late : answer);
         this.#passOn(question.kind);
       };
       const ownMs = question.kind === 'order' ? patienceMs(question.order) : 0;
-      const timer = setTimeout(
-        () => end(fault(504, 'timeout: no answer from the daemon')),
-        answerMsMax + ownMs,
-      );
+      const timer = setTimeout(() => end(late), isQuick ? checkMsMax : answerMsMax + ownMs);
       this.#open.set(id, {question, end, isSent: false});
       this.#passOn(question.kind);
     });

@@ -2,11 +2,13 @@
  * Opens the ports while the process still runs as root, and then switches to an unprivileged user.
  */
 
+import {once} from 'node:events';
 import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
 import {createServer as createTlsServer, Server as TlsServer} from 'node:https';
-import type {AddressInfo, Socket} from 'node:net';
+import {Server as TcpServer, type AddressInfo, type Socket} from 'node:net';
 import {becomeUser, groupsOf} from '../../drivers/host/become-user.ts';
 import type {FrontSettings, TlsTexts} from '../messages.ts';
+import {mark, otherMarks} from './succession.ts';
 
 export interface PortHandler {
   readonly log: (text: string) => void;
@@ -34,28 +36,41 @@ export interface OpenPorts {
   readonly addresses: string[];
   /** Replaces the certificate. Only new connections are affected. */
   readonly renew: (tls: TlsTexts) => void;
+  /** Accepts no more connections. Requests that have begun are answered. */
+  readonly close: () => void;
 }
 
 /** Opens the ports and drops root privileges. The promise is rejected if either step fails. */
 export async function openPorts(
-  {listen, user, tls}: Pick<FrontSettings, 'listen' | 'user' | 'tls'>,
+  {listen, user, tls, run}: Pick<FrontSettings, 'listen' | 'user' | 'tls' | 'run'>,
   handler: PortHandler,
 ): Promise<OpenPorts> {
   const groups = user === null ? [] : await groupsOf(user);
   if (typeof groups === 'string') throw new Error(`user = ${user}: ${groups}`);
+  const predecessors = run === null ? [] : await otherMarks(run);
   const servers: Server[] = [];
   for (const {host, port} of listen) {
     const server = create(handler, tls);
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({port, ...(host === null ? {} : {host})}, resolve);
-    });
+    const address = {port, ...(host === null ? {} : {host})};
+    const isInherited = predecessors.some((one) => one.port === port);
+    if (run === null || port === 0) await once(server.listen(address), 'listening');
+    else await listenBeside(server, address, isInherited);
+    if (run !== null) await mark(run, port);
     server.on('error', (error) => handler.log(error.message));
     servers.push(server);
   }
   if (user !== null) becomeUser(user, groups);
   return {
     addresses: servers.map(addressOf),
+    close() {
+      for (const server of servers) {
+        // The method of the HTTP server would also cut connections whose request is on its way.
+        TcpServer.prototype.close.call(server);
+        server.prependListener('request', (_, response) =>
+          response.setHeader('connection', 'close'),
+        );
+      }
+    },
     renew(next) {
       for (const server of servers) {
         if (server instanceof TlsServer) server.setSecureContext({...next, ...tlsRules});
@@ -64,9 +79,32 @@ export async function openPorts(
   };
 }
 
+/**
+ * Listens so that a successor can listen at the same time. Where the system can not do that, the
+ * successor fails once, and listens after this process was ended.
+ */
+async function listenBeside(
+  server: Server,
+  address: {readonly port: number; readonly host?: string},
+  isInherited: boolean,
+): Promise<void> {
+  if (!isInherited) {
+    // This fails if another program listens there, also one that would share the port.
+    const trial = new TcpServer((socket) => socket.destroy());
+    await once(trial.listen(address), 'listening');
+    await once(trial.close(), 'close');
+  }
+  try {
+    await once(server.listen({...address, reusePort: true}), 'listening');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTSUP') throw error;
+    await once(server.listen(address), 'listening');
+  }
+}
+
 function create({log, enter, leave, serve}: PortHandler, tls: TlsTexts | null): Server {
   const times = {headersTimeout: requestMs, requestTimeout: requestMs};
-  const options = {...times, maxHeaderSize: headerBytesMax};
+  const options = {...times, connectionsCheckingInterval: 1_000, maxHeaderSize: headerBytesMax};
   const take = (request: IncomingMessage, response: ServerResponse): void => {
     void serve(request, response).catch((error: unknown) => {
       log(`a request failed: ${String(error)}`);

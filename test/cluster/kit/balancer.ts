@@ -10,7 +10,6 @@ import {waitFor} from '../harness/wait-for.ts';
 
 const station = {name: 'lb', number: 97};
 export const sitePort = 8_080;
-const webPort = 7_780;
 
 export interface Visit {
   readonly beganMs: number;
@@ -18,6 +17,10 @@ export interface Visit {
   /** The name of the node, or `error ...`. */
   readonly answer: string;
 }
+
+const manual = readFileSync(new URL('../../../docs/web.md', import.meta.url), 'utf8');
+/** The lines of the manual, without its servers. */
+const backend = /^backend web\n.*?(?=^ {2}server )/ms.exec(manual)![0];
 
 const haproxyConf = (servers: readonly string[]): string => `defaults
   mode http
@@ -27,15 +30,10 @@ const haproxyConf = (servers: readonly string[]): string => `defaults
   timeout queue 20s
   timeout check 5s
   retries 3
-  option redispatch 1
-  retry-on conn-failure empty-response
 frontend site
   bind 127.0.0.1:81
   default_backend web
-backend web
-  option httpchk GET /service/web
-  default-server check port ${webPort} inter 500ms fastinter 200ms fall 2 rise 1
-${servers.map((line) => `  server ${line}\n`).join('')}`;
+${backend}${servers.map((line) => `  server ${line}\n`).join('')}`;
 
 const nginxConf = (folder: string, servers: readonly string[]): string => `daemon off;
 master_process off;

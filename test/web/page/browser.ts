@@ -69,13 +69,14 @@ export class PageStage {
     const stage = new PageStage(browser, view);
     const listen = [{host: '127.0.0.1', port: 0}];
     stage.#front = new Front(
-      {listen, user: null, look: 'everyone', orders: true, names: [], tls: null},
+      {listen, user: null, look: 'everyone', orders: true, names: [], tls: null, run: null},
       {
         ask: (question) => Promise.resolve(stage.#answer(question)),
         tell: (message) => {
           if ('open' in message) stage.#address = message.open[0]!;
         },
         page: await readPage(),
+        serving: () => ({services: [], closeMs: 0}),
       },
     );
     await stage.#front.open();

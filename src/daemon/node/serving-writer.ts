@@ -1,0 +1,89 @@
+/** Writes down for the HTTP port which services are healthy, at each heartbeat and each change. */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {ClusterConfig} from '../../config/types.ts';
+import {leftServing, removeServing, writeServing} from '../../control/io/serving-file.ts';
+import {apart} from '../../drivers/host/faults.ts';
+import type {Effect, Engine} from '../../engine/index.ts';
+import {keepEndMs, servingNow, shortestDeadMs} from '../../engine/serving.ts';
+import type {Serving} from '../../kernel/serving.ts';
+
+export interface ServingPorts {
+  readonly run: string;
+  readonly bootId: string;
+  readonly engine: () => Engine;
+  readonly warn: (line: string) => void;
+}
+
+/** A port waits this long for the next daemon, or until the end of `--keep`. */
+const stayMs = 600_000;
+/** The pause between two writes, ms. */
+const pauseMs = 20;
+
+export class ServingWriter {
+  readonly #ports: ServingPorts;
+  #services: readonly Serving[] = [];
+  #isOn = false;
+  #isDue = false;
+  #hasFailed = false;
+  #beatMs = 0;
+  #work = Promise.resolve();
+
+  constructor(ports: ServingPorts) {
+    this.#ports = ports;
+  }
+
+  /** Call this before the first heartbeat, because that ends the wait which `--keep` asked for. */
+  async open(config: ClusterConfig): Promise<void> {
+    if (this.#isOn) return;
+    this.#services = (await leftServing(this.#ports.run, this.#ports.bootId)).services;
+    const lastMs = performance.now() + shortestDeadMs(config);
+    const cut = this.#services.map((one) => ({...one, untilMs: Math.min(one.untilMs, lastMs)}));
+    await this.#write(cut, null);
+    this.#isOn = true;
+  }
+
+  /** Call this after each step of the engine. */
+  heed(effects: readonly Effect[]): void {
+    if (!this.#isOn || this.#isDue) return;
+    const {nextBeatMs} = this.#ports.engine();
+    const isNews = effects.some(({type}) => ['record', 'guard', 'exit'].includes(type));
+    if (!isNews && nextBeatMs === this.#beatMs) return;
+    this.#beatMs = nextBeatMs;
+    this.#isDue = true;
+    const work = this.#work.then(() => this.#renew());
+    this.#work = work.catch(() => undefined).then(() => sleep(pauseMs));
+    apart('listing the healthy services', () => work);
+  }
+
+  /** Leaves the file to the port and the next daemon. */
+  async leave(): Promise<void> {
+    this.#isOn = false;
+    await this.#work;
+  }
+
+  /** This also ends a port that an earlier daemon has left. */
+  async remove(): Promise<void> {
+    await this.leave();
+    await removeServing(this.#ports.run);
+  }
+
+  async #renew(): Promise<void> {
+    this.#isDue = false;
+    const engine = this.#ports.engine();
+    this.#services = servingNow(engine, this.#services, performance.now());
+    await this.#write(this.#services, keepEndMs(engine));
+  }
+
+  async #write(services: readonly Serving[], keptMs: number | null): Promise<void> {
+    const {run, bootId, warn} = this.#ports;
+    const closeMs = Math.max(keptMs ?? 0, performance.now() + stayMs);
+    try {
+      await writeServing(run, bootId, {services, closeMs});
+      this.#hasFailed = false;
+    } catch (error) {
+      if (!this.#hasFailed) warn(`the HTTP port will not outlive this daemon: ${String(error)}`);
+      this.#hasFailed = true;
+    }
+  }
+}
