@@ -52,6 +52,7 @@ export const wanted = {
   'haproxy': 'a load balancer that asks where a service runs',
   'prometheus': 'promtool: checks metrics and alert rules',
   'msmtp-mta': 'sendmail: the way of alerts without a server of their own',
+  'tinyproxy-bin': 'a proxy on the way of a webhook',
   'pacemaker-common': 'sample agents for alerts',
   'pacemaker': 'the cluster that an import takes over',
   'corosync': 'its heartbeats',
