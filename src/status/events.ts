@@ -37,6 +37,11 @@ export function eventLine(record: EventRecord): Line {
   ];
 }
 
+/** Merges the records of several nodes. Those of the same moment keep their order. */
+export function byTime(records: readonly EventRecord[]): readonly EventRecord[] {
+  return records.toSorted((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
+}
+
 /** Validates a record, because data from a socket is not trusted. */
 export function isEventRecord(value: unknown): value is EventRecord {
   if (typeof value !== 'object' || value === null) return false;
@@ -125,7 +130,7 @@ function stateWord(value: unknown): Piece {
  * Converts a field of a record to text. A value of an unexpected type is shown as `?`, so that even
  * a malformed record can be printed.
  */
-function word(value: unknown): string {
+export function word(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '?';
 }
 

@@ -22,7 +22,7 @@ import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {noteOutlives} from '../state/guard.ts';
-import {markAllDirty, markDirty} from '../state/state.ts';
+import {heardAgeMs, markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeState} from '../state/view.ts';
 import {cedeTitle} from '../../ownership/title.ts';
@@ -366,7 +366,7 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
     kind: 'peer',
     service: null,
     cause: why,
-    data: {peer: peer.name, from, to: next},
+    data: {peer: peer.name, from, to: next, ...lastKnown(engine, peer)},
   });
   // A peer is briefly `degraded` whenever two daemons start, because heartbeats arrive in only one
   // direction at first. That is normal, so warn about `degraded` only if the peer was `alive`
@@ -413,4 +413,18 @@ function stateReason(state: NodeState, {proven, confirmedDead}: PeerRuntime): Re
     case 'dead':
       return confirmedDead === null ? 'fenced' : 'operator-confirmed-dead';
   }
+}
+
+/** More names might not fit into a line of the journal. */
+const ranNamesMax = 300;
+
+/** The journal of a silent node can not be read, so ours must say what it ran, and until when. */
+function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
+  if (peer.state !== 'silent' && peer.state !== 'dead') return {};
+  const ageMs = heardAgeMs(engine, peer);
+  if (ageMs === null) return {};
+  const ran = [...peer.claims]
+    .filter(([, {state}]) => ['STARTING', 'STARTED', 'FROZEN_START'].includes(state))
+    .map(([name]) => name);
+  return {heardAgeMs: Math.round(ageMs), ...(ran.length <= ranNamesMax && {ran})};
 }

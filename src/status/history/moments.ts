@@ -1,8 +1,10 @@
 /** Lists what happened to the services and nodes, each event with its reason and proof. */
 
+import {formatAge} from '../../kernel/duration.ts';
 import {reasons} from '../../kernel/reasons.ts';
-import {isDaemonStart, servicesText, type EventRecord} from '../events.ts';
+import {isDaemonStart, servicesText, word, type EventRecord} from '../events.ts';
 import {formatWait} from '../model.ts';
+import {isHeard} from './signs.ts';
 
 export interface Moment {
   readonly atMs: number;
@@ -13,53 +15,57 @@ export interface Moment {
   readonly tone: 'good' | 'warn' | 'bad' | 'plain';
   readonly title: string;
   readonly because: string;
-  /** The strength of the proof, `P0` to `P4`. Null if none was needed. */
+  /** What permitted a takeover, in words. Null for everything else. */
   readonly proof: string | null;
   /** What each source of evidence said about the silent node. */
   readonly evidence: readonly string[];
 }
 
-type Told = Pick<Moment, 'tone' | 'title'> | null;
+type Told = (Pick<Moment, 'tone' | 'title'> & {readonly because?: string}) | null;
+
+const proofs: Readonly<Record<string, string>> = {
+  P0: 'silence only',
+  P1: 'the node that takes over has a working network',
+  P2: 'the other node is no longer allowed to run the service',
+  P3: 'the other node was reset or has stopped the service',
+  P4: 'the other node is off, or has shut down cleanly',
+};
+
+/** The start or stop of a resource is worth a line if it takes this long. */
+const slowStepMs = 1_000;
 
 /** Converts journal records to timeline events, oldest first. `records` must be sorted by time. */
 export function momentsOf(records: readonly EventRecord[]): readonly Moment[] {
   const moments: Moment[] = [];
-  /**
-   * Maps "SERVICE NODE" to the index in `moments` of the service's latest start on that node. The
-   * journal records the proof (`verdict` and `plan`) only after the start, so the start must be
-   * found again to add the proof to it.
-   */
+  /** Maps "SERVICE NODE" to the index of its start. The verdict follows, and takes its place. */
   const starts = new Map<string, number>();
   for (const record of records) {
-    const key = `${record.service ?? ''} ${record.node}`;
-    const start = starts.get(key);
-    if (start !== undefined && (record.kind === 'verdict' || record.kind === 'plan')) {
-      moments[start] = withProof(moments[start]!, record);
-      if (record.kind === 'plan') starts.delete(key);
-      continue;
-    }
     const told = tell(record);
     if (told === null) continue;
+    const key = `${record.service ?? ''} ${record.node}`;
+    const start = record.kind === 'verdict' ? starts.get(key) : undefined;
+    starts.delete(key);
     if (record.data['to'] === 'START_READY') starts.set(key, moments.length);
-    moments.push(momentOf(record, told));
+    const moment = momentOf(record, told);
+    // Each class of services is judged by itself, mostly with the same result.
+    const {title, because} = moments.at(-1) ?? {};
+    if (record.kind === 'judged' && moment.title === title && moment.because === because) continue;
+    moments[start ?? moments.length] = moment;
   }
   return moments;
 }
 
 function momentOf(record: EventRecord, told: NonNullable<Told>): Moment {
-  const {at, node, service, data} = record;
-  const proof = typeof data['proof'] === 'string' ? data['proof'] : null;
+  const {at, kind, node, service, data} = record;
+  const proof = kind === 'verdict' ? (proofs[word(data['proof'])] ?? null) : null;
+  const evidence = Array.isArray(data['evidence']) ? data['evidence'].flatMap(evidenceText) : [];
   const because = reasonText(record);
-  return {...told, atMs: Date.parse(at), node, service, because, proof, evidence: []};
+  return {because, ...told, atMs: Date.parse(at), node, service, proof, evidence};
 }
 
-function withProof(moment: Moment, record: EventRecord): Moment {
-  const {kind, data} = record;
-  const proof = moment.proof ?? (typeof data['proof'] === 'string' ? data['proof'] : null);
-  if (kind !== 'verdict') return {...moment, proof};
-  const evidence = Array.isArray(data['evidence']) ? data['evidence'].flatMap(evidenceText) : [];
-  const title = `${record.node} takes ${record.service ?? ''} over from ${word(data['over'])}`;
-  return {...moment, proof, title, because: reasonText(record), evidence};
+/** Who gave a command, without the node that passed it on. */
+export function actorOf({data}: EventRecord): string {
+  return word(data['actor']).replace(/^peer \S+ \((.*)\)$/, '$1');
 }
 
 function evidenceText(one: unknown): readonly string[] {
@@ -79,20 +85,26 @@ function tell(record: EventRecord): Told {
     case 'transition':
       return tellTransition(record);
     case 'command':
-      return cause.reason === 'failback'
-        ? {tone: 'plain', title: `${node} begins the failback of ${record.service ?? ''}`}
-        : {tone: 'plain', title: `${word(data['actor'])} gave a command`};
+      return tellCommand(record);
     case 'failback':
       return tellFailback(record);
-    case 'judged': {
-      const tone = data['decision'] === 'take' ? 'good' : 'warn';
-      const what = decisions[word(data['decision'])] ?? word(data['decision']);
-      return {tone, title: `${what} ${word(data['over'])}: ${servicesText(record)}`};
-    }
+    case 'verdict':
+      return {
+        tone: 'plain',
+        title: `${node} takes ${servicesText(record)} over from ${word(data['over'])}`,
+      };
+    case 'judged':
+      return tellJudged(record);
+    case 'fence':
+      return tellFence(record);
+    case 'step':
+      return tellStep(record);
+    case 'stall':
+      return {tone: 'warn', title: `the daemon of ${node} stood still`};
     case 'peer':
       return tellPeer(node, data);
     case 'alarm':
-      return tellAlarm(data);
+      return tellAlarm(record);
     case 'daemon':
       return tellDaemon(record);
     case 'config':
@@ -106,6 +118,34 @@ function tell(record: EventRecord): Told {
     default:
       return null;
   }
+}
+
+function tellCommand(record: EventRecord): Told {
+  const {node, service, cause, data} = record;
+  const {verb} = (data['command'] ?? {}) as EventRecord['data'];
+  // Programs send these, and they change nothing.
+  if (verb === 'probe' || verb === 'vouch') return null;
+  if (cause.reason !== 'operator-order') {
+    const way = cause.reason === 'failback' ? 'back' : 'away';
+    return {tone: 'plain', title: `${node} moves ${service ?? ''} ${way}`};
+  }
+  const what =
+    `${typeof verb === 'string' ? verb.replace(/^freeze-/, '') : 'change'} ${service ?? ''}`.trimEnd();
+  return {tone: 'plain', title: `${actorOf(record)} orders: ${what}`};
+}
+
+function tellFence({node, cause, data}: EventRecord): Told {
+  const over = word(data['over']);
+  if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} switches ${over} off`};
+  return data['off'] === true
+    ? {tone: 'plain', title: `the fence device reports that ${over} is off`}
+    : {tone: 'bad', title: `${node} could not switch ${over} off`};
+}
+
+function tellStep({service, data: {action, rid, durationMs}}: EventRecord): Told {
+  if (typeof durationMs !== 'number' || durationMs < slowStepMs) return null;
+  const what = `the ${word(action)} of ${word(rid)} of ${service ?? ''}`;
+  return {tone: 'plain', title: `${what} took ${formatAge(durationMs)}`};
 }
 
 function tellFailback({service, cause, data}: EventRecord): Told {
@@ -136,21 +176,36 @@ function tellDaemon(record: EventRecord): Told {
 }
 
 const decisions: Readonly<Record<string, string>> = {
-  take: 'may take over from',
   wait: 'waits for proof before taking over from',
-  fence: 'fences',
   refuse: 'is not allowed to take over from',
   hold: 'does not take over from',
   yield: 'gives way to',
 };
 
+/** A decision to fence or to take over is left out, because the deed has its own record. */
+function tellJudged({node, data, cause}: EventRecord): Told {
+  const what = decisions[word(data['decision'])];
+  if (what === undefined || ['fencing', 'peer-silent-briefly'].includes(cause.reason)) return null;
+  return {tone: 'warn', title: `${node} ${what} ${word(data['over'])}`};
+}
+
 /** These alarms are left out, because the records about nodes and links say the same. */
 const saidElsewhere = new Set(['PEER_SILENT', 'DEGRADED']);
 
-function tellAlarm({code, raised}: EventRecord['data']): Told {
-  if (typeof code === 'string' && saidElsewhere.has(code)) return null;
-  const name = `alarm ${word(code ?? '')}`.trimEnd();
-  return raised === false ? {tone: 'plain', title: `${name} is over`} : {tone: 'bad', title: name};
+function tellAlarm(record: EventRecord): Told {
+  const {code, raised} = record.data;
+  if (saidElsewhere.has(word(code))) return null;
+  const about = record.service === null ? '' : ` about ${record.service}`;
+  if (raised === false) {
+    const was = reasonText({...record, cause: {...record.cause, detail: ''}});
+    return {
+      tone: 'plain',
+      title: `${record.node} ends an alarm${about}`,
+      because: `it was: ${was}`,
+    };
+  }
+  const because = reasonText(record).replace(`${word(code)}: `, '');
+  return {tone: 'bad', title: `${record.node} raises an alarm${about}`, because};
 }
 
 /**
@@ -158,16 +213,18 @@ function tellAlarm({code, raised}: EventRecord['data']): Told {
  * because the peer is still heard in both states.
  */
 function tellPeer(node: string, data: EventRecord['data']): Told {
-  const {from, to} = data;
+  const {from, to, heardAgeMs} = data;
   const peer = word(data['peer']);
-  const heard = ['alive', 'degraded'];
-  if (typeof to !== 'string' || to === 'joining') return null;
-  if (!heard.includes(to)) {
-    return {tone: to === 'left' ? 'plain' : 'bad', title: `${node} reports that ${peer} is ${to}`};
+  if (to === 'left') return {tone: 'plain', title: `${peer} has signed off`, because: ''};
+  if (to === 'dead')
+    return {tone: 'plain', title: `${node} knows that ${peer} is off`, because: ''};
+  if (to === 'silent') {
+    const because =
+      typeof heardAgeMs === 'number' ? `no heartbeat for ${formatAge(heardAgeMs)}` : '';
+    return {tone: 'bad', title: `${node} does not hear ${peer}`, because};
   }
-  return heard.includes(word(from))
-    ? null
-    : {tone: 'good', title: `${node} receives heartbeats from ${peer}`};
+  if (!isHeard(to) || isHeard(from)) return null;
+  return {tone: 'good', title: `${node} hears ${peer}`, because: ''};
 }
 
 function tellTransition({node, service, data}: EventRecord): Told {
@@ -195,8 +252,4 @@ function tellTransition({node, service, data}: EventRecord): Told {
     default:
       return null;
   }
-}
-
-function word(value: unknown): string {
-  return typeof value === 'string' || typeof value === 'number' ? String(value) : '?';
 }

@@ -3,7 +3,8 @@
  * of its own node, so the journals of all nodes are needed.
  */
 
-import {isDaemonStart, type EventRecord} from '../events.ts';
+import {isDaemonStart, word, type EventRecord} from '../events.ts';
+import {isHeard, lastHeardMs, renameIn} from './signs.ts';
 
 /**
  * What a service did on a node during a period. `unknown` means that the node sent no heartbeats,
@@ -49,6 +50,11 @@ const activities: Readonly<Record<string, Activity | null>> = {
   STOP_FAILED: 'failed',
 };
 
+/** Null for a service that is stopped. */
+export function activityOf(state: string): Activity | null {
+  return Object.hasOwn(activities, state) ? activities[state]! : 'unknown';
+}
+
 /**
  * Sorts the periods for drawing. The unknown ones come first, so that the known ones are drawn over
  * them.
@@ -71,38 +77,70 @@ interface Open {
   readonly node: string;
   readonly state: string;
   readonly fromMs: number;
+  /** It is STARTED, but an alarm says that one of its resources is broken. */
+  readonly isBroken?: boolean;
 }
-
-const goneStates = new Set(['silent', 'dead', 'left']);
 
 /**
  * Splits the history of each service on each node into periods with the same state. Periods in
  * which the service was stopped are left out. `records` must be sorted by time.
  */
 export function stretchesOf(records: readonly EventRecord[], present: Present): readonly Stretch[] {
-  const ledger = new Ledger();
+  const ledger = new Ledger(seamlessStarts(records));
   for (const record of records) ledger.take(record);
   return ledger.close(present);
 }
+
+/** "NODE INCARNATION" of the daemons that another node heard without a silence before them. */
+function seamlessStarts(records: readonly EventRecord[]): ReadonlySet<string> {
+  const found = new Set<string>();
+  const heardBy = new Map<string, Set<unknown>>();
+  for (const record of records) {
+    if (isDaemonStart(record)) heardBy.delete(record.node);
+    if (record.kind !== 'peer') continue;
+    const {peer, to, incarnation} = record.data;
+    const heard = heardBy.get(record.node) ?? new Set();
+    heardBy.set(record.node, heard);
+    if (isHeard(to)) heard.add(peer);
+    else if (to !== undefined) heard.delete(peer);
+    else if (typeof incarnation === 'number' && heard.has(peer)) {
+      found.add(`${word(peer)} ${incarnation}`);
+    }
+  }
+  return found;
+}
+
+/** A daemon that stood still for longer does not know what its services did meanwhile. */
+const stallMsMax = 2_000;
 
 class Ledger {
   readonly #open = new Map<string, Open>();
   readonly #done: Stretch[] = [];
   /** The time of the oldest record of each node. The state before it is unknown. */
   readonly #firstMs = new Map<string, number>();
-  /** When the other nodes stopped receiving heartbeats from a node. */
-  readonly #goneMs = new Map<string, number>();
+  /** The last sign of life of each node: its own record, or a heartbeat that another has noted. */
+  readonly #aliveMs = new Map<string, number>();
+  readonly #seamless: ReadonlySet<string>;
+
+  constructor(seamless: ReadonlySet<string>) {
+    this.#seamless = seamless;
+  }
 
   take(record: EventRecord): void {
     const {node, service, kind, data} = record;
     const atMs = Date.parse(record.at);
     if (!this.#firstMs.has(node)) this.#firstMs.set(node, atMs);
-    if (kind === 'peer') this.#hear(data, atMs);
-    // A daemon start means that the node's previous daemon has exited, and may have left services
-    // running. Mark these services as unknown until the new daemon reports their state. The time of
-    // the exit is not known, so use the time at which the other nodes lost contact with the node,
-    // or else the time of this start.
-    if (isDaemonStart(record)) this.#lose(node, this.#goneMs.get(node) ?? atMs);
+    if (kind === 'peer') this.#hear(record, atMs);
+    if (kind === 'stall') this.#skip(node, Number(data['lateMs']), atMs);
+    // No record says when a daemon has died. Its services are unknown from its last sign of life
+    // until the next daemon reports their state.
+    if (isDaemonStart(record)) {
+      const isSeamless = this.#seamless.has(`${node} ${word(data['incarnation'])}`);
+      this.#lose(node, isSeamless ? atMs : (this.#aliveMs.get(node) ?? atMs));
+    }
+    this.#aliveMs.set(node, atMs);
+    this.#rename(record);
+    if (data['code'] === 'RESOURCE_BROKEN') this.#break(record, atMs);
     if (kind !== 'transition' || service === null) return;
     const {from, to} = data;
     if (typeof from !== 'string' || typeof to !== 'string') return;
@@ -113,10 +151,46 @@ class Ledger {
     this.#open.set(key, {service, node, state: to, fromMs: atMs});
   }
 
-  #hear({peer, to}: EventRecord['data'], atMs: number): void {
-    if (typeof peer !== 'string' || typeof to !== 'string') return;
-    if (!goneStates.has(to)) this.#goneMs.delete(peer);
-    else if (!this.#goneMs.has(peer)) this.#goneMs.set(peer, atMs);
+  #hear(record: EventRecord, atMs: number): void {
+    const peer = word(record.data['peer']);
+    const aliveMs = Math.max(this.#aliveMs.get(peer) ?? 0, lastHeardMs(record) ?? 0);
+    if (aliveMs > 0) this.#aliveMs.set(peer, aliveMs);
+    if (record.data['to'] !== 'dead') return;
+    this.#lose(peer, aliveMs);
+    for (const [key, open] of this.#open) {
+      if (open.node !== peer) continue;
+      this.#end(open, atMs);
+      this.#open.set(key, {...open, state: 'STOPPED', fromMs: atMs});
+    }
+  }
+
+  #break({service, node, data}: EventRecord, atMs: number): void {
+    const open = this.#open.get(`${service} ${node}`);
+    if (open === undefined) return;
+    this.#end(open, atMs);
+    this.#open.set(`${service} ${node}`, {
+      ...open,
+      fromMs: atMs,
+      isBroken: data['raised'] === true,
+    });
+  }
+
+  #skip(node: string, lateMs: number, atMs: number): void {
+    if (!(lateMs > stallMsMax)) return;
+    for (const [key, open] of this.#open) {
+      if (open.node !== node) continue;
+      this.#end(open, atMs - lateMs);
+      this.#open.set(key, {...open, fromMs: atMs});
+    }
+  }
+
+  /** What happened before a rename stays with the old name. */
+  #rename(record: EventRecord): void {
+    const [old, service] = renameIn(record) ?? [];
+    const open = this.#open.get(`${old} ${record.node}`);
+    if (open === undefined || service === undefined) return;
+    this.#open.delete(`${old} ${record.node}`);
+    this.#open.set(`${service} ${record.node}`, {...open, service, fromMs: Date.parse(record.at)});
   }
 
   #lose(node: string, atMs: number): void {
@@ -129,8 +203,8 @@ class Ledger {
     }
   }
 
-  #end({service, node, state, fromMs}: Open, toMs: number): void {
-    const activity = Object.hasOwn(activities, state) ? activities[state]! : 'unknown';
+  #end({service, node, state, fromMs, isBroken}: Open, toMs: number): void {
+    const activity = isBroken && activityOf(state) === 'runs' ? 'failed' : activityOf(state);
     if (activity !== null && toMs > fromMs) {
       this.#done.push({service, node, activity, state, fromMs, toMs});
     }
@@ -141,7 +215,9 @@ class Ledger {
    * records gets its period from the current status.
    */
   close({atMs, silent, instances}: Present): readonly Stretch[] {
-    for (const [node, sinceMs] of silent) this.#lose(node, sinceMs);
+    for (const [node, sinceMs] of silent) {
+      this.#lose(node, Math.min(sinceMs, this.#aliveMs.get(node) ?? sinceMs));
+    }
     for (const {service, node, state, sinceMs} of instances) {
       const key = `${service} ${node}`;
       const known = this.#open.get(key);

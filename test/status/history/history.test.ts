@@ -58,7 +58,7 @@ test('a takeover is one moment with its reason, proof and evidence', () => {
     service: 'web',
     title: 'node1 takes web over from node2',
     because: reasons['disk-lease-expired'],
-    proof: 'P2',
+    proof: expect.stringContaining('allowed'),
     evidence: ['hb#3: slot unchanged'],
   });
 });

@@ -93,22 +93,27 @@ function record(minutesAgo: number, nodeWith: string, told: Told): EventRecord {
   return {at, node: nodeWith, kind, service: name, cause: {reason, detail: ''}, data};
 }
 
-/** `words`: the state before, the state after, and the reason. */
+/** `words`: the service, the state before, the state after, the reason, and the epoch. */
 function move(minutesAgo: number, nodeWith: string, words: string): EventRecord {
-  const [name, from, to, reason = ''] = words.split(' ');
+  const [name, from, to, reason = '', epoch = '1'] = words.split(' ');
   return record(minutesAgo, nodeWith, {
     kind: 'transition',
     reason,
     service: name!,
-    data: {from, to},
+    data: {from, to, epoch: Number(epoch)},
   });
 }
 
-function starts(minutesAgo: number, nodeWith: string, name: string): readonly EventRecord[] {
+function starts(
+  minutesAgo: number,
+  nodeWith: string,
+  name: string,
+  epoch = 1,
+): readonly EventRecord[] {
   return [
     move(minutesAgo, nodeWith, `${name} STOPPED START_READY rank-first`),
-    move(minutesAgo, nodeWith, `${name} START_READY STARTING acknowledged`),
-    move(minutesAgo - 0.1, nodeWith, `${name} STARTING STARTED start-done`),
+    move(minutesAgo, nodeWith, `${name} START_READY STARTING acknowledged ${epoch}`),
+    move(minutesAgo - 0.1, nodeWith, `${name} STARTING STARTED start-done ${epoch}`),
   ];
 }
 
@@ -133,21 +138,21 @@ export const crashJournal: readonly EventRecord[] = [
   }),
   move(200, 'node1', 'web STARTED STOPPING operator-order'),
   move(199.8, 'node1', 'web STOPPING STOPPED stop-done'),
-  ...starts(199.7, 'node2', 'web'),
+  ...starts(199.7, 'node2', 'web', 2),
   record(60, 'node1', {
     kind: 'peer',
     reason: 'peer-silent-briefly',
     data: {peer: 'node2', to: 'silent'},
   }),
-  move(59.7, 'node1', 'web STOPPED START_READY disk-lease-expired'),
+  move(59.7, 'node1', 'web STOPPED START_READY disk-lease-expired 2'),
   record(59.7, 'node1', {
     kind: 'verdict',
     reason: 'disk-lease-expired',
     service: 'web',
     data: verdict,
   }),
-  move(59.7, 'node1', 'web START_READY STARTING disk-lease-expired'),
-  move(59.6, 'node1', 'web STARTING STARTED start-done'),
+  move(59.7, 'node1', 'web START_READY STARTING disk-lease-expired 4'),
+  move(59.6, 'node1', 'web STARTING STARTED start-done 4'),
 ];
 
 /** What node1 sees after that crash. */

@@ -1,0 +1,401 @@
+/**
+ * Groups the records of journals by what caused them, and measures how long each service was away.
+ * The journal of any node may be missing. Then a time is unknown, and is never guessed.
+ */
+
+import {isDaemonStart, word, type EventRecord} from '../events.ts';
+import {isHeard, lastHeardMs, renameIn} from './signs.ts';
+
+export interface Episode {
+  readonly first: EventRecord;
+  /** `silent`, or the reason code of the first record. */
+  readonly why: string;
+  readonly node: string;
+  readonly atMs: number;
+  readonly records: EventRecord[];
+  readonly absences: Absence[];
+  /** The command that caused it. */
+  readonly order: EventRecord | null;
+  /** The silent node has itself recorded a silence: it was alive. */
+  isMutual: boolean;
+  /** The silent node had announced that only its daemon ends. */
+  isKept: boolean;
+  /** When the silent node was heard again. */
+  backMs: number | null;
+}
+
+export interface Absence {
+  readonly service: string;
+  readonly episode: Episode;
+  readonly from: string;
+  to: string | null;
+  fromMs: number;
+  toMs: number | null;
+  /**
+   * `doubted`: its node is silent, and may still run it. `void`: that doubt was not confirmed.
+   * `untimed`: it has ended, but the records do not say when.
+   */
+  state: 'doubted' | 'void' | 'open' | 'closed' | 'untimed';
+  /** `most` counts from the last sign of life, `least` from when the fault was noticed. */
+  bound: 'exact' | 'most' | 'least';
+}
+
+interface Track {
+  runsOn: string | null;
+  /** The epoch of the last start in the records. Null after a start that is not in them. */
+  epoch: number | null;
+  /** Since it last ran. There are two if a planned stop was followed by a failure. */
+  absences: Absence[];
+  /** When it last started or stopped. */
+  changedMs: number;
+  /** Nodes that it was taken from, and that have not recorded their own stop yet. */
+  readonly displaced: Set<string>;
+  /** The time of the last transition of each node. */
+  readonly toldMs: Map<string, number>;
+}
+
+export const plannedReasons: ReadonlySet<string> = new Set([
+  'operator-order',
+  'frozen-by-operator',
+  'declared',
+  'failback',
+  'node-drained',
+  'node-leaving',
+  'shutdown',
+  'service-removed',
+  'not-a-member',
+]);
+/** These stop all services of a node, which is one incident. */
+const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', 'lease-lost']);
+/** The service was in order until such a stop began. */
+const healthyStops = new Set([...plannedReasons, 'lease-lost', 'affinity']);
+/** Records that are further apart do not have one cause. */
+const togetherMs = 60_000;
+const ordersMax = 20;
+
+const isRunning = (state: unknown): boolean => state === 'STARTED' || state === 'FROZEN_START';
+const timeOf = ({at}: EventRecord): number => Date.parse(at);
+
+/** `records` must be sorted by time. */
+export function episodesOf(records: readonly EventRecord[]): readonly Episode[] {
+  const reader = new Reader();
+  for (const record of records) reader.take(record);
+  return reader.close();
+}
+
+class Reader {
+  readonly #episodes: Episode[] = [];
+  readonly #tracks = new Map<string, Track>();
+  /** By the name of the silent node. */
+  readonly #silences = new Map<string, Episode>();
+  /** The last episode of each "NODE REASON" of `nodeWide`, and of each command. */
+  readonly #shared = new Map<string | EventRecord, Episode>();
+  /** The last commands of each node. */
+  readonly #orders = new Map<string, readonly EventRecord[]>();
+  /** Nodes whose daemon has left its services running. */
+  readonly #kept = new Set<string>();
+  /** Silent nodes that have a new daemon. */
+  readonly #reborn = new Set<string>();
+
+  take(record: EventRecord): void {
+    const {kind, node, service, data} = record;
+    const [old, name] = renameIn(record) ?? [];
+    if (old !== undefined && this.#tracks.has(old)) {
+      this.#tracks.set(name!, this.#track(old));
+      this.#tracks.delete(old);
+    }
+    const {verb} = (data['command'] ?? {}) as EventRecord['data'];
+    if (kind === 'command' && verb !== 'probe') {
+      this.#orders.set(node, [...(this.#orders.get(node) ?? []).slice(-ordersMax), record]);
+    }
+    if (service !== null) this.#ofService(record, this.#track(service));
+    else if (kind === 'peer') this.#ofPeer(record, word(data['peer']));
+    else if (kind === 'fence' || kind === 'judged') this.#ofProof(record, word(data['over']));
+    else if (kind === 'daemon' || kind === 'stall') {
+      if (data['keep'] === true) this.#kept.add(node);
+      if (isDaemonStart(record)) this.#kept.delete(node);
+      this.#silences.get(node)?.records.push(record);
+    }
+  }
+
+  close(): readonly Episode[] {
+    for (const track of this.#tracks.values()) if (isBackUntold(track, Infinity)) forget(track);
+    return this.#episodes;
+  }
+
+  #track(service: string): Track {
+    const track = this.#tracks.get(service) ?? {
+      runsOn: null,
+      epoch: null,
+      absences: [],
+      changedMs: -Infinity,
+      displaced: new Set(),
+      toldMs: new Map(),
+    };
+    this.#tracks.set(service, track);
+    return track;
+  }
+
+  #begin(first: EventRecord, more: Partial<Episode> = {}): Episode {
+    const episode: Episode = {
+      first,
+      why: first.cause.reason,
+      node: first.node,
+      atMs: timeOf(first),
+      records: [],
+      absences: [],
+      order: null,
+      isMutual: false,
+      isKept: false,
+      backMs: null,
+      ...more,
+    };
+    this.#episodes.push(episode);
+    return episode;
+  }
+
+  #silence(record: EventRecord, peer: string): Episode {
+    const known = this.#silences.get(peer);
+    if (known !== undefined) return known;
+    const own = this.#silences.get(record.node);
+    const atMs = lastHeardMs(record) ?? timeOf(record);
+    const isMutual = own?.node === record.node && Math.abs(atMs - own.atMs) < togetherMs;
+    const episode = isMutual
+      ? Object.assign(own, {isMutual})
+      : this.#begin(record, {why: 'silent', node: peer, atMs, isKept: this.#kept.has(peer)});
+    this.#silences.set(peer, episode);
+    this.#reborn.delete(peer);
+    return episode;
+  }
+
+  #ofProof(record: EventRecord, peer: string): void {
+    const {kind, data} = record;
+    const isBegin = kind === 'fence' && (data['automatic'] === false || data['off'] === true);
+    const episode = isBegin ? this.#silence(record, peer) : this.#silences.get(peer);
+    episode?.records.push(record);
+    // The node is still heard, so no record will say that it is back.
+    const isVain = record.data['off'] === false || record.cause.reason === 'fence-lied';
+    if (isVain && episode?.records.every(({kind}) => kind !== 'peer')) this.#silences.delete(peer);
+  }
+
+  #ofPeer(record: EventRecord, peer: string): void {
+    const {from, to, incarnation, order, isLifted} = record.data;
+    const {kind, node} = (order ?? {}) as EventRecord['data'];
+    if (kind === 'keep' && isLifted === false) this.#kept.add(word(node));
+    if (incarnation !== undefined) {
+      this.#reborn.add(peer);
+      this.#kept.delete(peer);
+    }
+    const heardMs = lastHeardMs(record);
+    if (heardMs !== null && to !== 'left') this.#doubt(record, peer, heardMs);
+    const episode = this.#silences.get(peer);
+    if (episode === undefined) return;
+    episode.records.push(record);
+    if (to === 'dead') {
+      for (const absence of doubtedOn(episode, peer)) absence.state = 'open';
+      // A node that is off can not take back that it found the other one silent.
+      if (this.#silences.get(record.node) === episode) this.#endSilence(episode, record.node);
+    } else if (isHeard(to) && !isHeard(from)) {
+      episode.backMs = timeOf(record);
+      this.#endSilence(episode, peer);
+    }
+  }
+
+  #endSilence(episode: Episode, node: string): void {
+    this.#silences.delete(node);
+    if (this.#reborn.has(node)) return;
+    for (const {service} of doubtedOn(episode, node)) forget(this.#track(service));
+  }
+
+  /** The services of a silent node may be away from its last heartbeat on. */
+  #doubt(record: EventRecord, peer: string, fromMs: number): void {
+    const episode = this.#silence(record, peer);
+    const {ran} = record.data;
+    for (const service of Array.isArray(ran) ? ran : []) {
+      const track = this.#track(word(service));
+      if (track.runsOn === peer || track.changedMs > fromMs) continue;
+      if (track.absences.at(-1)?.episode === episode) continue;
+      forget(track);
+      Object.assign(track, {runsOn: peer, epoch: null});
+    }
+    for (const [service, track] of this.#tracks) {
+      if (track.runsOn !== peer) continue;
+      if (isBackUntold(track, Infinity)) forget(track);
+      if (track.absences.length > 0) continue;
+      open(track, {service, episode, from: peer, fromMs, state: 'doubted', bound: 'most'});
+    }
+  }
+
+  #ofService(record: EventRecord, track: Track): void {
+    const {kind, node, cause, data} = record;
+    const before = track.absences.at(-1);
+    if (kind === 'transition') this.#ofTransition(record, track);
+    else if (kind === 'verdict') this.#ofVerdict(record, track);
+    else if (kind === 'plan' && cause.reason === 'restarting-resource') {
+      if (before === undefined) this.#away(record, track);
+    } else if (kind === 'plan-end' && before?.episode.why === 'restarting-resource') {
+      end(track, timeOf(record), data['kind'] === 'done' ? node : null);
+    } else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
+      this.#fail(record, track);
+    }
+    const absence = track.absences.at(-1) ?? before;
+    if (absence?.state !== 'untimed') absence?.episode.records.push(record);
+  }
+
+  /** Finds a takeover that the record of the silence has not announced, as before release 0.3. */
+  #ofVerdict(record: EventRecord, track: Track): void {
+    const {over, evidence} = record.data;
+    const from = word(over);
+    const isLost = track.runsOn === from && track.absences.length === 0;
+    if (record.cause.reason === 'clean-leave') return;
+    const episode = isLost ? this.#silence(record, from) : this.#silences.get(from);
+    if (episode === undefined) return;
+    const silent = episode.records.find((one) => lastHeardMs(one) !== null);
+    if (silent === undefined ? !isLost : Array.isArray(silent.data['ran'])) return;
+    if (track.absences.length === 0 && track.changedMs < episode.atMs) {
+      const service = record.service!;
+      const bound = silent === undefined ? 'least' : 'most';
+      open(track, {service, episode, from, fromMs: episode.atMs, state: 'doubted', bound});
+    }
+    const absence = track.absences.at(-1);
+    if (absence?.bound !== 'most' || absence.from !== from) return;
+    const ages = (Array.isArray(evidence) ? evidence : []).flatMap((one: unknown) => {
+      const {says, ageMs} = (one ?? {}) as EventRecord['data'];
+      return (says === 'silent' || says === 'unchanged') && typeof ageMs === 'number' ? ageMs : [];
+    });
+    if (ages.length === 0) return;
+    absence.fromMs = Math.min(absence.fromMs, timeOf(record) - Math.round(Math.min(...ages)));
+  }
+
+  #ofTransition(record: EventRecord, track: Track): void {
+    const {node, data, cause} = record;
+    const {from, to} = data;
+    const atMs = timeOf(record);
+    const epoch = typeof data['epoch'] === 'number' ? data['epoch'] : null;
+    track.toldMs.set(node, atMs);
+    if (to === 'UNKNOWN' || typeof to !== 'string') return;
+    const wasDisplaced = track.displaced.delete(node);
+    if (to === 'START_READY') {
+      // A higher epoch shows a start on a node whose journal is missing.
+      const isUnseen = (epoch ?? 0) > (track.epoch ?? Infinity);
+      const graceMs = cause.reason === 'handed-over' ? 0 : togetherMs;
+      if (isUnseen || isBackUntold(track, atMs - graceMs)) forget(track);
+    } else if (to === 'STARTING' || isRunning(to)) {
+      arrive(record, track);
+      Object.assign(track, {epoch, changedMs: atMs});
+    } else if (cause.reason === 'higher-epoch') {
+      if (track.runsOn === node) track.runsOn = null;
+      this.#begin(record, {records: [record]});
+    } else if (!wasDisplaced && (isRunning(from) || track.runsOn === node)) {
+      this.#stop(record, track);
+      Object.assign(track, {epoch, changedMs: atMs});
+    } else if (to.endsWith('_FAILED') && from !== 'UNKNOWN' && track.runsOn === null) {
+      this.#fail(record, track);
+    }
+  }
+
+  #stop(record: EventRecord, track: Track): void {
+    const {node, data, cause} = record;
+    const successor = track.runsOn === node ? null : track.runsOn;
+    const known = track.absences.at(-1);
+    track.runsOn = successor;
+    const wasAlive = isRunning(data['from']);
+    if (known?.from === node && (!wasAlive || cause.reason === 'lease-lost')) {
+      known.state = 'open';
+      const isStalled = known.episode.records.some(({kind}) => kind === 'stall');
+      if (wasAlive && !isStalled) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});
+      return;
+    }
+    forget(track);
+    const absence = this.#away(record, track);
+    if (successor === null) return;
+    // The start came before the stop, so the clocks of the two nodes differ.
+    absence.to = successor;
+    absence.episode.records.push(record);
+    forget(track);
+  }
+
+  /** From a failure on, a planned absence is no longer planned. */
+  #fail(record: EventRecord, track: Track): void {
+    const known = track.absences.at(-1);
+    if (known !== undefined) {
+      if (!plannedReasons.has(known.episode.why)) return;
+      Object.assign(known, {state: 'closed', toMs: timeOf(record)});
+    }
+    this.#away(record, track).bound = 'exact';
+  }
+
+  #away(record: EventRecord, track: Track): Absence {
+    const bound = healthyStops.has(record.cause.reason) ? 'exact' : 'least';
+    const begin = {service: record.service!, from: record.node, fromMs: timeOf(record)};
+    return open(track, {...begin, episode: this.#episodeOf(record), state: 'open', bound});
+  }
+
+  #episodeOf(record: EventRecord): Episode {
+    const {node, service, cause} = record;
+    const isRecent = (one: EventRecord): boolean => timeOf(record) - timeOf(one) < togetherMs;
+    const orders = (this.#orders.get(node) ?? []).filter(
+      (one) => isRecent(one) && isCauseOf(one, record),
+    );
+    const order = orders.findLast((one) => one.service === service) ?? orders.at(-1) ?? null;
+    const key = nodeWide.has(cause.reason) ? `${node} ${cause.reason}` : (order ?? record);
+    const shared = this.#shared.get(key);
+    const isNew = shared?.absences.every((one) => one.service !== service) === true;
+    if (isNew && isRecent(shared.first)) return shared;
+    const episode = this.#begin(record, {order, records: order === null ? [] : [order]});
+    this.#shared.set(key, episode);
+    return episode;
+  }
+}
+
+function doubtedOn({absences}: Episode, node: string): readonly Absence[] {
+  return absences.filter(({state, from}) => state === 'doubted' && from === node);
+}
+
+/** A stop names the operator who has ordered it, or the service that it follows. */
+function isCauseOf({data, service}: EventRecord, {cause}: EventRecord): boolean {
+  if (nodeWide.has(cause.reason) && service !== null) return false;
+  const signs = [`by ${word(data['actor'])}`, `same node as ${service},`];
+  const isOrdered = plannedReasons.has(cause.reason) && cause.reason !== 'failback';
+  return isOrdered && signs.some((sign) => cause.detail.includes(sign));
+}
+
+function open(track: Track, begin: Omit<Absence, 'to' | 'toMs'>): Absence {
+  const absence = {...begin, to: null, toMs: null};
+  track.absences.push(absence);
+  absence.episode.absences.push(absence);
+  return absence;
+}
+
+/** The service starts or runs on the node of this transition. */
+function arrive(record: EventRecord, track: Track): void {
+  const {node, data} = record;
+  const known = track.absences.at(-1);
+  if (known?.state === 'doubted' && known.from === node) forget(track);
+  else if (known?.state === 'doubted') known.state = 'open';
+  const {runsOn} = track;
+  if (known !== undefined && runsOn !== null && runsOn !== node) track.displaced.add(runsOn);
+  track.runsOn = isRunning(data['to']) ? node : null;
+  if (track.runsOn !== null) end(track, timeOf(record), node);
+}
+
+function end(track: Track, toMs: number, to: string | null): void {
+  const last = track.absences.at(-1);
+  if (last !== undefined) Object.assign(last, {state: 'closed', toMs, to});
+  track.absences = [];
+}
+
+/** The service has run again, or all the time, and no record says since when. */
+function forget(track: Track): void {
+  for (const absence of track.absences.splice(0)) {
+    absence.state = absence.state === 'doubted' ? 'void' : 'untimed';
+    absence.toMs = null;
+  }
+}
+
+/** True if the silent node was back before that time, and its own word is not in the records. */
+function isBackUntold({absences, toldMs}: Track, beforeMs: number): boolean {
+  const last = absences.at(-1);
+  if (last === undefined || (last.episode.backMs ?? Infinity) >= beforeMs) return false;
+  return (toldMs.get(last.from) ?? -Infinity) < last.fromMs;
+}

@@ -1,0 +1,72 @@
+/** The incidents in the journals of a cluster. The page, `ha history` and the alerts tell them. */
+
+import type {EventRecord} from '../events.ts';
+import {episodesOf, plannedReasons, type Absence, type Episode} from './episodes.ts';
+import {momentsOf, type Moment} from './moments.ts';
+import {hasLostPower, sentenceOf} from './sentence.ts';
+import {activityOf, type Present} from './stretches.ts';
+
+export interface Incident {
+  /** Made of its first record, so it stays while the journals grow. */
+  readonly id: string;
+  readonly atMs: number;
+  /** Where it began: the silent node, or the one that stopped a service. */
+  readonly node: string;
+  readonly isPlanned: boolean;
+  /** False while one of its services is away, or may be. */
+  readonly isOver: boolean;
+  /** Without the time of day, which each reader has in its own zone. */
+  readonly sentence: string;
+  readonly outages: readonly Outage[];
+  readonly steps: readonly Moment[];
+}
+
+export interface Outage extends Readonly<Omit<Absence, 'episode'>> {
+  /** Null if it is not over, or if the records do not have its end. */
+  readonly awayMs: number | null;
+}
+
+/**
+ * Returns the incidents, oldest first. `records` are those of one node or of several, sorted by
+ * time. `present` shows which services are back although no record says so.
+ */
+export function incidentsOf(
+  records: readonly EventRecord[],
+  present?: Present,
+): readonly Incident[] {
+  const isBack = present === undefined ? () => false : backIn(present);
+  return episodesOf(records)
+    .map((episode) => incidentOf(episode, isBack))
+    .sort((a, b) => a.atMs - b.atMs);
+}
+
+function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
+  const idle = new Set(instances.map(({service}) => service));
+  for (const {service, state} of instances) if (activityOf(state) === 'runs') idle.delete(service);
+  // A service stays STARTED while one of its resources is restarted.
+  return ({service, fromMs, episode}) =>
+    !idle.has(service) && fromMs < atMs && episode.why !== 'restarting-resource';
+}
+
+function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): Incident {
+  const {first, atMs, node, why, isKept, records} = episode;
+  const isOff = hasLostPower(episode);
+  const absences = episode.absences.flatMap((one): readonly Absence[] => {
+    if (one.state === 'void' || (one.state === 'doubted' && (isKept || isBack(one)))) return [];
+    const state = one.state === 'open' && isBack(one) ? 'untimed' : one.state;
+    return [{...one, state, bound: isOff && one.bound === 'most' ? 'exact' : one.bound}];
+  });
+  return {
+    id: [first.at, node, first.service ?? '-', why].join('/'),
+    atMs,
+    node,
+    isPlanned: plannedReasons.has(why) || (isKept && absences.length === 0),
+    isOver: absences.every(({state}) => state !== 'open' && state !== 'doubted'),
+    sentence: sentenceOf({...episode, absences}),
+    outages: absences.map(({service, from, to, fromMs, toMs, state, bound}) => {
+      const awayMs = toMs === null ? null : toMs - fromMs;
+      return {service, from, to, fromMs, toMs, state, bound, awayMs};
+    }),
+    steps: momentsOf(records),
+  };
+}

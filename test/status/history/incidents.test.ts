@@ -1,0 +1,144 @@
+/** Incidents and availability, from the journals that the real engine writes in the simulator. */
+
+import {readFileSync} from 'node:fs';
+import {describe, expect, test} from 'vitest';
+import {byTime, type EventRecord} from '../../../src/status/events.ts';
+import {
+  availabilityOf,
+  periodMs,
+  shareText,
+  type Availability,
+} from '../../../src/status/history/availability.ts';
+import {incidentsOf, type Incident} from '../../../src/status/history/incidents.ts';
+import {stretchesOf} from '../../../src/status/history/stretches.ts';
+import {bootMs, play, type Played} from './played.ts';
+
+/** web runs on node1 from 0.5 s on, and the story begins at 20 s. */
+function story(lines: string, cluster = '', service = 'class=exclusive'): Played {
+  const head = `cluster ${cluster};service web ${service};boot node1;boot node2;run 20s`;
+  return play(`${head};${lines}`.replaceAll(';', '\n'));
+}
+
+const only = (played: Played, name: string): Played => ({
+  ...played,
+  records: played.records.filter(({node}) => node === name),
+});
+
+function availability({records, presentOn}: Played, node: string, laterMs = 0): Availability {
+  const present = {...presentOn(node), atMs: presentOn(node).atMs + laterMs};
+  const stretches = stretchesOf(records, present);
+  return availabilityOf(incidentsOf(records, present), stretches, present).get('web')!;
+}
+
+function seconds(played: Played, node: string): Record<string, number> {
+  const {upMs, plannedMs, unplannedMs} = availability(played, node);
+  const whole = (ms: number): number => Math.round(ms / 1_000);
+  return {up: whole(upMs), planned: whole(plannedMs), unplanned: whole(unplannedMs)};
+}
+
+const outages = ({records}: Pick<Played, 'records'>): Incident['outages'] =>
+  incidentsOf(records).flatMap((incident) => incident.outages);
+
+const powerLoss = story('crash node1;run 20s', 'disks=0 fence=off', 'class=data');
+const moved = story('ha node1 switch web;run 100s');
+const split = story('cut * *>*;run 30s;heal * *>*;run 10s', 'disks=0');
+
+test.each(
+  Object.entries({
+    'a loss of power': powerLoss,
+    'a switch': moved,
+    'a switch of two services that belong together': play(
+      readFileSync('test/scenarios/affinity-switch.txt', 'utf8').split('----')[0]!,
+    ),
+    'a split without proof': split,
+    'a crash without a fence device': story('crash node1;run 60s'),
+    'a lost lease': story('cut * *>*;disk node1 * hang;run 60s'),
+    'a switch whose start fails': story('script node2 web start fail;ha node1 switch web;run 30s'),
+  }),
+)('%s is told in plain words', (_title, {records}) => {
+  const told = incidentsOf(records).flatMap(({isPlanned, sentence, steps}) => [
+    `${isPlanned ? 'planned' : 'unplanned'}: ${sentence}`,
+    ...steps.map(({title}) => `  ${title}`),
+  ]);
+  expect(told.join('\n')).toMatchSnapshot();
+});
+
+describe('a takeover', () => {
+  test('counts from the last heartbeat, not from the end of the dead time', () => {
+    const [outage] = outages(powerLoss);
+    expect(outage).toMatchObject({service: 'web', from: 'node1', to: 'node2'});
+    expect(outage!.fromMs - bootMs).toBeGreaterThanOrEqual(19_000);
+    expect(outage!.fromMs - bootMs).toBeLessThanOrEqual(20_000);
+  });
+
+  test('is whole in the journal of the node that took over', () => {
+    expect(incidentsOf(only(powerLoss, 'node2').records)).toEqual(incidentsOf(powerLoss.records));
+  });
+
+  test('is as long in a journal of release 0.2', () => {
+    const records = only(powerLoss, 'node2').records.map((record): EventRecord => {
+      const {ran: _ran, heardAgeMs: _age, ...data} = record.data;
+      return {...record, data};
+    });
+    expect(outages({records})[0]!.awayMs).toBeCloseTo(outages(powerLoss)[0]!.awayMs!, -1);
+  });
+
+  test('keeps its id while the journal grows, and is over when the service runs', () => {
+    const {records} = powerLoss;
+    const seen = records.flatMap((_, index) => incidentsOf(records.slice(0, index + 1)));
+    expect(new Set(seen.map(({id}) => id)).size).toBe(1);
+    expect([...new Set(seen.map(({isOver}) => isOver))]).toEqual([false, true]);
+  });
+});
+
+describe('no outage is made of', () => {
+  test('a split in which the service stays', () => {
+    expect([split, only(split, 'node2')].flatMap(outages)).toEqual([]);
+    expect(seconds(split, 'node1')).toEqual({up: 59, planned: 0, unplanned: 0});
+  });
+
+  test('a new daemon that adopts the service', () => {
+    const played = story('kill-daemon node1;start-daemon node1;run 20s');
+    expect(seconds(played, 'node1')).toEqual({up: 39, planned: 0, unplanned: 0});
+  });
+
+  test('a start by hand while the standby is off', () => {
+    const played = story(
+      'ha node2 freeze-stop web;ha node1 freeze-stop web;run 5s;crash node2;run 60s;ha node1 unfreeze web;run 5s',
+    );
+    expect(seconds(only(played, 'node1'), 'node1')).toMatchObject({planned: 66, unplanned: 0});
+  });
+
+  test('the time on a node whose journal is missing', () => {
+    expect(seconds(only(moved, 'node1'), 'node1')).toMatchObject({planned: 0});
+    const back = story('ha node1 switch web;run 100s;ha node2 switch web;run 10s');
+    expect(seconds(only(back, 'node1'), 'node1')).toEqual({up: 29, planned: 0, unplanned: 0});
+  });
+
+  test('a clock that puts the start before the stop', () => {
+    const early = ({at}: EventRecord): string => new Date(Date.parse(at) - 5_000).toISOString();
+    const all = moved.records.map((one) => (one.node === 'node2' ? {...one, at: early(one)} : one));
+    expect(outages({records: byTime(all)})).toMatchObject([{to: 'node2', state: 'untimed'}]);
+  });
+});
+
+describe('availability', () => {
+  test('divides the time that the journals cover', () => {
+    expect(seconds(moved, 'node1')).toEqual({up: 119, planned: 1, unplanned: 0});
+    expect(seconds(powerLoss, 'node2')).toEqual({up: 34, planned: 0, unplanned: 6});
+    expect(seconds(only(powerLoss, 'node2'), 'node2')).toEqual({up: 15, planned: 0, unplanned: 6});
+  });
+
+  test('does not count the time in which all nodes were off as up', () => {
+    const played = story('crash node1;crash node2;run 600s;boot node1;boot node2;run 20s');
+    expect(availability(played, 'node1').upMs).toBeLessThan(40_000);
+    expect(outages(played)).toMatchObject([{bound: 'least', state: 'closed'}]);
+  });
+
+  test('forgets an outage after 30 days', () => {
+    const later = availability(powerLoss, 'node2', periodMs);
+    expect(later).toMatchObject({upMs: periodMs, unknownMs: 0, incidents: []});
+    expect(shareText(later)).toBe('100 %');
+    expect(shareText({...later, upMs: periodMs - 1, unplannedMs: 1})).toBe('99.999 %');
+  });
+});
