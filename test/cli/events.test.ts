@@ -2,6 +2,7 @@ import {mkdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {healthy} from '../status/views.ts';
 import {naming} from '../naming.ts';
+import {crashJournal} from '../web/page/scenes.ts';
 import {Place, serve} from './cli.ts';
 import type {Handler} from './cli.ts';
 
@@ -118,6 +119,17 @@ describe('ha history', () => {
     expect(stdout.match(/22:11:\d\d/g)).toEqual(['22:11:03', '22:11:04']);
   });
 
+  test('ends with the incidents of all journals, but not as JSON', async () => {
+    const place = new Place();
+    await serve(place, healthy(), (request, exchange) => {
+      const own = crashJournal.filter(({node}) => node === (request.node ?? 'node1'));
+      sends(own, true)(request, exchange);
+    });
+    expect((await place.ha(['history', 'web', '--limit', '2'])).stdout).toMatchSnapshot();
+    const {stdout} = await place.ha(['history', 'web', '--limit', '1', '--json']);
+    expect(JSON.parse(stdout)).toEqual(crashJournal.at(-1));
+  });
+
   test('has the verdicts that name the service among others, daemon or not', async () => {
     const place = new Place();
     const folder = `${place.env['HA_STATE']!}/journal`;
@@ -151,7 +163,8 @@ describe('ha history', () => {
     const restarting = plan(2, 'restarting-resource');
     const told = [plan(1, 'rank-first'), restarting, end(3, 'done'), end(4, 'failed')];
     await serve(place, healthy(), sends(told, true));
-    expect((await place.ha(['history', 'web'])).stdout).toMatchInlineSnapshot(`
+    const [journal] = (await place.ha(['history', 'web'])).stdout.split(/^\n/m);
+    expect(journal).toMatchInlineSnapshot(`
       "2026-11-20T22:11:02.000Z node1 web plan start [start app#1]  restarting-resource: app#1: exit code 1
       2026-11-20T22:11:04.000Z node1 web plan web/1 failed  start-done: app#1 answers
       "

@@ -1,9 +1,11 @@
-/** Collects the events that `ha monitor` shows, from the journals of all reachable nodes. */
+/** Collects the events for `ha monitor` and `ha history` from all reachable nodes. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {isEventRecord, type EventRecord} from '../../status/events.ts';
+import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {NodeName} from '../../kernel/ids.ts';
+import {byTime, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {isPresent} from '../../status/model.ts';
-import {ask} from '../ask-daemon/ask.ts';
+import {ask, type AskOptions} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 
 /**
@@ -36,8 +38,7 @@ export class Journals {
    * All known records, ordered by time. If a node does not answer, its last known records are kept.
    */
   get records(): readonly EventRecord[] {
-    const all = [...this.#records.values()].flat();
-    return all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+    return byTime([...this.#records.values()].flat());
   }
 
   /**
@@ -52,21 +53,25 @@ export class Journals {
     const present = nodes.filter(isPresent);
     await Promise.all(
       present.map(async ({name}) => {
-        const found: EventRecord[] = [];
-        const node = name === own ? null : name;
-        const wish = {op: 'events', service: null, sinceSeq: 0, follow: false} as const;
-        const answer = await ask(
-          this.#invocation,
-          {...wish, node, limit: recordsMax},
-          {
-            signal: this.#signal,
-            onEvent: (record) => {
-              if (isEventRecord(record)) found.push(record);
-            },
-          },
-        );
-        if (answer.ok && found.length > 0) this.#records.set(name, found);
+        const wish = {node: name === own ? null : name, limit: recordsMax};
+        const found = await askJournal(this.#invocation, wish, {signal: this.#signal});
+        if (found !== null && found.length > 0) this.#records.set(name, found);
       }),
     );
   }
+}
+
+/** The newest records of one node. Null if they can not be read. */
+export async function askJournal(
+  invocation: Invocation,
+  wish: {readonly node: NodeName | null; readonly limit: number},
+  options: Pick<AskOptions, 'signal'>,
+): Promise<readonly EventRecord[] | null> {
+  const found: EventRecord[] = [];
+  const onEvent = (record: unknown): void => {
+    if (isEventRecord(record)) found.push(record);
+  };
+  const question = {op: 'events', service: null, sinceSeq: 0, follow: false, ...wish} as const;
+  const answer = await ask(invocation, question, {...options, onEvent});
+  return answer.ok && answer.value.exit === exitCodes.done ? found : null;
 }

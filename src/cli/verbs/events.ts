@@ -6,11 +6,15 @@
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import type {ServiceName} from '../../kernel/ids.ts';
 import {limits} from '../../kernel/limit-table.ts';
-import {eventLine, isEventRecord} from '../../status/events.ts';
+import {byTime, eventLine, isEventRecord} from '../../status/events.ts';
 import type {EventRecord} from '../../status/events.ts';
-import {ask, explainFailure, nodeFlag} from '../ask-daemon/ask.ts';
+import {presentOf} from '../../status/history/lanes.ts';
+import {storyLines} from '../../status/history/story.ts';
+import {isPresent} from '../../status/model.ts';
+import {ask, askPart, explainFailure, nodeFlag, viewOf} from '../ask-daemon/ask.ts';
 import type {Question} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
+import {askJournal} from '../output/journals.ts';
 import {printLines} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 
@@ -53,7 +57,30 @@ export async function history(invocation: Invocation): Promise<number> {
   const limit = limitOf(invocation);
   if (limit === null) return badLimit(invocation);
   const service = invocation.operands[0]! as ServiceName;
-  return show(invocation, {service, limit, follow: false, wanted: isHistory});
+  const exit = await show(invocation, {service, limit, follow: false, wanted: isHistory});
+  if (exit === exitCodes.done && invocation.flags['json'] !== true) {
+    await tellStory(invocation, service, limit);
+  }
+  return exit;
+}
+
+/** The cause of a move is in the journal of one node and its end in another, so all are read. */
+async function tellStory(invocation: Invocation, service: string, limit: number): Promise<void> {
+  const answer = await askPart(invocation, {node: null, about: null});
+  const view = answer.ok ? viewOf(answer.value) : null;
+  if (view === null) return;
+  const journals = await Promise.all(
+    view.nodes.map(async (one) => {
+      const wish = {node: one.local ? null : one.name, limit: limitMax};
+      return one.local || isPresent(one) ? askJournal(invocation, wish, {}) : null;
+    }),
+  );
+  const mute = view.nodes.filter((_, index) => journals[index] === null).map(({name}) => name);
+  const records = byTime(journals.flatMap((journal) => journal ?? []));
+  printLines(
+    invocation.world,
+    storyLines(service, {records, present: presentOf(view), mute}, limit),
+  );
 }
 
 function limitOf({flags}: Invocation): number | null {
