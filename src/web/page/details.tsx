@@ -5,10 +5,9 @@ import {useEffect, useRef, useState} from 'preact/hooks';
 import {reasons} from '../../kernel/reasons.ts';
 import {readinessTexts} from '../../status/checks.ts';
 import {holdText, stateText} from '../../status/guard.ts';
-import type {Moment} from '../../status/history/moments.ts';
 import {ask, errorOf} from './ask.ts';
 import {State} from './marks.tsx';
-import type {InstanceStatus, Status} from './status.ts';
+import {shownState, type InstanceStatus, type Status} from './status.ts';
 
 interface DialogProps {
   readonly title: string;
@@ -37,39 +36,6 @@ export function Dialog({title, close, children}: DialogProps): JSX.Element {
 
 /** Maximum number of services shown for a node. */
 const namesMax = 20;
-
-const proofs: Readonly<Record<string, string>> = {
-  P0: 'silence only',
-  P1: 'the node that takes over has a working network',
-  P2: 'the other node is no longer allowed to run the service',
-  P3: 'the other node was reset or has stopped the service',
-  P4: 'the other node is off, has shut down cleanly, or has agreed to the move',
-};
-
-export function MomentText({moment}: {readonly moment: Moment}): JSX.Element {
-  const {atMs, node, title, because, proof, evidence} = moment;
-  return (
-    <section class="moment">
-      <h3>{title}</h3>
-      <p>{because}</p>
-      {proof !== null && (
-        <p>
-          Proof {proof}: {proofs[proof] ?? 'unknown'}.
-        </p>
-      )}
-      {evidence.length > 0 && (
-        <ul>
-          {evidence.map((one) => (
-            <li key={one}>{one}</li>
-          ))}
-        </ul>
-      )}
-      <p class="hint">
-        Recorded by {node}, {new Date(atMs).toLocaleString()}
-      </p>
-    </section>
-  );
-}
 
 export function NodeText({
   name,
@@ -127,7 +93,8 @@ export function ServiceText({
         const state = nodes[node]?.services[name]?.instances[node] ?? service.instances[node];
         const {guard} = nodes[node] ?? status;
         const held = guard && state?.hold && holdText({...guard, ...state.hold}, service.class);
-        return <Instance key={node} node={node} state={state} held={held ?? null} />;
+        const shown = {...state, state: shownState(status, node, state?.state)};
+        return <Instance key={node} node={node} state={shown} held={held ?? null} />;
       })}
       {typeof told === 'string' && <p class="bad">{told}</p>}
     </section>
@@ -140,14 +107,14 @@ function Instance({
   held,
 }: {
   readonly node: string;
-  readonly state: InstanceStatus | undefined;
+  readonly state: InstanceStatus;
   readonly held: string | null;
 }): JSX.Element {
-  const {reason, detail, waiting, freeze, readiness} = state ?? {};
+  const {reason, detail, waiting, freeze, readiness} = state;
   return (
     <div class="instance">
       <h3>{node}</h3>
-      <State word={state?.state ?? 'UNKNOWN'} />
+      <State word={state.state} />
       {reason !== undefined && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}

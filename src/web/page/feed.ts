@@ -4,9 +4,9 @@
  */
 
 import type {LagTrace} from '../../kernel/lag-trace.ts';
-import {isEventRecord} from '../../status/events.ts';
 import {ask, errorOf} from './ask.ts';
-import {follow, type NumberedRecord} from './events.ts';
+import {follow} from './events.ts';
+import {Journals, type Told} from './journals.ts';
 import type {Status} from './status.ts';
 
 export interface Sight {
@@ -17,10 +17,8 @@ export interface Sight {
   /** Why there is no newer status. Null if the node answers. */
   readonly fault: string | null;
   readonly needsToken: boolean;
-  /** The journals of all nodes that answered, sorted by time. */
-  readonly records: readonly NumberedRecord[];
-  /** Nodes whose journal could not be read. */
-  readonly mute: readonly string[];
+  /** Null until the journals have been read. */
+  readonly told: Told | null;
   readonly lags: readonly LagTrace[];
 }
 
@@ -29,8 +27,7 @@ export const nothing: Sight = {
   seenMs: 0,
   fault: null,
   needsToken: false,
-  records: [],
-  mute: [],
+  told: null,
   lags: [],
 };
 
@@ -38,23 +35,15 @@ const statusMs = 2_000;
 const leastMsMax = 4_000;
 /** The polling interval while the browser tab is in the background. */
 const hiddenMs = 30_000;
-/**
- * After a new event, the page reloads the journals of the other nodes, but at most once in this
- * many ms.
- */
-const othersMs = 5_000;
 const lagsMs = 60_000;
-const keptMax = 10_000;
 
 export class Feed {
   readonly #show: (sight: Sight) => void;
   #sight = nothing;
-  readonly #journals = new Map<string, readonly NumberedRecord[]>();
+  readonly #journals = new Journals();
   /** True if another refresh was requested while a status request was already in progress. */
   #isWanted = false;
   #endPause: () => void = () => undefined;
-  #othersAreOld = true;
-  #othersReadMs = -Infinity;
   #lagsReadMs = -Infinity;
 
   constructor(show: (sight: Sight) => void) {
@@ -63,17 +52,13 @@ export class Feed {
 
   start(): void {
     void this.#readStatus();
-    void follow((records) => {
-      this.#add(records);
-      this.#othersAreOld = true;
-      this.#wake();
-    });
+    void follow(() => this.refresh());
     document.addEventListener('visibilitychange', () => this.#wake());
   }
 
   /** Reads the status as soon as possible, for example after a command or with a new token. */
   refresh(): void {
-    this.#othersAreOld = true;
+    this.#journals.outdate();
     this.#wake();
   }
 
@@ -90,7 +75,7 @@ export class Feed {
       if (reply.status === 200) {
         const status = reply.body as Status;
         this.#set({status, seenMs: Date.now(), fault: null, needsToken: false});
-        void this.#readOthers(status);
+        void this.#readJournals(status);
         void this.#readLags(status);
       } else {
         this.#set({fault: errorOf(reply), needsToken: reply.status === 401});
@@ -116,22 +101,9 @@ export class Feed {
     });
   }
 
-  async #readOthers({nodes}: Status): Promise<void> {
-    const nowMs = performance.now();
-    if (!this.#othersAreOld || nowMs - this.#othersReadMs < othersMs) return;
-    this.#othersAreOld = false;
-    this.#othersReadMs = nowMs;
-    const others = Object.keys(nodes).filter((name) => nodes[name]?.local === false);
-    const mute: string[] = [];
-    for (const name of others) {
-      const reply = await ask(`/v1/events?limit=1000&node=${encodeURIComponent(name)}`);
-      if (reply.status === 200 && Array.isArray(reply.body)) {
-        this.#journals.set(name, reply.body.filter(isEventRecord));
-      } else {
-        mute.push(name);
-      }
-    }
-    this.#set({mute, records: this.#merged()});
+  async #readJournals(status: Status): Promise<void> {
+    const told = await this.#journals.read(status);
+    if (told !== null) this.#set({told});
   }
 
   async #readLags({copies}: Status): Promise<void> {
@@ -140,20 +112,6 @@ export class Feed {
     this.#lagsReadMs = nowMs;
     const reply = await ask('/v1/copies');
     if (reply.status === 200) this.#set({lags: reply.body as readonly LagTrace[]});
-  }
-
-  #add(records: readonly NumberedRecord[]): void {
-    const own = [...(this.#journals.get('') ?? []), ...records];
-    // Drop progress reports of running steps. They have no sequence number, because they are not
-    // part of the journal.
-    const numbered = own.filter(({seq}) => seq !== undefined);
-    this.#journals.set('', numbered.slice(-keptMax));
-    this.#set({records: this.#merged()});
-  }
-
-  #merged(): readonly NumberedRecord[] {
-    const all = [...this.#journals.values()].flat();
-    return all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
   }
 
   #set(change: Partial<Sight>): void {

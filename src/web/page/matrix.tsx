@@ -1,20 +1,20 @@
-/**
- * A table with one row per service and one column per node. The heartbeat links are listed below
- * the services, in the same columns.
- */
+/** A table with one row per service and one column per node. */
 
 import {useMemo, useState} from 'preact/hooks';
 import type {ComponentChildren, JSX} from 'preact';
-import {formatAge} from '../../kernel/duration.ts';
-import {BeatStrip, type Beats} from './beats.tsx';
-import {lookOf, Mark, State} from './marks.tsx';
-import type {InstanceStatus, NodeStatus, ServiceStatus, Status} from './status.ts';
+import {lookOf, State} from './marks.tsx';
+import {
+  shownState,
+  type InstanceStatus,
+  type NodeStatus,
+  type ServiceStatus,
+  type Status,
+} from './status.ts';
 
 export type Open = (subject: {readonly kind: 'service' | 'node'; readonly name: string}) => void;
 
 interface MatrixProps {
   readonly status: Status;
-  readonly beats: Beats;
   readonly open: Open;
 }
 
@@ -25,7 +25,7 @@ interface MatrixProps {
 const listedMax = 60;
 const calm = new Set(['good', 'rest']);
 
-export function Matrix({status, beats, open}: MatrixProps): JSX.Element {
+export function Matrix({status, open}: MatrixProps): JSX.Element {
   const nodes = Object.entries(status.nodes);
   return (
     <section aria-labelledby="matrix-title">
@@ -43,7 +43,6 @@ export function Matrix({status, beats, open}: MatrixProps): JSX.Element {
             </tr>
           </thead>
           <Services status={status} open={open} />
-          <Links status={status} beats={beats} />
         </table>
       </div>
     </section>
@@ -69,7 +68,7 @@ function NodeHead({name, node, open}: NodeHeadProps): JSX.Element {
   );
 }
 
-function Services({status, open}: Pick<MatrixProps, 'status' | 'open'>): JSX.Element {
+function Services({status, open}: MatrixProps): JSX.Element {
   const [isWhole, setWhole] = useState(false);
   const [wanted, setWanted] = useState('');
   const all = Object.entries(status.services);
@@ -93,7 +92,7 @@ function Services({status, open}: Pick<MatrixProps, 'status' | 'open'>): JSX.Ele
         </Row>
       )}
       {shown.map(([name, service]) => (
-        <ServiceRow key={name} name={name} service={service} columns={columns} open={open} />
+        <ServiceRow key={name} name={name} service={service} status={status} open={open} />
       ))}
       {rest > 0 && (
         <Row columns={columns.length}>
@@ -127,7 +126,9 @@ function Row({
 export function needsLook({instances}: ServiceStatus): boolean {
   const states = Object.values(instances).map(({state}) => state);
   return (
-    Object.values(instances).some((instance) => unreadyNote(instance) !== '') ||
+    Object.values(instances).some(
+      (instance) => (cellOf(instance).ready?.tone ?? 'good') !== 'good',
+    ) ||
     !states.some((state) => lookOf(state).tone === 'good') ||
     states.some((state) => !calm.has(lookOf(state).tone))
   );
@@ -136,7 +137,7 @@ export function needsLook({instances}: ServiceStatus): boolean {
 interface ServiceRowProps {
   readonly name: string;
   readonly service: ServiceStatus;
-  readonly columns: readonly string[];
+  readonly status: Status;
   readonly open: Open;
 }
 
@@ -144,8 +145,12 @@ interface ServiceRowProps {
  * Renders the row of a service. There may be a thousand rows, so a row is rendered again only if
  * its text has changed.
  */
-function ServiceRow({name, service, columns, open}: ServiceRowProps): JSX.Element {
-  const words = columns.map((node) => stateText(service.instances[node]));
+function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element {
+  const columns = Object.keys(status.nodes);
+  const cells = columns.map((node) => {
+    const instance = service.instances[node];
+    return instance && cellOf({...instance, state: shownState(status, node, instance.state)});
+  });
   return useMemo(
     () => (
       <tr class={needsLook(service) ? 'look' : ''}>
@@ -154,83 +159,33 @@ function ServiceRow({name, service, columns, open}: ServiceRowProps): JSX.Elemen
             {name}
           </button>
         </th>
-        {words.map(([word, more], index) => (
+        {cells.map((cell, index) => (
           <td key={columns[index]}>
-            {word === '' ? <span class="none">-</span> : <State word={word} more={more} />}
+            {cell ? <State word={cell.state} more={cell.step} /> : <span class="none">-</span>}{' '}
+            {cell?.ready && <small class={`ready ${cell.ready.tone}`}>{cell.ready.text}</small>}
           </td>
         ))}
       </tr>
     ),
-    [words.join()],
+    [JSON.stringify(cells)],
   );
-}
-
-function stateText(instance: InstanceStatus | undefined): readonly [string, string] {
-  if (instance === undefined) return ['', ''];
-  const {state, progress} = instance;
-  return [state, progress ? `${progress.step}/${progress.steps}` : unreadyNote(instance)];
 }
 
 const readyNotes = {
-  'ready': '',
-  'unknown': '(readiness unknown)',
-  'behind': '(behind)',
-  'not-ready': '(not ready)',
+  'ready': {tone: 'good', text: 'ready'},
+  'unknown': {tone: 'warn', text: 'readiness unknown'},
+  'behind': {tone: 'warn', text: 'copy is behind'},
+  'not-ready': {tone: 'bad', text: 'not ready'},
 } as const;
 
-/** Every other state already says that something is unusual. */
-function unreadyNote({state, readiness}: InstanceStatus): string {
-  return state === 'STOPPED' ? readyNotes[readiness?.word ?? 'ready'] : '';
+interface Cell {
+  readonly state: string;
+  readonly step: string;
+  /** Whether the node could take the service. Every state but STOPPED says that by itself. */
+  readonly ready: {readonly tone: string; readonly text: string} | null;
 }
 
-function Links({status, beats}: Pick<MatrixProps, 'status' | 'beats'>): JSX.Element {
-  const nodes = Object.entries(status.nodes);
-  return (
-    <tbody class="links">
-      {status.links.map(({id, kind, label, fault, peers}) => (
-        <tr key={id}>
-          <th scope="row" class="name" title={label}>
-            {id} <small>{kind}</small>
-          </th>
-          {nodes.map(([name, {local}]) => {
-            const peer = peers.find(({node}) => node === name);
-            if (peer === undefined) {
-              return (
-                <td key={name} class={fault === null ? 'own' : 'own bad'}>
-                  {local ? (fault ?? label) : '-'}
-                </td>
-              );
-            }
-            return (
-              <td key={name}>
-                <span
-                  class="beat"
-                  title={`${status.node} receives heartbeats from ${name} on ${id}`}
-                >
-                  <Way word={peer.rx} text="receives" />
-                  <Way word={peer.tx} text="sends" />
-                  <BeatStrip ages={beats.of(id, name)} deadMs={peer.deadMs} />
-                  <small>{peer.ageMs === null ? 'never' : formatAge(peer.ageMs)}</small>
-                </span>
-              </td>
-            );
-          })}
-        </tr>
-      ))}
-    </tbody>
-  );
-}
-
-/** Shows one direction of a link as an arrow: what this node receives, or what it sends. */
-function Way({word, text}: {readonly word: string; readonly text: string}): JSX.Element {
-  const {tone, shape} = lookOf(word);
-  return (
-    <span class={`way ${tone}`} title={`${text}: ${word}`}>
-      {text === 'receives' ? '←' : '→'}
-      {word === 'up' ? '' : <Mark shape={shape} />}
-      <span class="unseen">
-        {text} {word}
-      </span>
-    </span>
-  );
+function cellOf({state, progress, readiness}: InstanceStatus): Cell {
+  const step = progress ? `${progress.step}/${progress.steps}` : '';
+  return {state, step, ready: state === 'STOPPED' && readiness ? readyNotes[readiness.word] : null};
 }

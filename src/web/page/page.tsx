@@ -2,21 +2,22 @@
 
 import {render, type JSX} from 'preact';
 import {useEffect, useMemo, useState} from 'preact/hooks';
-import type {Moment} from '../../status/history/moments.ts';
 import {Answer, isOld} from './answer.tsx';
 import {Beats} from './beats.tsx';
 import {Copies} from './copies.tsx';
-import {Dialog, MomentText, NodeText, ServiceText} from './details.tsx';
+import {Dialog, NodeText, ServiceText} from './details.tsx';
 import {Feed, nothing, type Sight} from './feed.ts';
+import {Availabilities, Incidents, Outages} from './incidents.tsx';
+import {Links} from './links.tsx';
 import {Matrix} from './matrix.tsx';
 import {Orders, TokenForm} from './orders.tsx';
+import {pastOf} from './past.ts';
 import {Problems} from './problems.tsx';
 import {TimeLine} from './time-line.tsx';
 
 interface Subject {
-  readonly kind: 'service' | 'node' | 'cluster';
+  readonly kind: 'service' | 'node';
   readonly name: string;
-  readonly moment?: Moment;
 }
 
 const clockMs = 1_000;
@@ -31,7 +32,8 @@ function Page(): JSX.Element {
     feed.start();
     setInterval(() => setNow(Date.now()), clockMs);
   }, []);
-  const {status} = sight;
+  const {status, told} = sight;
+  const past = useMemo(() => told && status && pastOf(told, status), [told, status]);
   const old = isOld(sight, nowMs);
   useEffect(() => {
     if (status !== null) document.title = `${old ? '?' : status.level} ${status.cluster}`;
@@ -55,36 +57,27 @@ function Page(): JSX.Element {
   beats.take(status);
   // The current time on the node's clock, which may differ from the browser's clock.
   const thereMs = Date.parse(status.at) + nowMs - sight.seenMs;
-  const explain = (moment: Moment): void =>
-    setSubject(
-      moment.service === null
-        ? {kind: 'cluster', name: status.cluster, moment}
-        : {kind: 'service', name: moment.service, moment},
-    );
+  const availability = subject?.kind === 'service' && past?.availability.get(subject.name);
   return (
     <main class={old ? 'is-old' : ''}>
       <Answer sight={sight} nowMs={nowMs} />
       <Problems problems={status.problems} />
-      <Matrix status={status} beats={beats} open={setSubject} />
+      <Matrix status={status} open={setSubject} />
       <Copies copies={status.copies} lags={sight.lags} nowMs={thereMs} />
-      <TimeLine sight={sight} status={status} nowMs={thereMs} explain={explain} />
+      {past && <Incidents past={past} />}
+      {past && <Availabilities past={past} />}
+      {past && <TimeLine past={past} nodes={Object.keys(status.nodes)} nowMs={thereMs} />}
+      <Links status={status} beats={beats} />
       <footer>
         Status from {status.node} at{' '}
         {new Date(status.at).toLocaleTimeString([], {hourCycle: 'h23'})}
       </footer>
       {subject !== null && (
         <Dialog title={subject.name} close={() => setSubject(null)}>
-          {subject.moment !== undefined && <MomentText moment={subject.moment} />}
           {subject.kind === 'service' && <ServiceText name={subject.name} status={status} />}
           {subject.kind === 'node' && <NodeText name={subject.name} status={status} />}
-          {subject.kind !== 'cluster' && (
-            <Orders
-              kind={subject.kind}
-              name={subject.name}
-              status={status}
-              done={() => feed.refresh()}
-            />
-          )}
+          <Orders {...subject} status={status} done={() => feed.refresh()} />
+          {availability && <Outages availability={availability} />}
         </Dialog>
       )}
     </main>

@@ -21,6 +21,7 @@ export interface Status {
 export interface NodeStatus {
   readonly state: string;
   readonly local: boolean;
+  readonly incarnation: number;
   readonly frozen: boolean;
   readonly drained: boolean;
   readonly since: string | null;
@@ -92,4 +93,9 @@ export interface CopyStatus {
     readonly maxMs: number;
     readonly fault: string | null;
   }[];
+}
+
+/** A node that is proved to be off reports nothing, and yet the state of its services is known. */
+export function shownState({nodes}: Status, node: string, state = 'UNKNOWN'): string {
+  return nodes[node]?.state === 'dead' ? 'off' : state;
 }

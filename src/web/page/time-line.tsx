@@ -1,47 +1,36 @@
-/** Shows which node ran which service in the last few hours, and the decisions behind each move. */
+/** Shows which node ran which service in the last few hours, and all events of that time. */
 
 import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';
 import {formatAge} from '../../kernel/duration.ts';
 import {momentsOf, type Moment} from '../../status/history/moments.ts';
-import {
-  inDrawingOrder,
-  stretchesOf,
-  usefulHours,
-  type Present,
-  type Stretch,
-} from '../../status/history/stretches.ts';
-import type {Sight} from './feed.ts';
-import type {Status} from './status.ts';
+import {inDrawingOrder, usefulHours, type Stretch} from '../../status/history/stretches.ts';
+import {Fold, Steps} from './incidents.tsx';
+import type {Past} from './past.ts';
 
 const hourMs = 3_600_000;
 const spans = [1, 6, 24, 168] as const;
 const spanNames = {1: '1 hour', 6: '6 hours', 24: '1 day', 168: '1 week'} as const;
+const colourCount = 8;
 const lanesMax = 20;
 /** If there are more services than this, the timeline shows only those that have moved. */
 const calmMax = 8;
-const momentsShown = 12;
 
 interface TimeLineProps {
-  readonly sight: Sight;
-  readonly status: Status;
+  readonly past: Past;
+  readonly nodes: readonly string[];
   readonly nowMs: number;
-  readonly explain: (moment: Moment) => void;
 }
 
-export function TimeLine({sight, status, nowMs, explain}: TimeLineProps): JSX.Element {
+export function TimeLine({past: {records, stretches}, nodes, nowMs}: TimeLineProps): JSX.Element {
   const [chosen, setHours] = useState<(typeof spans)[number] | null>(null);
-  const hours = chosen ?? usefulHours(sight.records, nowMs);
+  const hours = chosen ?? usefulHours(records, nowMs);
   const fromMs = nowMs - hours * hourMs;
-  const stretches = useMemo(
-    () => stretchesOf(sight.records, presentOf(status)),
-    [sight.records, status],
-  );
-  const moments = useMemo(() => momentsOf(sight.records), [sight.records]);
+  const moments = useMemo(() => momentsOf(records), [records]);
   const recent = moments.filter(({atMs}) => atMs >= fromMs);
   return (
     <section aria-labelledby="time-title">
-      <h2 id="time-title">Last hours</h2>
+      <h2 id="time-title">Time line</h2>
       <div class="spans" role="group" aria-label="Period to show">
         {spans.map((span) => (
           <button
@@ -54,34 +43,14 @@ export function TimeLine({sight, status, nowMs, explain}: TimeLineProps): JSX.El
           </button>
         ))}
       </div>
-      <Lanes {...{stretches, recent, fromMs, toMs: nowMs, nodes: Object.keys(status.nodes)}} />
-      {sight.mute.length > 0 && (
-        <p class="hint">
-          The journal of {sight.mute.join(' and ')} can not be read now, so some events are missing.
-        </p>
-      )}
-      <Moments moments={recent} explain={explain} />
+      <div class="card">
+        <Lanes {...{stretches, recent, fromMs, toMs: nowMs, nodes}} />
+        <Fold inside={() => <Steps moments={recent.toReversed()} />}>
+          All events of this time ({recent.length})
+        </Fold>
+      </div>
     </section>
   );
-}
-
-function presentOf({at, nodes, services}: Status): Present {
-  const ms = (text: string | null | undefined): number | null => (text ? Date.parse(text) : null);
-  const isGone = (state: string): boolean => ['silent', 'dead', 'left'].includes(state);
-  const atMs = Date.parse(at);
-  const gone = Object.entries(nodes).filter(([, {state}]) => isGone(state));
-  return {
-    atMs,
-    silent: new Map(gone.map(([name, {since}]) => [name, ms(since) ?? atMs])),
-    instances: Object.entries(services).flatMap(([service, {instances}]) =>
-      Object.entries(instances).map(([node, {state, since}]) => ({
-        service,
-        node,
-        state,
-        sinceMs: ms(since),
-      })),
-    ),
-  };
 }
 
 interface LanesProps {
@@ -121,6 +90,7 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
         </div>
       ))}
       <Axis fromMs={fromMs} toMs={toMs} />
+      <Legend nodes={nodes} />
       {moved.length > lanesMax && (
         <p class="hint">and {moved.length - lanesMax} more services that moved</p>
       )}
@@ -128,6 +98,25 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
         <p class="hint">{calm.length} services did not move in this time.</p>
       )}
     </div>
+  );
+}
+
+/** A bar that is too short for the name of its node has only the colour. */
+function Legend({nodes}: Pick<LanesProps, 'nodes'>): JSX.Element {
+  const entries = [
+    ...nodes.map((node, index) => [`node${index % colourCount}`, `on ${node}`]),
+    ['changes', 'starts or stops'],
+    ['failed', 'failed'],
+    ['unknown', 'not known'],
+  ];
+  return (
+    <p class="legend hint">
+      {entries.map(([look, text]) => (
+        <span key={text}>
+          <i class={`bar ${look}`} /> {text}
+        </span>
+      ))}
+    </p>
   );
 }
 
@@ -151,11 +140,11 @@ function Bar({one, place, nodes}: BarProps): JSX.Element {
   const width = `calc(${place(toMs)} - ${left})`;
   return (
     <span
-      class={`bar ${activity} node${nodes.indexOf(node) % 4}`}
+      class={`bar ${activity} node${nodes.indexOf(node) % colourCount}`}
       style={{left, width}}
       title={`${service} ${verbs[activity]} ${node} (${state}) ${at}, ${formatAge(toMs - fromMs)}`}
     >
-      {activity === 'runs' ? node : activity === 'unknown' ? `${node}?` : ''}
+      {activity === 'runs' && <span>{node}</span>}
     </span>
   );
 }
@@ -186,39 +175,4 @@ function clock(ms: number, withDay = false): string {
     minute: '2-digit',
     hourCycle: 'h23',
   });
-}
-
-function Moments({
-  moments,
-  explain,
-}: {
-  readonly moments: readonly Moment[];
-  readonly explain: (moment: Moment) => void;
-}): JSX.Element {
-  const [shown, setShown] = useState(momentsShown);
-  const newest = moments.slice(-shown).toReversed();
-  return (
-    <ol class="moments">
-      {newest.map((moment) => (
-        <li key={`${moment.atMs} ${moment.node} ${moment.title}`}>
-          <button type="button" class={`tone-${moment.tone}`} onClick={() => explain(moment)}>
-            <time dateTime={new Date(moment.atMs).toISOString()}>
-              {new Date(moment.atMs).toLocaleTimeString([], {hourCycle: 'h23'})}
-            </time>
-            <b>{moment.title}</b>
-            <span>{moment.because}</span>
-            <small>{moment.proof ?? ''}</small>
-          </button>
-        </li>
-      ))}
-      {newest.length === 0 && <li class="hint">Nothing happened in this time.</li>}
-      {moments.length > shown && (
-        <li>
-          <button type="button" class="more" onClick={() => setShown(shown * 4)}>
-            Show earlier ones ({moments.length - shown})
-          </button>
-        </li>
-      )}
-    </ol>
-  );
 }

@@ -107,7 +107,7 @@ export class PageStage {
     this.#front?.record(this.#numbered().at(-1));
   }
 
-  #numbered(): readonly EventRecord[] {
+  #numbered(): readonly (EventRecord & {readonly seq: number})[] {
     return this.records.map((record, index) => ({...record, seq: index + 1}));
   }
 
@@ -119,7 +119,9 @@ export class PageStage {
       case 'events':
         return json(
           200,
-          this.#numbered().filter(({node}) => node === (question.node ?? this.view.node)),
+          this.#numbered().filter(
+            ({node, seq}) => seq > question.since && node === (question.node ?? this.view.node),
+          ),
         );
       case 'copies':
         return json(200, []);

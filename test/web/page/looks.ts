@@ -5,7 +5,11 @@ import type {Page} from 'playwright-core';
 export interface Looks {
   readonly screenWidth: number;
   readonly pageWidth: number;
-  readonly texts: readonly {readonly text: string; readonly contrast: number}[];
+  readonly texts: readonly {
+    readonly text: string;
+    readonly contrast: number;
+    readonly isCut: boolean;
+  }[];
 }
 
 /** Runs in the browser, so it is text: the types of a page are not those of the tests. */
@@ -31,6 +35,17 @@ const measure = `(() => {
     }
     return [255, 255, 255, 255];
   };
+  const isCut = (node) => {
+    const range = document.createRange();
+    range.selectNode(node);
+    const text = range.getBoundingClientRect();
+    for (let one = node.parentElement; one !== null; one = one.parentElement) {
+      if (getComputedStyle(one).overflowX !== 'hidden') continue;
+      const box = one.getBoundingClientRect();
+      if (text.top < box.bottom && text.right > box.right + 1) return true;
+    }
+    return false;
+  };
   const texts = [];
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   while (walker.nextNode() && texts.length < 2000) {
@@ -40,7 +55,7 @@ const measure = `(() => {
     if (text === '' || width <= 1) continue;
     const [a, b] = [light(rgba(getComputedStyle(element).color)), light(behind(element))];
     const contrast = (Math.max(a, b) + 0.05) / (Math.min(a, b) + 0.05);
-    texts.push({text, contrast: Math.round(contrast * 10) / 10});
+    texts.push({text, contrast: Math.round(contrast * 10) / 10, isCut: isCut(walker.currentNode)});
   }
   const {clientWidth, scrollWidth} = document.documentElement;
   return {screenWidth: clientWidth, pageWidth: scrollWidth, texts};

@@ -33,13 +33,15 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     stage.records = crashJournal;
     for (const {name, ...options} of sizes) {
       const page = await stage.visit(options);
-      await page.locator('.moments b').first().waitFor();
+      await page.locator('.incident summary').first().click();
+      await page.locator('.step').first().waitFor();
       await keepPicture(page, `${title}-${name}`);
       expect(await page.getByRole('heading', {level: 1}).textContent()).toBe(
         firstLine(stage.view, null),
       );
       const looks = await readLooks(page);
       expect(looks.pageWidth, 'no scrolling to the side').toBeLessThanOrEqual(looks.screenWidth);
+      expect(looks.texts.filter(({isCut}) => isCut)).toEqual([]);
       expect(looks.texts.filter(({contrast}) => contrast < contrastMin)).toEqual([]);
       await page.close();
     }

@@ -4,7 +4,17 @@ import type {Browser, Page} from 'playwright-core';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {json} from '../../../src/web/answers.ts';
 import type {Order} from '../../../src/web/orders.ts';
-import {frozen, healthy, holding, local, other, own, service} from '../../status/views.ts';
+import {
+  frozen,
+  healthy,
+  holding,
+  local,
+  node,
+  other,
+  own,
+  peerNode,
+  service,
+} from '../../status/views.ts';
 import {findChromium, pageTest, PageStage, startChromium} from './browser.ts';
 import {afterCrash, crashJournal, scenes} from './scenes.ts';
 
@@ -22,10 +32,25 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     const page = await stage.visit();
     stage.view = afterCrash();
     for (const record of crashJournal) stage.happen(record);
-    await page.getByRole('button', {name: 'node1 takes web over from node2'}).click();
-    const dialog = page.getByRole('dialog', {name: 'web'});
-    await dialog.getByText('Proof P2').waitFor();
-    await dialog.getByText('hb#3: slot unchanged').waitFor();
+    const incidents = page.getByRole('region', {name: 'Incidents'});
+    await incidents.getByText(/node2 .* node1 .*web.* 24 s/).click();
+    await incidents.getByText('node1 takes web over from node2').waitFor();
+    await incidents.getByText(/^Proof: /).waitFor();
+    await incidents.getByText('hb#3: slot unchanged').waitFor();
+    const availability = page.getByRole('region', {name: 'Availability'});
+    await availability.getByText('24 s unplanned').click();
+    await availability.getByText(/node2 .* node1 .*web.* 24 s/).waitFor();
+    await page.close();
+  });
+
+  test('only a node that is proved off has no unknown services', pageTest, async () => {
+    const stage = await PageStage.open(browser, afterCrash());
+    const page = await stage.visit();
+    const cells = page.getByRole('region', {name: 'Services'}).locator('td:last-child');
+    expect(await cells.locator('.state').allTextContents()).toEqual(['UNKNOWN', 'UNKNOWN']);
+    stage.view = {...stage.view, nodes: [node(), peerNode({state: 'dead'})]};
+    await page.getByText('dead', {exact: true}).waitFor();
+    expect(await cells.locator('.state').allTextContents()).toEqual(['off', 'off']);
     await page.close();
   });
 
