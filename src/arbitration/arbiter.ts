@@ -129,6 +129,11 @@ export interface WriteFault {
   readonly detail: string;
 }
 
+export const witnessTopics = ['space', 'certificate', 'version'] as const;
+export type WitnessTopic = (typeof witnessTopics)[number];
+/** What a witness reports about itself: troubles that will keep it from working. */
+export type WitnessWarnings = Readonly<Partial<Record<WitnessTopic, string>>>;
+
 export type ArbiterOutcome =
   | {
       readonly ok: true;
@@ -144,8 +149,7 @@ export type ArbiterOutcome =
       readonly rows: readonly ArbiterRow[];
       /** Set if a write was tested, and failed. The renewal counts all the same. */
       readonly writeFault?: WriteFault;
-      /** What a witness reports about itself: troubles that will keep it from working. */
-      readonly warning?: string;
+      readonly warnings?: WitnessWarnings;
     }
   | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
 

@@ -60,14 +60,6 @@ export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
 /** True if etcd has said that its database is full. It then still reads, and renews leases. */
 export const isFull = (detail: string): boolean => detail.includes('database space exceeded');
 
-const warningCharsMax = 1_000;
-
-/** Returns the warning that the port of a witness has added to an answer, as one plain line. */
-export function warningIn(body: unknown): {readonly warning?: string} {
-  const text = textIn(body, 'witness_warning') ?? '';
-  return text === '' ? {} : {warning: text.slice(0, warningCharsMax).replaceAll(/[^ -~]/g, ' ')};
-}
-
 function judgeError(detail: string, status: number, code: number | null): Refusal {
   if (detail.includes('authentication is not enabled')) {
     return refused('credentials', detail, 'no-users');

@@ -317,7 +317,7 @@ function broken(detail: string): WireResult & {readonly ok: false} {
   return {ok: false, fault: 'unreachable', detail};
 }
 
-function parsed(text: string): Json | null {
+export function parsed(text: string): Json | null {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null ? (value as Json) : null;

@@ -48,13 +48,18 @@ export const clustersMax = 100;
 /**
  * Maximum number of certificates that a witness issues. Each of them can end up on the revocation
  * list, and is never taken off it, because certificates stay valid until 2049. This limit keeps the
- * list below 1 MiB, the most that systemd can pass to HAProxy.
+ * list below 1 MiB.
  */
 export const passesMax = 10_000;
 /** The user that manages etcd. No cluster may have this name. */
 export const manager = 'root';
 
 export const prefixOf = (name: string): string => `/${name}`;
+
+/** Returns the cluster of a certificate, whose common name is `NAME.RANDOM`. */
+export function clusterOfPass(pass: string): string | null {
+  return /^(.+)\.[^.]+$/.exec(pass)?.[1] ?? null;
+}
 
 /** Validates a cluster name. Returns an error message, or null if the name is valid. */
 export function nameFault(name: string): string | null {

@@ -80,6 +80,7 @@ test.each<readonly [string, number, string]>([
   ['witness', 78, 'has no [arbitrator#1]'],
   ['witness list', 78, 'this machine is not a witness'],
   ['witness remove blue --yes', 78, 'this machine is not a witness'],
+  ['witness serve', 78, 'ha witness create'],
   ['witness use 1234', 2, 'ha witness add'],
   ['witness add a/b', 2, 'expected a name'],
   ['witness add root', 2, 'the name "root" is reserved'],

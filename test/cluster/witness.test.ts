@@ -1,11 +1,12 @@
 /** A third machine that serves many clusters, and a real pair that needs it for a takeover. */
 
-import {writeFileSync} from 'node:fs';
+import {readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {accessText, codeOf, type Grant} from '../../src/witness/code.ts';
-import {clusterIdentity, newAuthority} from '../../src/witness/io/certificates.ts';
+import {clusterIdentity, newAuthority, portIdentity} from '../../src/witness/io/certificates.ts';
 import {recordText, witnessPort, type WitnessRecord} from '../../src/witness/record.ts';
+import type {Trouble} from '../../src/witness/troubles.ts';
 import type {ClusterNode} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
@@ -25,10 +26,16 @@ async function joined(pair: Pair, witness: Witness): Promise<void> {
 }
 
 describe('a witness', () => {
-  pairTest('lets a pair without a shared disk take over', options, async (pair) => {
+  pairTest('of release 0.2 gets a new port, and lets a pair take over', options, async (pair) => {
     const witness = await Witness.plug(pair.cluster);
-    await witness.setUp('create', witnessAddress);
+    await witness.must('witness', 'create', witnessAddress);
+    rmSync(join(witness.folder, 'witness/listen'));
+    witness.startOldPort();
     await joined(pair, witness);
+    expect(await troublesOf(witness)).toEqual([0, 'port-version']);
+    await witness.setUp('renew');
+    expect(await troublesOf(witness)).toEqual([0]);
+    await witness.untilLeases('node1', 'node2');
     expect(await pair.must('node1', 'witness')).toContain('answers after');
     await pair.powerOff('node1');
     await pair.untilState('node2', 'STARTED');
@@ -39,13 +46,14 @@ describe('a witness', () => {
   });
 
   pairTest(
-    'stops nothing when it is lost, and serves again when it is back',
+    'stops nothing when it is lost, serves again when it is back, and warns of its certificate',
     options,
     async (pair) => {
       const witness = await Witness.plug(pair.cluster);
       await witness.setUp('create', witnessAddress);
       await joined(pair, witness);
       await witness.kill(units.port);
+      expect(await troublesOf(witness)).toEqual([3, 'port']);
       await witness.kill(units.etcd);
       await untilCode(pair, 'node1', true);
       const away = await pair.ha('node1', 'witness');
@@ -53,8 +61,14 @@ describe('a witness', () => {
       expect(away.stdout).toContain('Services keep running');
       expect(await pair.must('node1', 'check')).toContain('arbitrator#1 does not answer');
       witness.startEtcd();
+      ageCertificate(witness, 390);
       await witness.startPort();
       await untilCode(pair, 'node1', false);
+      expect(await troublesOf(witness)).toEqual([0, 'certificate']);
+      await untilCode(pair, 'node1', true, 'WITNESS_CERTIFICATE');
+      expect(await pair.must('node1', 'witness')).toContain('ha witness renew');
+      await witness.setUp('renew');
+      await untilCode(pair, 'node1', false, 'WITNESS_CERTIFICATE');
       await pair.untilRuns('node1', 'node2');
       expect(pair.service.entries().map(({what}) => what)).not.toContain('stop');
     },
@@ -87,8 +101,8 @@ describe('a witness', () => {
     const change = {success: [{request_put: {...foreign, value: 'AA=='}}]};
     expect(await visitor.post('/v3/kv/range', foreign)).toContain('permission denied');
     expect(await visitor.post('/v3/kv/txn', change)).toContain('permission denied');
-    expect(await visitor.post('/v3/lease/leases', {})).toContain('does not permit this request');
-    expect(await visitor.post('/v3/maintenance/alarm', {})).toContain('not permit this request');
+    expect(await visitor.post('/v3/lease/leases', {})).toContain('does not permit');
+    expect(await visitor.post('/v3/maintenance/alarm', {})).toContain('does not permit');
 
     await witness.must('witness', 'remove', own.name, '--yes');
     await witness.startPort();
@@ -100,10 +114,29 @@ describe('a witness', () => {
   });
 });
 
-async function untilCode(pair: Pair, node: string, isRaised: boolean): Promise<void> {
-  await waitFor(`ARBITER_FAILED on ${node}: ${isRaised}`, async () => {
+/** The exit code of `ha witness`, and the codes of the troubles. */
+async function troublesOf(witness: Witness): Promise<readonly unknown[]> {
+  const {code, stdout} = await witness.ha('witness', '--json');
+  const {troubles} = JSON.parse(stdout) as {readonly troubles: readonly Trouble[]};
+  return [code, ...troubles.map((one) => one.code)];
+}
+
+function ageCertificate({folder}: Witness, days: number): void {
+  const text = readFileSync(join(folder, 'witness/witness.json'), 'utf8');
+  const {authority} = JSON.parse(text) as WitnessRecord;
+  const {cert, key} = portIdentity(authority, witnessAddress, Date.now() - days * 86_400_000);
+  writeFileSync(join(folder, 'witness/server.pem'), cert + key);
+}
+
+async function untilCode(
+  pair: Pair,
+  node: string,
+  isRaised: boolean,
+  code = 'ARBITER_FAILED',
+): Promise<void> {
+  await waitFor(`${code} on ${node}: ${isRaised}`, async () => {
     const {codes} = await pair.status(node);
-    return codes.includes('ARBITER_FAILED') === isRaised;
+    return codes.includes(code) === isRaised;
   });
 }
 

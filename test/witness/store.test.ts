@@ -23,7 +23,7 @@ it.skipIf(!hasEtcd)(
     const folder = mkdtempSync(join(tmpdir(), 'understudy-witness-'));
     const path = join(folder, 'password');
     writeFileSync(path, `${password}\n`, {mode: 0o600});
-    const store = new WitnessStore(path, url);
+    const store = new WitnessStore(password, url);
     const files = {ca: null, cert: null, key: null, user: 'red', password: path};
     const session = new EtcdSession(files, () => performance.now());
     onTestFinished(async () => {
@@ -54,6 +54,6 @@ it.skipIf(!hasEtcd)(
     expect(await store.settle({...record, clusters: []}, [])).toBeNull();
     expect(await store.isFull()).toBe(true);
     expect(await store.reclaim()).toBeNull();
-    expect(await store.bytes()).toBeLessThan(200_000);
+    expect((await store.status())?.bytes).toBeLessThan(200_000);
   },
 );

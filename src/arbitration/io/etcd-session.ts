@@ -5,9 +5,10 @@
  */
 
 import type {ArbiterFiles} from '../../config/types.ts';
-import type {ArbiterFault} from '../arbiter.ts';
+import type {Secret} from '../../drivers/host/secret-file.ts';
+import {witnessTopics, type ArbiterFault, type WitnessWarnings} from '../arbiter.ts';
 import {judgeAnswer, type Judged} from '../etcd-answer.ts';
-import {textIn, trialWriteBody} from '../etcd-wire.ts';
+import {field, textIn, trialWriteBody} from '../etcd-wire.ts';
 import {HttpClient} from './etcd-request.ts';
 
 export type Asked =
@@ -23,6 +24,17 @@ export interface Request {
 /** The request that tests whether etcd takes a write below `prefix`. It changes nothing. */
 export function trialWrite(prefix: string): Request {
   return {path: '/v3/kv/txn', body: trialWriteBody(Buffer.from(`${prefix}/`).toString('base64'))};
+}
+
+const warningCharsMax = 1_000;
+
+/** Returns the warnings that the port of a witness has added to an answer, as plain lines. */
+export function warningsIn(body: unknown): {readonly warnings?: WitnessWarnings} {
+  const pairs = witnessTopics.flatMap((topic) => {
+    const text = textIn(field(body, 'witness_warnings'), topic)?.slice(0, warningCharsMax);
+    return text === undefined ? [] : [[topic, text.replaceAll(/[^ -~]/g, ' ')] as const];
+  });
+  return pairs.length === 0 ? {} : {warnings: Object.fromEntries(pairs)};
 }
 
 interface Target {
@@ -43,10 +55,13 @@ export class EtcdSession {
   readonly #files: ArbiterFiles;
   readonly #nowMs: () => number;
   readonly #http: HttpClient;
+  readonly #password: Secret | null;
   /** The token of the current log-in. Null if the next request must log in first. */
   #token: string | null = null;
 
-  constructor(files: ArbiterFiles, nowMs: () => number) {
+  /** `password` takes the place of the file, for a process that may no longer read it. */
+  constructor(files: ArbiterFiles, nowMs: () => number, password?: string) {
+    this.#password = password === undefined ? null : {ok: true, text: password};
     this.#files = files;
     this.#nowMs = nowMs;
     this.#http = new HttpClient(files);
@@ -81,7 +96,7 @@ export class EtcdSession {
 
   async #logIn(target: Target): Promise<Judged> {
     const {user} = this.#files;
-    const password = await this.#http.password();
+    const password = this.#password ?? (await this.#http.password());
     if (user === null || password === null || !password.ok) {
       const detail = password?.ok === false ? password.fault : 'no password file is configured';
       return {ok: false, fault: 'credentials', detail, cause: 'other'};

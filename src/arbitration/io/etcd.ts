@@ -6,7 +6,7 @@
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
 import type {NodeName} from '../../kernel/ids.ts';
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
-import {isFull, warningIn} from '../etcd-answer.ts';
+import {isFull} from '../etcd-answer.ts';
 import {
   numberIn,
   rangeBody,
@@ -17,7 +17,7 @@ import {
   type Seal,
   type WireContext,
 } from '../etcd-wire.ts';
-import {EtcdSession, trialWrite, type Asked} from './etcd-session.ts';
+import {EtcdSession, trialWrite, warningsIn, type Asked} from './etcd-session.ts';
 
 export interface EtcdOptions {
   readonly config: Pick<ArbiterConfig, 'endpoints' | 'prefix' | 'timeoutMs'>;
@@ -190,7 +190,7 @@ export class EtcdArbiter {
     if (!result.ok) return result;
     const {clusterId, revision, term, succeeded, rows} = result.reading;
     const done = txn === null || succeeded;
-    const outcome = {done, clusterId, revision, grantedMs: null, rows, ...warningIn(asked.body)};
+    const outcome = {done, clusterId, revision, grantedMs: null, rows, ...warningsIn(asked.body)};
     return {ok: true, term, outcome: {ok: true, ...outcome}};
   }
 

@@ -5,7 +5,8 @@
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {recordOf} from '../witness/host.ts';
-import {add, create, list, remove, renew, restore} from '../witness/serve.ts';
+import {list} from '../witness/list.ts';
+import {add, create, remove, renew, restore} from '../witness/serve.ts';
 import {check, use} from '../witness/use.ts';
 import {initFailure} from './init.ts';
 
@@ -18,6 +19,7 @@ const actions: Readonly<Record<string, Verb>> = {
   restore,
   use,
   check,
+  serve: async (invocation) => (await import('../witness/run-port.ts')).runPort(invocation),
 };
 
 export async function witness(invocation: Invocation): Promise<number> {

@@ -1,16 +1,20 @@
 /** Sets up a witness on this machine: its files below /etc/ha/witness, and its systemd units. */
 
 import {existsSync, readFileSync} from 'node:fs';
-import {mkdir, readFile} from 'node:fs/promises';
+import {mkdir, readFile, rm} from 'node:fs/promises';
 import {isIP} from 'node:net';
 import {networkInterfaces} from 'node:os';
-import {join, resolve} from 'node:path';
+import {dirname, join, resolve} from 'node:path';
+import {setTimeout as delay} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {run} from '../../drivers/host/run.ts';
 import {err, type Result} from '../../kernel/result.ts';
+import {askPort} from '../../witness/io/ask-port.ts';
 import {portIdentity} from '../../witness/io/certificates.ts';
 import {WitnessStore} from '../../witness/io/store.ts';
-import {readRecord, recordText, witnessPort, type WitnessRecord} from '../../witness/record.ts';
+import {etcdProgram, installedEtcd} from '../../witness/io/survey.ts';
+import {readRecord, recordText, type WitnessRecord} from '../../witness/record.ts';
+import {etcdVersionFault} from '../../witness/troubles.ts';
 import type {Paths} from '../terminal/paths.ts';
 import {replaceFile} from '../terminal/replace-file.ts';
 
@@ -24,12 +28,12 @@ const units = [
   'ha-witness-renew.timer',
 ];
 const systemctlMs = 60_000;
+const portStartMs = 30_000;
 const secretMode = 0o600;
 
 const recordFile = 'witness.json';
-const programs = {'/usr/bin/etcd': 'etcd-server', '/usr/sbin/haproxy': 'haproxy'};
 
-const folderOf = ({conf}: Paths): string => `${resolve(conf)}/witness`;
+export const folderOf = ({conf}: Paths): string => `${resolve(conf)}/witness`;
 
 /** Reads the witness's saved settings from witness.json. Null if this machine is not a witness. */
 export async function recordOf(paths: Paths): Promise<Result<WitnessRecord, string> | null> {
@@ -39,20 +43,18 @@ export async function recordOf(paths: Paths): Promise<Result<WitnessRecord, stri
   return record.ok ? record : err(`${path}: ${record.error}`);
 }
 
-/** Returns an error message that names the packages to install, or null. */
-export function missingPrograms(): string | null {
-  const missing = Object.entries(programs).filter(([path]) => !existsSync(path));
-  if (missing.length === 0) return null;
-  const [paths, names] = [0, 1].map((at) => missing.map((pair) => pair[at]));
-  return `can not find ${paths!.join(' and ')}. Type: apt install ${names!.join(' ')}`;
+/** Says why the etcd of this machine can not serve a witness, or returns null. */
+export async function etcdFault(): Promise<string | null> {
+  if (!existsSync(etcdProgram)) return `can not find ${etcdProgram}. Type: apt install etcd-server`;
+  return etcdVersionFault(await installedEtcd());
 }
 
 export interface Settling {
   /** The clusters whose etcd password must be updated. */
   readonly changed: readonly string[];
   /**
-   * What to do with HAProxy, which accepts the clusters' connections:
-   * - `keep`: nothing
+   * What to do with the port, which accepts the clusters' connections:
+   * - `keep`: nothing, unless it is still that of release 0.2
    * - `restart`: restart it, so that it rereads the revoked certificates and all clusters reconnect
    * - `renew`: give it a new certificate, and restart it
    */
@@ -74,10 +76,14 @@ export async function settle(
   await writeFiles(folder, record, port === 'renew');
   const fault = await startUnits(folder, port !== 'keep');
   if (fault !== null) return fault;
-  const store = new WitnessStore(`${folder}/password`);
+  const store = new WitnessStore(record.password);
   try {
-    const failure = (await store.untilAnswers()) ?? (await store.settle(record, changed));
-    return failure ?? (reclaims === true ? await store.reclaim() : null);
+    return (
+      (await store.untilAnswers()) ??
+      (await store.settle(record, changed)) ??
+      (reclaims === true ? await store.reclaim() : null) ??
+      (hasSystemd() ? await untilPortAnswers(record) : null)
+    );
   } finally {
     store.close();
   }
@@ -101,8 +107,7 @@ async function writeFiles(
     all?.some(({family}) => family === 'IPv6'),
   );
   const isBoth = isIP(address) === 6 || (isIP(address) === 0 && hasIpv6);
-  const any = isBoth ? `:::${witnessPort} v4v6` : `*:${witnessPort}`;
-  await put('haproxy.cfg', shipped('haproxy.cfg').replace(`*:${witnessPort}`, any));
+  await put('listen', isBoth ? '::\n' : '0.0.0.0\n');
   if (!renewsPort && existsSync(`${folder}/server.pem`)) return;
   const {cert, key} = portIdentity(authority, address, Date.now());
   await put('server.pem', `${cert}${key}`);
@@ -111,21 +116,23 @@ async function writeFiles(
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 /**
- * Installs and starts the units. HAProxy reads its files only when it starts, so it is restarted
+ * Installs and starts the units. The port reads its files only when it starts, so it is restarted
  * after a change. etcd keeps running.
  */
 async function startUnits(folder: string, restartsPort: boolean): Promise<string | null> {
   if (!hasSystemd()) return null;
   for (const name of units) {
     const text = shipped(name)
-      .replaceAll('/etc/ha/witness', folder)
+      .replaceAll('/etc/ha', dirname(folder))
       .replaceAll('/usr/local/bin/ha', join(project, 'bin/ha'));
     await replaceFile(`${unitFolder}/${name}`, text, 0o644);
   }
+  // In release 0.2 HAProxy was the port. Its file goes last, so that a failed change is repeated.
+  const oldPortFile = `${folder}/haproxy.cfg`;
   for (const words of [
     ['daemon-reload'],
     ['enable', '--now', 'ha-witness-renew.timer', 'ha-witness.service'],
-    ...(restartsPort ? [['restart', 'ha-witness.service']] : []),
+    ...(restartsPort || existsSync(oldPortFile) ? [['restart', 'ha-witness.service']] : []),
   ]) {
     const {kind, code, stderr, fault} = await run({
       argv: ['systemctl', ...words],
@@ -135,40 +142,19 @@ async function startUnits(folder: string, restartsPort: boolean): Promise<string
       return `systemctl ${words.join(' ')}: ${fault || stderr.trim() || kind}`;
     }
   }
+  await rm(oldPortFile, {force: true});
   return null;
 }
 
-export interface Served {
-  readonly name: string;
-  readonly sinceMs: number;
-  /** The nodes that hold a lease now. Null if etcd does not answer. */
-  readonly nodes: readonly string[] | null;
-  /** The number of its keys. Only counted if the witness is full. */
-  readonly keyCount?: number;
-}
-
-export async function served(
-  paths: Paths,
-  {clusters}: WitnessRecord,
-): Promise<{
-  readonly clusters: readonly Served[];
-  readonly bytes: number | null;
-  readonly isFull: boolean;
-}> {
-  const store = new WitnessStore(`${folderOf(paths)}/password`);
-  try {
-    const bytes = await store.bytes();
-    const isFull = bytes !== null && (await store.isFull());
-    const rows: Served[] = [];
-    for (const {name, sinceMs} of clusters) {
-      // If `bytes` is null, etcd did not answer the query above. Then do not ask for the leases,
-      // because the query for each cluster would take seconds to time out.
-      const nodes = bytes === null ? null : await store.holders(name);
-      const keyCount = isFull ? await store.keyCount(name) : null;
-      rows.push({name, sinceMs, nodes, ...(keyCount !== null && {keyCount})});
+/** systemd calls a unit started before its program listens. */
+async function untilPortAnswers(record: WitnessRecord): Promise<string | null> {
+  const endMs = performance.now() + portStartMs;
+  for (;;) {
+    const {fault} = await askPort(record);
+    if (fault === null) return null;
+    if (performance.now() > endMs) {
+      return `the port can not be used (${fault}): look at "journalctl -u ha-witness"`;
     }
-    return {clusters: rows, bytes, isFull};
-  } finally {
-    store.close();
+    await delay(200);
   }
 }

@@ -6,7 +6,6 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {familyOf, isLinkLocal} from '../../kernel/ip-address.ts';
 import {plural} from '../../kernel/plural.ts';
 import {printable} from '../../status/text.ts';
-import {table} from '../../status/table.ts';
 import {codeOf} from '../../witness/code.ts';
 import {clusterIdentity, newAuthority} from '../../witness/io/certificates.ts';
 import {
@@ -24,12 +23,11 @@ import {
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {interfaces} from '../first-steps/sight.ts';
-import {printJson, printLines} from '../terminal/print.ts';
-import {hasSystemd, missingPrograms, recordOf, served, settle, type Settling} from './host.ts';
+import {etcdFault, hasSystemd, recordOf, settle, type Settling} from './host.ts';
 
 const secret = (): string => randomBytes(24).toString('base64url');
 
-function fail({world}: Invocation, why: string, exit: number = exitCodes.failed): number {
+export function fail({world}: Invocation, why: string, exit: number = exitCodes.failed): number {
   world.stderr.write(`ha: ${printable(why)}\n`);
   return exit;
 }
@@ -38,7 +36,7 @@ function fail({world}: Invocation, why: string, exit: number = exitCodes.failed)
  * Returns the witness's saved settings. If they can not be read, prints the reason and returns the
  * exit code.
  */
-async function known(invocation: Invocation): Promise<WitnessRecord | number> {
+export async function known(invocation: Invocation): Promise<WitnessRecord | number> {
   const record = await recordOf(invocation.paths);
   if (record === null) {
     const why =
@@ -71,8 +69,8 @@ function newRecord(typed: string | undefined): WitnessRecord | string {
  */
 export async function create(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;
-  const missing = missingPrograms();
-  if (missing !== null) return fail(invocation, missing);
+  const unfit = await etcdFault();
+  if (unfit !== null) return fail(invocation, unfit);
   const existing = await recordOf(paths);
   if (existing?.ok === false) return fail(invocation, existing.error, exitCodes.configuration);
   const typed = operands[1];
@@ -86,7 +84,7 @@ export async function create(invocation: Invocation): Promise<number> {
       `this machine is a witness already, with the address ${record.address}`,
     );
   }
-  return settled(invocation, record, {changed: namesOf(record), port: 'restart', reclaims: true});
+  return settled(invocation, record, {changed: namesOf(record), port: 'renew', reclaims: true});
 }
 
 async function settled(
@@ -231,8 +229,8 @@ export async function restore(invocation: Invocation): Promise<number> {
   const [, file] = operands;
   if (file === undefined)
     return misuse(world, command, 'give the path of a backup copy of witness.json');
-  const missing = missingPrograms();
-  if (missing !== null) return fail(invocation, missing);
+  const unfit = await etcdFault();
+  if (unfit !== null) return fail(invocation, unfit);
   if ((await recordOf(paths)) !== null) {
     return fail(
       invocation,
@@ -249,34 +247,4 @@ export async function restore(invocation: Invocation): Promise<number> {
     world.stderr.write('On each node that uses this witness, type: ha daemon reload\n');
   }
   return exit;
-}
-
-export async function list(invocation: Invocation): Promise<number> {
-  const {world, flags, paths} = invocation;
-  const record = await known(invocation);
-  if (typeof record === 'number') return record;
-  const {address} = record;
-  const {clusters, bytes, isFull} = await served(paths, record);
-  const isUp = bytes !== null;
-  if (flags['json'] === true)
-    printJson(world, {address, port: witnessPort, isUp, isFull, bytes, clusters});
-  else {
-    const state = isUp ? `${Math.ceil(bytes / 1_000_000)} of 67 MB used` : 'etcd does not answer';
-    printLines(world, [
-      [`witness ${address}:${witnessPort}: ${clustersOf(record)}, ${isFull ? 'FULL' : state}`],
-      ...table(
-        clusters.map(({name, sinceMs, nodes, keyCount}) => [
-          name,
-          `since ${new Date(sinceMs).toISOString().slice(0, 10)}`,
-          nodes === null ? '' : nodes.length === 0 ? 'no lease' : `leases: ${nodes.join(' ')}`,
-          ...(keyCount === undefined ? [] : [plural(keyCount, 'key')]),
-        ]),
-      ),
-    ]);
-  }
-  if (isFull) {
-    const way = 'Remove the cluster that has filled it: ha witness remove NAME';
-    return fail(invocation, `the witness takes no writes, so it permits no takeover. ${way}`);
-  }
-  return isUp ? exitCodes.done : exitCodes.unreachable;
 }

@@ -11,6 +11,7 @@ import {resolve} from 'node:path';
 import {
   EtcdSession,
   trialWrite,
+  warningsIn,
   type Asked,
   type Request,
 } from '../../arbitration/io/etcd-session.ts';
@@ -214,6 +215,8 @@ async function answerOf(
   }
   const startMs = nowMs();
   const asked = await ask(url, files, trialWrite(root));
-  const text = asked.ok ? `${url}: answers after ${Math.ceil(nowMs() - startMs)} ms` : asked.detail;
-  return {isOk: asked.ok, text};
+  if (!asked.ok) return {isOk: false, text: asked.detail};
+  const warnings = Object.values(warningsIn(asked.body).warnings ?? {});
+  const but = warnings.length === 0 ? '' : `, but reports: ${warnings.join('; ')}`;
+  return {isOk: true, text: `${url}: answers after ${Math.ceil(nowMs() - startMs)} ms${but}`};
 }

@@ -35,7 +35,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     everHeld: false,
     fault: null,
     write: {atMs: nowMs, fault: null, lostCount: 0},
-    warning: null,
+    warnings: {},
     answeredMs: null,
     clusterId: null,
     revision: 0,
@@ -213,7 +213,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   if (strange !== null) return failed(engine, {ok: false, fault: 'foreign', detail: strange});
   arbiter.clusterId = outcome.clusterId;
   arbiter.revision = outcome.revision;
-  arbiter.warning = outcome.warning ?? null;
+  arbiter.warnings = outcome.warnings ?? {};
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
   arbiter.answeredMs = issuedMs;
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));

@@ -33,6 +33,9 @@ export const alarmReasons = {
   STOP_FAILED: 'stop-failed',
   STRAY_ADDRESS: 'stray-address',
   WATCHDOG_FAILED: 'watchdog-failed',
+  WITNESS_CERTIFICATE: 'arbiter-at-risk',
+  WITNESS_SPACE: 'arbiter-at-risk',
+  WITNESS_VERSION: 'arbiter-at-risk',
 } as const satisfies Readonly<Record<string, ReasonCode>>;
 
 export type AlarmCode = keyof typeof alarmReasons;

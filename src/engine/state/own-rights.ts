@@ -8,6 +8,7 @@ import type {
   ArbiterQuestion,
   ArbiterRow,
   MemberEntry,
+  WitnessWarnings,
   WriteFault,
 } from '../../arbitration/arbiter.ts';
 import type {leasesOf} from '../../config/inequalities.ts';
@@ -30,7 +31,7 @@ export interface ArbiterRuntime {
   /** The last test of a write that counts, and how many since then have got no answer. */
   write: {readonly atMs: number; readonly fault: WriteFault | null; readonly lostCount: number};
   /** What a witness has reported about itself in its last answer. */
-  warning: string | null;
+  warnings: WitnessWarnings;
   /** The send time of the last request that the arbiter answered. Null if it has answered none. */
   answeredMs: number | null;
   /**

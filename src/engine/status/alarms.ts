@@ -114,6 +114,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
   for (const peer of engine.peers.values()) addOfPeer(standing, engine, peer);
   const arbiter = arbiterAlarm(engine);
   if (arbiter !== null) standing.set('arbiter', arbiter);
+  if (engine.config.arbiter !== null) addOfWitness(standing, engine);
   if (
     hasQuorum(engine) === false &&
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
@@ -155,6 +156,17 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const alarm = alarmOf(text);
   const isMendable = fault === null || fault.kind === 'unreachable';
   return isMendable ? alarm : {...alarm, severity: 'critical'};
+}
+
+function addOfWitness(standing: Map<string, Alarm>, {arbiter}: Engine): void {
+  const {space, certificate, version} = arbiter.warnings;
+  const remedies = ['ha witness check'];
+  const add = (alarm: Alarm): void => {
+    standing.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});
+  };
+  if (space !== undefined) add(warning('WITNESS_SPACE', space, remedies));
+  if (certificate !== undefined) add(warning('WITNESS_CERTIFICATE', certificate, remedies));
+  if (version !== undefined) add(warning('WITNESS_VERSION', version, remedies));
 }
 
 function duplicateAlarm(text: string): Alarm {

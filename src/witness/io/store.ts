@@ -7,8 +7,14 @@
 import {setTimeout as delay} from 'node:timers/promises';
 import {isFull} from '../../arbitration/etcd-answer.ts';
 import {field, numberIn, textIn} from '../../arbitration/etcd-wire.ts';
-import {EtcdSession, trialWrite, type Asked} from '../../arbitration/io/etcd-session.ts';
+import {
+  EtcdSession,
+  trialWrite,
+  type Asked,
+  type Request,
+} from '../../arbitration/io/etcd-session.ts';
 import {manager, prefixOf, type Member, type WitnessRecord} from '../record.ts';
+import {entriesIn, share, usedRatio} from '../share.ts';
 
 /** The address of etcd, reachable only from this machine. Must match conf/witness. */
 const ownEndpoint = 'http://127.0.0.1:7720';
@@ -30,20 +36,25 @@ function rangeOf(name: string): {readonly key: string; readonly range_end: strin
   return {key: base64(`${prefixOf(name)}/`), range_end: base64(`${prefixOf(name)}0`)};
 }
 
-const textsIn = (body: unknown, name: string): readonly string[] => {
+/** The request that reads all that a cluster has stored, if that is within its share. */
+export function shareRequest(name: string): Request {
+  return {path: '/v3/kv/range', body: {...rangeOf(name), limit: String(share.keys)}};
+}
+
+export const textsIn = (body: unknown, name: string): readonly string[] => {
   const list = field(body, name);
   return Array.isArray(list) ? list.filter((one) => typeof one === 'string') : [];
 };
 
 export class WitnessStore {
   readonly #session: EtcdSession;
-  readonly #endpoint: string;
+  readonly endpoint: string;
 
-  /** `passwordFile` contains the password of the user `root`. */
-  constructor(passwordFile: string, endpoint = ownEndpoint) {
-    this.#endpoint = endpoint;
-    const none = {ca: null, cert: null, key: null};
-    this.#session = new EtcdSession({...none, user: manager, password: passwordFile}, nowMs);
+  /** `password` is that of the user `root`. */
+  constructor(password: string, endpoint = ownEndpoint) {
+    this.endpoint = endpoint;
+    const none = {ca: null, cert: null, key: null, password: null};
+    this.#session = new EtcdSession({...none, user: manager}, nowMs, password);
   }
 
   close(): void {
@@ -91,10 +102,27 @@ export class WitnessStore {
     return keys.flatMap((key) => /\/node\/([^/]+)$/.exec(key)?.[1] ?? []);
   }
 
-  /** Returns the size of the database in bytes. Null if the request fails. */
-  async bytes(): Promise<number | null> {
+  /** Returns the size of the database and the version of etcd. Null if the request fails. */
+  async status(): Promise<{readonly bytes: number | null; readonly version: string | null} | null> {
     const asked = await this.#ask('/v3/maintenance/status', {});
-    return asked.ok ? numberIn(asked.body, 'dbSize') : null;
+    if (!asked.ok) return null;
+    return {bytes: numberIn(asked.body, 'dbSize'), version: textIn(asked.body, 'version')};
+  }
+
+  /** Returns how much of its share a cluster uses; 1 is all. Null if the request fails. */
+  async usedRatio(name: string): Promise<number | null> {
+    const {path, body} = shareRequest(name);
+    const asked = await this.#ask(path, body);
+    if (!asked.ok) return null;
+    const entries = entriesIn(asked.body);
+    return entries === null ? 1 : usedRatio(entries);
+  }
+
+  /** Lets etcd forget all old values, and use their space again. Throws if that fails. */
+  async compact(): Promise<void> {
+    const status = await this.#must('/v3/maintenance/status', {});
+    const revision = textIn(field(status, 'header'), 'revision');
+    await this.#must('/v3/kv/compaction', {revision, physical: true}, 'has been compacted');
   }
 
   /** True if etcd refuses writes, because its database has reached the quota. */
@@ -116,9 +144,7 @@ export class WitnessStore {
    */
   async reclaim(): Promise<string | null> {
     try {
-      const status = await this.#must('/v3/maintenance/status', {});
-      const revision = textIn(field(status, 'header'), 'revision');
-      await this.#must('/v3/kv/compaction', {revision, physical: true}, 'has been compacted');
+      await this.compact();
       await this.#must('/v3/maintenance/defragment', {});
       const alarms = field(await this.#must('/v3/maintenance/alarm', {action: 'GET'}), 'alarms');
       for (const one of Array.isArray(alarms) ? (alarms as readonly unknown[]) : []) {
@@ -162,7 +188,7 @@ export class WitnessStore {
 
   async #ask(path: string, body: object): Promise<Asked> {
     const isSlow = /compaction|defragment/.test(path);
-    return this.#session.ask(this.#endpoint, {path, body}, isSlow ? reclaimMs : questionMs);
+    return this.#session.ask(this.endpoint, {path, body}, isSlow ? reclaimMs : questionMs);
   }
 
   /**

@@ -89,10 +89,17 @@ export class Witness {
     this.#run('ha-witness-etcd.service');
   }
 
-  /** HAProxy reads its files when it starts, so after a removal it is started again. */
+  /** The port reads its files when it starts, so after a removal it is started again. */
   async startPort(): Promise<void> {
     await this.kill('ha-witness.service');
     this.#run('ha-witness.service');
+    await waitFor('the port of the witness answers', () => this.must('witness'));
+  }
+
+  /** The port as release 0.2 has set it up. */
+  startOldPort(): void {
+    const file = fileURLToPath(new URL('witness-0.2-haproxy.cfg', import.meta.url));
+    this.#spawn('ha-witness.service', ['/usr/sbin/haproxy', '-db', '-f', file]);
   }
 
   async kill(unit: string): Promise<void> {
@@ -126,7 +133,8 @@ export class Witness {
     const text = readFileSync(join(projectRoot, 'conf/witness', unit), 'utf8');
     const [, line = ''] = /^ExecStart=(.*)$/m.exec(text.replaceAll('\\\n', ' ')) ?? [];
     const words = line
-      .replaceAll('${CREDENTIALS_DIRECTORY}', join(this.folder, 'witness'))
+      .replaceAll('/etc/ha', this.folder)
+      .replaceAll('/usr/local/bin/ha', this.#program)
       .replaceAll('%S', this.folder)
       .replaceAll('%b', 'boot')
       .split(/\s+/);

@@ -161,6 +161,23 @@ describe('the test of a write', () => {
   });
 });
 
+describe('a warning of the witness', () => {
+  it('is an alarm for as long as the answers have it, and costs no takeover', () => {
+    const renew = (said: Said): void => {
+      answer(said);
+      desk.runUntil(desk.engine.arbiter.nextMs);
+    };
+    holding();
+    desk.runUntil(desk.engine.arbiter.nextMs);
+    renew({warnings: {space: 'little', version: 'old'}});
+    expect(desk.alarms()).toContain('WITNESS_SPACE');
+    expect(arbiterChecks(desk.engine).map(({word}) => word)).toEqual(['ready']);
+    renew({warnings: {version: 'old'}});
+    expect(desk.alarms()).toContain('WITNESS_VERSION');
+    expect(desk.alarms()).not.toContain('WITNESS_SPACE');
+  });
+});
+
 describe('a reload that changes the arbiter', () => {
   const longer = {...config, arbiter: {...arbiter, ttlMs: 60_000}};
   const asked = () => desk.engine.arbiter.asked!;

@@ -1,0 +1,52 @@
+/** Asks the port of the witness on this machine, and checks its certificate as a node does. */
+
+import {once} from 'node:events';
+import type {IncomingMessage} from 'node:http';
+import {get} from 'node:https';
+import {text} from 'node:stream/consumers';
+import {checkServerIdentity, type TLSSocket} from 'node:tls';
+import {parsed, textIn} from '../../arbitration/etcd-wire.ts';
+import {manager, witnessPort, type WitnessRecord} from '../record.ts';
+import {clusterIdentity} from './certificates.ts';
+import type {PortFacts} from './survey.ts';
+
+export interface PortAnswer extends PortFacts {
+  /** Why no node can use the port, or null. */
+  readonly fault: string | null;
+  /** True for the HAProxy that release 0.2 has set up. */
+  readonly isOld: boolean;
+}
+
+const questionMs = 5_000;
+
+export async function askPort(
+  {address, authority}: WitnessRecord,
+  port = witnessPort,
+): Promise<PortAnswer> {
+  try {
+    const request = get({
+      host: '127.0.0.1',
+      port,
+      agent: false,
+      signal: AbortSignal.timeout(questionMs),
+      ...clusterIdentity(authority, `${manager}.own`, Date.now()),
+      ca: authority.cert,
+      // Nothing secret is sent, and the date of an expired certificate is wanted too.
+      rejectUnauthorized: false,
+      checkServerIdentity: (_host, certificate) => checkServerIdentity(address, certificate),
+    });
+    // An error after the head of the answer also ends the reading of its text.
+    request.on('error', () => null);
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const socket = response.socket as TLSSocket;
+    return {
+      fault: socket.authorized ? null : String(socket.authorizationError),
+      isOld: response.statusCode === 403,
+      certificateUntilMs: Date.parse(socket.getPeerCertificate().valid_to),
+      version: textIn(parsed(await text(response)), 'version'),
+    };
+  } catch (error) {
+    const fault = error instanceof Error ? error.message : String(error);
+    return {fault, isOld: false, certificateUntilMs: null, version: null};
+  }
+}
