@@ -35,7 +35,8 @@ export async function methodOf(part: string, idleMs: number): Promise<string> {
     case 'clients':
       return (
         `At the crash one connection is ${agesMs.one / 1_000} s old, and many are ` +
-        `${agesMs.many / 1_000} s old. The server, also PostgreSQL, listens on both nodes.`
+        `${agesMs.many / 1_000} s old. Each server listens on both nodes. ` +
+        'The mount is one of NFS 4.2, in an emulated machine, and its server has no grace period.'
       );
     case 'daemon':
       return `Default times, two links and a disk, for ${idle}.`;

@@ -7,11 +7,12 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {row, spreadOf, upTo, type Row} from '../measure.ts';
 import {Client, nowMs, type Waiting} from './client.ts';
 import {waiting} from './names.ts';
+import {withMounts} from './nfs.ts';
 import {beginQuery, withDatabase} from './psql.ts';
 import {addresses, canCompare, recoverAll, withSites, type Site} from './site.ts';
 
 /** So long a client is watched after the first answer. */
-const limitMs = 2_000;
+const limitMs = 5_000;
 /** Of the connections at the crash. The nodes tell each other a long list less often. */
 export const agesMs = {one: 2_000, many: 6_000} as const;
 const counts = {one: 1, many: 10_000} as const;
@@ -87,5 +88,12 @@ export async function clientsBench(runs: number): Promise<readonly Row[]> {
       });
     }
   });
-  return rows;
+  return [...rows, ...(await nfsRows(runs))];
 }
+
+const nfsRows = (runs: number): Promise<readonly Row[]> =>
+  withSites(addresses.IPv4, (sites) =>
+    withMounts(sites, (begin) =>
+      rowsOf(sites, {what: waiting.nfs, ageMs: agesMs.one, begin}, runs),
+    ),
+  );

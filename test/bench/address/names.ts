@@ -11,5 +11,6 @@ export const compared = {
 export const waiting = {
   one: (family: string): string => `1 connection, ${family}`,
   many: (family: string): string => `the last of 10,000 connections, ${family}`,
+  nfs: 'a hard NFS mount, until its call has succeeded, IPv4',
   psql: 'psql in a long query, IPv4',
 } as const;

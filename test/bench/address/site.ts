@@ -99,6 +99,12 @@ export class Site {
     return [...own];
   }
 
+  /** Adds a host beside the client, and returns its namespace. */
+  async plug(name: string, number: number): Promise<string> {
+    await this.#cluster.network.plug(name, number);
+    return this.#cluster.network.namespaceOf(name);
+  }
+
   /** What the daemons have printed. */
   logs(): string {
     return [...this.#daemons].map(([name, one]) => `${name}:\n${one.output()}`).join('\n');
