@@ -8,6 +8,7 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect, vi} from 'vitest';
+import type {JournalRecord} from '../../../src/journal/types.ts';
 import {isPublishing, publish} from '../../bench/figures.ts';
 import {row} from '../../bench/measure.ts';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
@@ -142,9 +143,22 @@ class Play {
     await active.powerOff();
     await client.served();
     const gap = client.gapSince(cutMs);
+    if (crashes > 1) await this.#printSteps(Date.now() - (performance.now() - cutMs));
     await active.powerOn();
     await this.#untilReady();
     return gap;
+  }
+
+  /** Where the time of a gap has gone. */
+  async #printSteps(cutWallMs: number): Promise<void> {
+    const survivor = this.#machines.find(({node}) => node.isOn)!;
+    const lines = (await survivor.type('ha events --json --limit 100')).trim().split('\n');
+    const steps = lines.flatMap((line) => {
+      const {at, kind, cause} = JSON.parse(line) as JournalRecord;
+      const ms = Math.round(Date.parse(at) - cutWallMs);
+      return ms < 0 ? [] : [`${ms} ms ${kind}: ${cause?.detail ?? ''}`];
+    });
+    console.info(steps.join('\n'));
   }
 
   /** After each event the service must be back by itself, be ready to move, and have all writes. */
