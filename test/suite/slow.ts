@@ -29,7 +29,8 @@ export const slow: readonly string[] = [
   'cli/{array,drill,dr}',
   'conformance/**/*',
   'demo/*',
-  'web/{page/*,tls}',
+  'web/{page/*,tls,lasting}',
+  'witness/port',
 
   'sim/{etcd,fence,quorum,swarm,power-cut}',
   'forecast/simulated',
