@@ -86,7 +86,7 @@ export function baseText({unknownMs}: Availability): string {
 }
 
 export function awayText({unplannedMs, plannedMs, incidents}: Availability): string {
-  if (incidents.length === 0) return 'no outage on record';
+  if (incidents.length === 0) return 'no known outage';
   const count = `${incidents.length} ${incidents.length === 1 ? 'incident' : 'incidents'}`;
   const parts = [
     ...(unplannedMs > 0 ? [`${spanText(unplannedMs)} unplanned`] : []),
@@ -98,7 +98,7 @@ export function awayText({unplannedMs, plannedMs, incidents}: Availability): str
 export function availabilityText(one: Availability): string {
   if (one.unknownMs >= periodMs) return `Its availability is unknown: ${awayText(one)}.`;
   const rest = one.unknownMs > 0 ? ` The rest of the last ${periodDays} days is unknown.` : '';
-  return `Available ${shareText(one)} ${baseText(one)}: ${awayText(one)}.${rest}`;
+  return `It ran ${shareText(one)} ${baseText(one)}: ${awayText(one)}.${rest}`;
 }
 
 /** What a reader must know if the journals of these nodes could not be read. */

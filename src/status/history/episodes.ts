@@ -235,11 +235,21 @@ class Reader {
       if (before === undefined) this.#away(record, track);
     } else if (kind === 'plan-end' && before?.episode.why === 'restarting-resource') {
       end(track, timeOf(record), data['kind'] === 'done' ? node : null);
-    } else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
+    } else if (data['code'] === 'CLIENTS_CUT_OFF') this.#ofClients(record, track);
+    else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
       this.#fail(record, track);
     }
     const absence = track.absences.at(-1) ?? before;
     if (absence?.state !== 'untimed') absence?.episode.records.push(record);
+  }
+
+  /** A service that runs where no client can reach it is away. */
+  #ofClients(record: EventRecord, track: Track): void {
+    const known = track.absences.at(-1);
+    if (track.runsOn !== record.node) return;
+    if (record.data['raised'] === true) {
+      if (known === undefined) this.#away(record, track);
+    } else if (known?.episode.why === 'clients-cut-off') end(track, timeOf(record), record.node);
   }
 
   /** Finds a takeover that the record of the silence has not announced, as before release 0.3. */
@@ -305,6 +315,10 @@ class Reader {
       const isStalled = known.episode.records.some(({kind}) => kind === 'stall');
       if (wasAlive && !isStalled) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});
       return;
+    }
+    if (known?.episode.why === 'clients-cut-off') {
+      if (cause.reason === 'clients-elsewhere') return;
+      end(track, timeOf(record), node);
     }
     forget(track);
     const absence = this.#away(record, track);

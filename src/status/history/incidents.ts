@@ -40,12 +40,21 @@ export function incidentsOf(
     .sort((a, b) => a.atMs - b.atMs);
 }
 
+/** During these outages a service stays STARTED. */
+const whileStarted = new Set(['restarting-resource', 'clients-cut-off']);
+
 function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
   const idle = new Set(instances.map(({service}) => service));
   for (const {service, state} of instances) if (activityOf(state) === 'runs') idle.delete(service);
-  // A service stays STARTED while one of its resources is restarted.
-  return ({service, fromMs, episode}) =>
-    !idle.has(service) && fromMs < atMs && episode.why !== 'restarting-resource';
+  const started = new Set(
+    instances.flatMap(({service, node, state}) =>
+      activityOf(state) === 'runs' ? `${service} ${node}` : [],
+    ),
+  );
+  return ({service, from, fromMs, episode}) => {
+    const isInPlace = whileStarted.has(episode.why) && started.has(`${service} ${from}`);
+    return !idle.has(service) && fromMs < atMs && !isInPlace;
+  };
 }
 
 function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): Incident {

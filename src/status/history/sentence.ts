@@ -21,6 +21,7 @@ export function sentenceOf(episode: Episode): string {
     add(fence.node, `${fence.data['off'] === true ? 'switched' : 'could not switch'} ${whom} off`);
   }
   for (const to of new Set(absences.flatMap((one) => one.to ?? []))) {
+    if (why === 'clients-cut-off' && to === node) continue;
     const own = absences.filter((one) => one.to === to);
     const hasRun = episode.first.data['from'] !== 'STARTING';
     const again = hasRun && own.every(({from}) => from === to) ? ' again' : '';
@@ -65,6 +66,7 @@ const causes: Readonly<Record<string, string>> = {
   'operator-order': '{who} stopped {what} on {node}',
   'lease-lost': '{node} could not renew its lease and had to stop {what}',
   'clients-elsewhere': 'Clients could not reach {what} on {node}',
+  'clients-cut-off': 'Clients could not reach {what} on {node}',
   'found-stopped': '{what} was found stopped on {node}',
   'unverified-reboot': '{node} was rebooted while it ran {what}',
   'resource-failed': '{what} failed on {node}',

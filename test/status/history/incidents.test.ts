@@ -135,6 +135,12 @@ describe('availability', () => {
     expect(outages(played)).toMatchObject([{bound: 'least', state: 'closed'}]);
   });
 
+  test('counts the time in which no client could reach the service as away', () => {
+    const [text = ''] = readFileSync('test/scenarios/clients-cut-off.txt', 'utf8').split('----');
+    const told = incidentsOf(play(text).records).map(({sentence}) => sentence);
+    expect(told).toMatchSnapshot();
+  });
+
   test('forgets an outage after 30 days', () => {
     const later = availability(powerLoss, 'node2', periodMs);
     expect(later).toMatchObject({upMs: periodMs, unknownMs: 0, incidents: []});
