@@ -418,13 +418,18 @@ function stateReason(state: NodeState, {proven, confirmedDead}: PeerRuntime): Re
 /** More names might not fit into a line of the journal. */
 const ranNamesMax = 300;
 
-/** The journal of a silent node can not be read, so ours must say what it ran, and until when. */
+/** The journal of a silent node can not be read, so ours must say what it ran, and for how long. */
 function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
   if (peer.state !== 'silent' && peer.state !== 'dead') return {};
   const ageMs = heardAgeMs(engine, peer);
   if (ageMs === null) return {};
-  const ran = [...peer.claims]
-    .filter(([, {state}]) => ['STARTING', 'STARTED', 'FROZEN_START'].includes(state))
-    .map(([name]) => name);
-  return {heardAgeMs: Math.round(ageMs), ...(ran.length <= ranNamesMax && {ran})};
+  const ran = [...peer.claims].filter(([, {state}]) =>
+    ['STARTING', 'STARTED', 'FROZEN_START'].includes(state),
+  );
+  const heard = {heardAgeMs: Math.round(ageMs)};
+  if (ran.length > ranNamesMax) return heard;
+  const ranAgesMs = ran.map(([, {state, sinceMs}]) =>
+    state === 'STARTING' ? 0 : Math.round(engine.nowMs - sinceMs),
+  );
+  return {...heard, ran: ran.map(([name]) => name), ranAgesMs};
 }

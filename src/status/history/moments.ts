@@ -138,14 +138,18 @@ function tellFence({node, cause, data}: EventRecord): Told {
   const over = word(data['over']);
   if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} switches ${over} off`};
   return data['off'] === true
-    ? {tone: 'plain', title: `the fence device reports that ${over} is off`}
+    ? {tone: 'plain', title: `the fence device reports that ${over} is off`, because: ''}
     : {tone: 'bad', title: `${node} could not switch ${over} off`};
 }
 
-function tellStep({service, data: {action, rid, durationMs}}: EventRecord): Told {
+function tellStep({service, data: {action, rid, phase, durationMs}}: EventRecord): Told {
   if (typeof durationMs !== 'number' || durationMs < slowStepMs) return null;
   const what = `the ${word(action)} of ${word(rid)} of ${service ?? ''}`;
-  return {tone: 'plain', title: `${what} took ${formatAge(durationMs)}`};
+  return {
+    tone: 'plain',
+    title: `${what} took ${formatAge(durationMs)}`,
+    ...(phase === 'done' && {because: ''}),
+  };
 }
 
 function tellFailback({service, cause, data}: EventRecord): Told {

@@ -120,6 +120,8 @@ class Ledger {
   readonly #firstMs = new Map<string, number>();
   /** The last sign of life of each node: its own record, or a heartbeat that another has noted. */
   readonly #aliveMs = new Map<string, number>();
+  /** Since when each "NODE PEER" has heard that peer without a break. */
+  readonly #heardMs = new Map<string, number>();
   readonly #seamless: ReadonlySet<string>;
 
   constructor(seamless: ReadonlySet<string>) {
@@ -155,12 +157,28 @@ class Ledger {
     const peer = word(record.data['peer']);
     const aliveMs = Math.max(this.#aliveMs.get(peer) ?? 0, lastHeardMs(record) ?? 0);
     if (aliveMs > 0) this.#aliveMs.set(peer, aliveMs);
+    this.#vouch(record, peer, atMs);
     if (record.data['to'] !== 'dead') return;
     this.#lose(peer, aliveMs);
     for (const [key, open] of this.#open) {
       if (open.node !== peer) continue;
       this.#end(open, atMs);
       this.#open.set(key, {...open, state: 'STOPPED', fromMs: atMs});
+    }
+  }
+
+  /** Without the journal of a silent node, what its heartbeats said takes its place. */
+  #vouch(record: EventRecord, peer: string, atMs: number): void {
+    const {from, to, ran, ranAgesMs} = record.data;
+    const key = `${record.node} ${peer}`;
+    if (isHeard(to) && !isHeard(from)) this.#heardMs.set(key, atMs);
+    const toMs = lastHeardMs(record);
+    if (toMs === null || this.#firstMs.has(peer)) return;
+    if (!Array.isArray(ran) || !Array.isArray(ranAgesMs)) return;
+    const heardMs = this.#heardMs.get(key) ?? this.#firstMs.get(record.node)!;
+    for (const [index, service] of ran.entries()) {
+      const fromMs = Math.max(heardMs, atMs - Number(ranAgesMs[index]));
+      this.#end({service: word(service), node: peer, state: 'STARTED', fromMs}, toMs);
     }
   }
 

@@ -5,6 +5,7 @@
 
 import type {JSX} from 'preact';
 import {useState} from 'preact/hooks';
+import {isGone} from '../../status/history/signs.ts';
 import {errorOf, order, token, type Reply} from './ask.ts';
 import type {Status} from './status.ts';
 
@@ -47,7 +48,9 @@ function choicesFor({kind, name, status}: OrdersProps): readonly Choice[] {
   const service = status.services[name];
   if (service === undefined) return [];
   const isFrozen = Object.values(service.instances).some(({state}) => state.startsWith('FROZEN'));
-  const others = service.nodes.filter((node) => node !== service.owner);
+  const others = service.nodes.filter(
+    (node) => node !== service.owner && !isGone(status.nodes[node]?.state),
+  );
   return [
     ...(service.owner === null
       ? [plain('Start', 'start')]

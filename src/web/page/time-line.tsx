@@ -9,8 +9,14 @@ import {Fold, Steps} from './incidents.tsx';
 import type {Past} from './past.ts';
 
 const hourMs = 3_600_000;
-const spans = [1, 6, 24, 168] as const;
-const spanNames = {1: '1 hour', 6: '6 hours', 24: '1 day', 168: '1 week'} as const;
+const shortHours = 5 / 60;
+const spans = [
+  [shortHours, '5 min'],
+  [1, '1 hour'],
+  [6, '6 hours'],
+  [24, '1 day'],
+  [168, '1 week'],
+] as const;
 const colourCount = 8;
 const lanesMax = 20;
 /** If there are more services than this, the timeline shows only those that have moved. */
@@ -23,8 +29,9 @@ interface TimeLineProps {
 }
 
 export function TimeLine({past: {records, stretches}, nodes, nowMs}: TimeLineProps): JSX.Element {
-  const [chosen, setHours] = useState<(typeof spans)[number] | null>(null);
-  const hours = chosen ?? usefulHours(records, nowMs);
+  const [chosen, setHours] = useState<number | null>(null);
+  const isNew = Date.parse(records[0]?.at ?? '') > nowMs - shortHours * hourMs;
+  const hours = chosen ?? (isNew ? shortHours : usefulHours(records, nowMs));
   const fromMs = nowMs - hours * hourMs;
   const moments = useMemo(() => momentsOf(records), [records]);
   const recent = moments.filter(({atMs}) => atMs >= fromMs);
@@ -32,14 +39,14 @@ export function TimeLine({past: {records, stretches}, nodes, nowMs}: TimeLinePro
     <section aria-labelledby="time-title">
       <h2 id="time-title">Time line</h2>
       <div class="spans" role="group" aria-label="Period to show">
-        {spans.map((span) => (
+        {spans.map(([span, name]) => (
           <button
             key={span}
             type="button"
             aria-pressed={span === hours}
             onClick={() => setHours(span)}
           >
-            {spanNames[span]}
+            {name}
           </button>
         ))}
       </div>

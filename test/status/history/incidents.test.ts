@@ -77,7 +77,7 @@ describe('a takeover', () => {
 
   test('is as long in a journal of release 0.2', () => {
     const records = only(powerLoss, 'node2').records.map((record): EventRecord => {
-      const {ran: _ran, heardAgeMs: _age, ...data} = record.data;
+      const {ran: _ran, ranAgesMs: _ages, heardAgeMs: _age, ...data} = record.data;
       return {...record, data};
     });
     expect(outages({records})[0]!.awayMs).toBeCloseTo(outages(powerLoss)[0]!.awayMs!, -1);
@@ -126,7 +126,7 @@ describe('availability', () => {
   test('divides the time that the journals cover', () => {
     expect(seconds(moved, 'node1')).toEqual({up: 119, planned: 1, unplanned: 0});
     expect(seconds(powerLoss, 'node2')).toEqual({up: 34, planned: 0, unplanned: 6});
-    expect(seconds(only(powerLoss, 'node2'), 'node2')).toEqual({up: 15, planned: 0, unplanned: 6});
+    expect(seconds(only(powerLoss, 'node2'), 'node2')).toEqual({up: 34, planned: 0, unplanned: 6});
   });
 
   test('does not count the time in which all nodes were off as up', () => {
