@@ -63,14 +63,18 @@ describe.skipIf(!existsSync('/usr/bin/promtool'))('promtool', () => {
     expect(promtool(['check', 'rules', file])).toContain(found);
   });
 
-  test('raises one alert for the cluster when a service runs nowhere', () => {
+  test.each(['job', 'cluster'])('raises one alert for the %s whose service is down', (label) => {
     const file = join(folder, 'test.json');
     const series = ['node1', 'node2'].map((instance) => ({
-      series: `ha_service_running_nodes{instance="${instance}", service="web"}`,
+      series: `ha_service_running_nodes{instance="${instance}", service="web", ${label}="red"}`,
       values: '1 0 0 0 0',
     }));
+    series.push({
+      series: `ha_service_running_nodes{instance="node3", service="web", ${label}="blue"}`,
+      values: '1 1 1 1 1',
+    });
     const alert = {
-      exp_labels: {severity: 'critical', service: 'web'},
+      exp_labels: {severity: 'critical', service: 'web', [label]: 'red'},
       exp_annotations: {summary: 'web runs on no node.', command: 'ha explain web'},
     };
     const at = (time: string, alerts: readonly unknown[]): unknown => ({
