@@ -7,6 +7,7 @@
 
 import {limits} from '../kernel/limit-table.ts';
 import type {Cause} from './causes.ts';
+import {currentCause, isHeir} from './former-keys.ts';
 
 export interface Telling {
   /**
@@ -24,6 +25,10 @@ export interface Telling {
   readonly tries: number;
   readonly nextMs: number;
   readonly fault: string;
+  /** The message that the receiver has refused for good, and when. */
+  readonly refused?: {readonly what: string; readonly atMs: number} | undefined;
+  /** The receiver has asked to get nothing before this time. */
+  readonly quietMs?: number | undefined;
 }
 
 export interface Entry {
@@ -34,6 +39,12 @@ export interface Entry {
   readonly id: string;
   readonly cause: Cause;
   readonly sinceMs: number;
+  /** Since when this node does not see the fault, although it may last. Absent in release 0.2. */
+  readonly hiddenMs?: number | null;
+  /** The node that has told of the fault, if this node has never seen it. */
+  readonly seenBy?: string | undefined;
+  /** Set if release 0.2 made the entry, until this release has seen its fault. */
+  readonly isInherited?: true | undefined;
   /** The time when the fault disappeared. Null while it lasts. */
   readonly goneMs: number | null;
   /**
@@ -69,7 +80,7 @@ const awayMs = [15_000, 900_000] as const;
  * How long an entry is kept after its fault is over, ms. During this time `ha alert list` shows it,
  * and the other nodes can read which alerts were sent.
  */
-const keptMs = 3_600_000;
+export const keptMs = 3_600_000;
 /** An undelivered alert is retried until this many ms after its fault is over. */
 const triedMs = 24 * keptMs;
 const entriesMax = limits.running.alertFaults.most;
@@ -78,6 +89,10 @@ export interface Sight {
   readonly causes: readonly Cause[];
   readonly nowMs: number;
   readonly newId: () => string;
+  /** True if a fault that is not among the causes is not known to be over. */
+  readonly mayLast?: (entry: Entry) => boolean;
+  /** True if some node may not know yet that the all-clear was sent. */
+  readonly isAwaited?: (entry: Entry) => boolean;
 }
 
 /**
@@ -87,28 +102,67 @@ export interface Sight {
  * exists, the next check records it as a new fault.
  */
 export function resume(book: readonly Entry[]): readonly Entry[] {
-  const isNoted = ({overMs, tellings}: Entry): boolean =>
-    overMs !== null ||
-    Object.values(tellings).some(({said, tries}) => said !== 'nothing' || tries > 0);
-  return book.filter(isNoted);
+  return book
+    .filter((entry) => entry.overMs !== null || isTried(entry))
+    .map(withoutRefusals)
+    .map((entry) =>
+      entry.hiddenMs === undefined
+        ? {...entry, cause: currentCause(entry.cause), hiddenMs: null, isInherited: true}
+        : entry,
+    );
+}
+
+export function withoutRefusals(entry: Entry): Entry {
+  const tellings = Object.entries(entry.tellings).map(
+    ([alert, telling]) => [alert, {...telling, refused: undefined}] as const,
+  );
+  return {...entry, tellings: Object.fromEntries(tellings)};
+}
+
+export const hasSaid = ({tellings}: Entry, word: Telling['said']): boolean =>
+  Object.values(tellings).some(({said}) => said === word);
+
+const isTried = ({tellings}: Entry): boolean =>
+  Object.values(tellings).some(({said, tries}) => said !== 'nothing' || tries > 0);
+
+/** What is already over when it is found, such as a move. */
+export interface Happening {
+  readonly cause: Cause;
+  readonly sinceMs: number;
+  readonly endMs: number;
+}
+
+export const isEvent = ({cause}: Entry): boolean => cause.kind === 'MOVED';
+
+/** Adds the events that the list does not have yet. */
+export function withEvents(
+  book: readonly Entry[],
+  events: readonly Happening[],
+  {nowMs, newId}: Pick<Sight, 'nowMs' | 'newId'>,
+): readonly Entry[] {
+  const fresh = events
+    .filter(({cause}) => !book.some((entry) => entry.cause.key === cause.key))
+    .map(({cause, sinceMs, endMs}): Entry => {
+      const times = {sinceMs, hiddenMs: null, goneMs: endMs, overMs: nowMs};
+      return {id: newId(), cause, ...times, returns: 0, tellings: {}};
+    });
+  return [...book, ...fresh];
 }
 
 /** Updates the entries with the faults that this node sees now. */
 export function observe(book: readonly Entry[], sight: Sight): readonly Entry[] {
   const {causes, nowMs, newId} = sight;
   const seen = new Map(causes.map((cause) => [cause.key, cause]));
-  const open = book.map((entry) => {
-    const cause = entry.overMs !== null ? undefined : seen.get(entry.cause.key);
-    if (cause === undefined) return absent(entry, nowMs);
-    seen.delete(cause.key);
-    const returns = entry.returns + (entry.goneMs === null ? 0 : 1);
-    return {...entry, cause, goneMs: null, returns};
-  });
-  const kept = open.filter((entry) => !isPast(entry, nowMs));
+  const causeOf = ({cause, isInherited}: Entry): Cause | undefined =>
+    seen.get(cause.key) ?? (isInherited && causes.find((one) => isHeir(cause, one)));
+  const kept = book
+    .map((entry) => updated(entry, causeOf(entry), sight))
+    .filter((entry) => !isPast(entry, sight));
+  for (const {cause, overMs} of kept) if (overMs === null) seen.delete(cause.key);
   const fresh = [...seen.values()].map((cause): Entry => {
     const former = kept.findLast((entry) => entry.cause.key === cause.key);
     const returns = former === undefined ? 0 : former.returns + 1;
-    const times = {sinceMs: nowMs, goneMs: null, overMs: null};
+    const times = {sinceMs: nowMs, hiddenMs: null, goneMs: null, overMs: null};
     return {id: newId(), cause, ...times, returns, tellings: {}};
   });
   return withinLimit([...kept, ...fresh]);
@@ -122,6 +176,23 @@ function withinLimit(book: readonly Entry[]): readonly Entry[] {
   return book.filter((entry) => !dropped.has(entry)).slice(0, entriesMax);
 }
 
+/** The time of these faults counts on through the tries to start the service. */
+const ofStarts = new Set(['DOWN', 'START_FAILED']);
+
+function updated(entry: Entry, cause: Cause | undefined, {nowMs, mayLast}: Sight): Entry {
+  // An alert stays the one of its fault until its all-clear has gone out.
+  const isOpen = hasSaid(entry, 'problem') && !hasSaid(entry, 'clear');
+  if (entry.overMs !== null && !isOpen) return entry;
+  const returns = entry.returns + (entry.goneMs === null ? 0 : 1);
+  const lasting = {...entry, goneMs: null, overMs: null, returns};
+  if (cause !== undefined) {
+    return {...lasting, cause, hiddenMs: null, seenBy: undefined, isInherited: undefined};
+  }
+  const isHidden = (isTried(entry) || ofStarts.has(entry.cause.kind)) && mayLast?.(entry) === true;
+  if (!isHidden) return absent(entry, nowMs);
+  return {...lasting, hiddenMs: entry.hiddenMs ?? entry.goneMs ?? nowMs};
+}
+
 function absent(entry: Entry, nowMs: number): Entry {
   const goneMs = Math.min(entry.goneMs ?? nowMs, nowMs);
   const enough = Math.min(awayMs[0] * 2 ** entry.returns, awayMs[1]);
@@ -129,81 +200,10 @@ function absent(entry: Entry, nowMs: number): Entry {
   return {...entry, goneMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
 }
 
-function isPast({overMs, tellings}: Entry, nowMs: number): boolean {
+function isPast(entry: Entry, {nowMs, isAwaited}: Sight): boolean {
+  const {overMs, tellings} = entry;
   if (overMs === null) return false;
   const waits = Object.values(tellings).some(({said, tries}) => said === 'problem' || tries > 0);
-  return nowMs - overMs > (waits ? triedMs : keptMs);
-}
-
-/** A message to the other nodes: which alert this node sent about a fault, and how long ago. */
-export interface Note {
-  readonly id: string;
-  readonly key: string;
-  readonly alert: string;
-  readonly said: 'problem' | 'clear';
-  readonly ageMs: number;
-}
-
-export function notesOf(book: readonly Entry[], nowMs: number): readonly Note[] {
-  return book.flatMap(({id, cause, tellings}) =>
-    Object.entries(tellings).flatMap(([alert, {said, atMs}]) =>
-      said === 'nothing' ? [] : [{id, key: cause.key, alert, said, ageMs: nowMs - atMs}],
-    ),
-  );
-}
-
-export interface Heard {
-  readonly notes: readonly Note[];
-  readonly node: string;
-  readonly nowMs: number;
-}
-
-/** Updates this node's entries with the alerts that another node has sent. */
-export function heed(book: readonly Entry[], {notes, node, nowMs}: Heard): readonly Entry[] {
-  const entries = [...book];
-  for (const note of notes) {
-    const known = entries.findLastIndex(({id}) => id === note.id);
-    const at = known < 0 ? entries.findLastIndex(({cause}) => cause.key === note.key) : known;
-    if (at >= 0) entries[at] = heedNote(entries[at]!, note, {node, atMs: nowMs - note.ageMs});
-  }
-  return entries;
-}
-
-function heedNote(
-  entry: Entry,
-  note: Note,
-  {node, atMs}: {readonly node: string; readonly atMs: number},
-): Entry {
-  const own = entry.tellings[note.alert] ?? untold;
-  const isNews =
-    entry.id === note.id ? isLater(entry, own, {...note, atMs}) : isSame(entry, own, note);
-  if (!isNews) return entry;
-  const telling: Telling = {...untold, said: note.said, by: node, atMs};
-  return {...entry, id: note.id, tellings: {...entry.tellings, [note.alert]: telling}};
-}
-
-type Dated = Note & {readonly atMs: number};
-
-/**
- * True if another node's note is newer than what this node has recorded about the alert (`own`). If
- * nothing is recorded, every note is newer. After a `problem` alert, a later `problem` note (a
- * reminder) is newer. So is a `clear` note ("the fault is over"), but only once this node has also
- * seen the fault end.
- */
-function isLater({overMs}: Entry, own: Telling, note: Dated): boolean {
-  if (own.said === 'nothing') return true;
-  if (note.said === 'clear') return own.said === 'problem' && overMs !== null;
-  return own.said === 'problem' && note.atMs > own.atMs;
-}
-
-/**
- * Returns true if another node's note is about the same fault as this entry, although their ids
- * differ. Ids can differ because each node generates its own id when it first sees a fault.
- */
-function isSame({overMs}: Entry, own: Telling, {said}: Note): boolean {
-  if (own.said !== 'nothing') return false;
-  // The note says that another node has sent an alert, but it might be about an earlier occurrence
-  // of this fault. While the fault lasts, only a `problem` note can be about this occurrence. After
-  // the fault has ended, a note matters only if this node is still retrying its own alert.
-  return overMs === null ? said === 'problem' : own.tries > 0;
+  if (nowMs - overMs <= (waits ? triedMs : keptMs)) return false;
+  return !hasSaid(entry, 'clear') || isAwaited?.(entry) !== true;
 }

@@ -1,14 +1,14 @@
-/**
- * The faults of the cluster that cause alerts. All nodes use the same key for the same fault, so
- * that only one alert is sent.
- */
+/** The problems of the status, as alerts tell them. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {NodeView} from '../engine/state/view.ts';
-import {conditions} from '../status/abnormal.ts';
-import type {Item} from '../status/item.ts';
+import {bySeverity, type Item} from '../status/item.ts';
+import {isFailed, isFrozenInstance} from '../status/model.ts';
+import {problemsOf, type Problem} from '../status/problems.ts';
+import {ableNodes} from '../status/readiness.ts';
 
 export interface Cause {
+  /** The id of the problem, which is the same on all nodes. */
   readonly key: string;
   /**
    * The kind of the fault, such as `DOWN`. Programs that receive alerts rely on these names, so
@@ -47,9 +47,10 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
   const {worstMs, damping} = view.takeover;
   const undampedMs = (worstMs ?? takeoverMsDefault) - (damping?.leftMs ?? 0);
   const takeover = view.nodes.some(isLost) ? undampedMs : 0;
+  const takeable = takeableServices(view);
   const causes = new Map<string, Cause>();
-  for (const item of conditions(view)) {
-    const cause = causeOf(view, item, takeover);
+  for (const problem of problemsOf(view)) {
+    const cause = causeOf(problem, takeable.has(problem.service) ? takeover : 0);
     const known = causes.get(cause.key);
     causes.set(cause.key, known === undefined ? cause : joined(known, cause));
   }
@@ -75,70 +76,39 @@ function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
     );
 }
 
+/** The services that some living node may start. The others have no takeover to wait for. */
+function takeableServices(view: DaemonView): ReadonlySet<string | null> {
+  const able = ableNodes(view);
+  const takeable = view.services.filter(({instances}) =>
+    instances.some((one) => able.has(one.node) && !isFrozenInstance(one) && !isFailed(one)),
+  );
+  return new Set(takeable.map(({name}) => name));
+}
+
 const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';
 
-function causeOf(view: DaemonView, item: Item, takeoverMs: number): Cause {
-  const {subject, severity, title, sentences, commands} = item;
-  const isNode = view.nodes.some(({name}) => name === subject);
-  const isService = view.services.some(({name}) => name === subject);
-  const kind = kindOf(item, isNode);
+function causeOf(problem: Problem, takeoverMs: number): Cause {
+  const {id, code, kind, severity, node, service, title, sentences, commands} = problem;
   return {
-    key: `${kind} ${aboutOf(view, item)}`.trimEnd(),
-    kind,
+    key: id,
+    kind: code,
     severity,
-    node: isNode ? subject : (nodesIn(view, `${title} ${item.where ?? ''}`)[0] ?? null),
-    service: isService ? subject : null,
+    node,
+    service,
     sentence: title,
     proof: sentences,
     commands,
     // When a node is lost, its services are down until the takeover. The node has an alert of its
     // own, so the alert for a service is sent only if the takeover does not happen in time.
-    graceMs: isService && kind.startsWith('DOWN') ? takeoverMs : (readyGraceMs[item.kind] ?? 0),
+    graceMs: code === 'DOWN' ? takeoverMs : (readyGraceMs[kind] ?? 0),
   };
-}
-
-/**
- * Returns the node, service or link that a fault is about, for use in the fault's key. Every node
- * must get the same result.
- */
-function aboutOf(view: DaemonView, {kind, subject, title}: Item): string {
-  // A CONFIG_SKEW fault lists the peers whose configuration differs from that of the reporting
-  // node. Each node thus has a different list. Leave the list out, so that all nodes get the same
-  // key.
-  if (kind === 'CONFIG_SKEW') return '';
-  if (subject !== '') return subject;
-  const named = nodesIn(view, title);
-  // JEOPARDY and DEGRADED are about the links between two nodes. Each node names only its peer:
-  // node1 reports "node2", and node2 reports "node1". With the local node's name added, both nodes
-  // get the same key, "node1 node2".
-  const isBetween = kind === 'JEOPARDY' || kind === 'DEGRADED';
-  return (isBetween ? [...new Set([view.node, ...named])] : named).toSorted().join(' ');
-}
-
-/**
- * Two nodes may report the same fault under different names, such as LINK_DOWN and LINK_FAULT.
- * Returns one name for both.
- */
-function kindOf({kind}: Item, isNode: boolean): string {
-  if (isNode && kind.startsWith('PEER_')) return 'NODE_LOST';
-  if (kind.startsWith('NOT_READY ')) return 'NOT_READY';
-  return kind === 'LINK_DOWN' || kind === 'LINK_FAULT' ? 'LINK' : kind;
-}
-
-function nodesIn({nodes}: DaemonView, text: string): readonly string[] {
-  const words = new Set(text.split(/[^\w.-]+/).map((word) => word.replace(/\.$/, '')));
-  return nodes.map(({name}) => name).filter((name) => words.has(name));
 }
 
 /** Combines two faults with the same key, such as one link that is down towards two nodes. */
 function joined(known: Cause, other: Cause): Cause {
-  const worse = order.indexOf(other.severity) < order.indexOf(known.severity) ? other : known;
-  return {...worse, proof: [...new Set([...known.proof, other.sentence, ...other.proof])]};
+  return {...known, proof: [...new Set([...known.proof, other.sentence, ...other.proof])]};
 }
 
-/** The severities, worst first. */
-const order: readonly Item['severity'][] = ['critical', 'warning', 'note'];
-
 export function isAtLeast(severity: Item['severity'], least: Item['severity']): boolean {
-  return order.indexOf(severity) <= order.indexOf(least);
+  return bySeverity({severity}, {severity: least}) <= 0;
 }

@@ -31,14 +31,16 @@ export interface Message {
 const namesMax = 20;
 
 export function titleOf({what, cluster, cause, others}: Message): string {
-  const words = {problem: '', event: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[what];
-  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+  const words = {problem: '', event: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[
+    what
+  ];
+  const more = others.length === 0 || what === 'event' ? '' : ` (and ${others.length} more)`;
   return printable(`[${cluster}] ${words}${cause.sentence}${more}`);
 }
 
 export function textOf(message: Message): string {
   const {what, cause, others, sinceMs, nowMs, teller, events} = message;
-  const since = `Since ${new Date(sinceMs).toISOString()}`;
+  const began = new Date(sinceMs).toISOString();
   const lasted = formatAge(Math.max(0, nowMs - sinceMs));
   const isOver = what === 'clear';
   const rest = others.length > namesMax ? ` and ${others.length - namesMax} more` : '';
@@ -46,11 +48,15 @@ export function textOf(message: Message): string {
   const blocks = [
     [`${cause.sentence}.`],
     isOver ? [] : cause.proof,
-    others.length === 0 ? [] : [`The same fault affects ${shown}${rest}.`],
+    others.length === 0
+      ? []
+      : [`${what === 'event' ? 'Also moved:' : 'The same fault affects'} ${shown}${rest}.`],
     [
       isOver
         ? `The fault is over. It lasted ${lasted}.`
-        : `${since} (${lasted} so far). Sent by ${teller}.`,
+        : what === 'event'
+          ? `It began at ${began}. Sent by ${teller}.`
+          : `Since ${began} (${lasted} so far). Sent by ${teller}.`,
     ],
     isOver || cause.commands.length === 0
       ? []

@@ -5,13 +5,12 @@ import type {MediumPeerView, MediumView, NodeState, NodeView} from '../engine/st
 import {formatAge} from '../kernel/duration.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {guardlessNodes, unguardedInstance} from './guard.ts';
-import {isProtected} from './headline.ts';
 import type {Item} from './item.ts';
 import {peerStateNotes} from './links.ts';
 import {isPresent, isRunning, movesByItself} from './model.ts';
 import {unreadyNodes} from './readiness.ts';
 import {skewCommands, skewSentences} from './skew.ts';
-import {unguarded} from './unguarded.ts';
+import {isProtected, unguarded} from './unguarded.ts';
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
 
 export function nodeItems(view: DaemonView): readonly Item[] {
@@ -45,6 +44,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.clusterFrozen !== null) {
     items.push({
       ...base('CLUSTER_FROZEN', '', 'warning'),
+      level: 'FROZEN',
       title: 'the whole cluster is frozen: nothing is started, stopped or taken over',
       sentences: freezeSentences(view, null, view.clusterFrozen),
       commands: ['ha unfreeze --all'],
@@ -53,6 +53,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.nodeFrozen !== null) {
     items.push({
       ...base('NODE_FROZEN', view.node, 'warning'),
+      level: 'FROZEN',
       title: `node ${view.node} is frozen: it neither starts nor stops services`,
       sentences: freezeSentences(view, view.node, view.nodeFrozen),
       commands: [`ha unfreeze --node ${view.node}`],
@@ -62,6 +63,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (unproven !== null) {
     items.push({
       ...base('UNPROTECTED', '', 'warning'),
+      level: 'UNPROTECTED',
       title: `${unproven} be taken over automatically after a node failure`,
       sentences: [
         'The other nodes would have no proof that the failed node is off, so an operator ' +
@@ -73,6 +75,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.joining) {
     items.push({
       ...base('JOINING', view.node, 'note'),
+      level: 'JOINING',
       title:
         `${view.node} has just started, and takes no action while it waits for heartbeats ` +
         'from the other nodes',
@@ -114,8 +117,8 @@ function base(
   kind: string,
   subject: string,
   severity: Item['severity'],
-): Pick<Item, 'kind' | 'subject' | 'severity' | 'ageMs'> {
-  return {kind, subject, severity, ageMs: null};
+): Pick<Item, 'kind' | 'subject' | 'severity' | 'ageMs' | 'node'> {
+  return {kind, subject, severity, ageMs: null, node: subject === '' ? null : subject};
 }
 
 /**
@@ -148,6 +151,8 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
   return [
     {
       ...base(`PEER_${node.state.toUpperCase()}`, node.name, 'warning'),
+      code: 'NODE_LOST',
+      level: 'DEGRADED',
       title: `node ${node.name} ${said.title}`,
       ageMs: node.stateAgeMs,
       sentences: [...heard, ...nodeSentences(view, 'confirm-dead', node.name)],
@@ -211,6 +216,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (!node.local && (frozen.length > 0 || (node.frozen && view.clusterFrozen === null))) {
     items.push({
       ...base('NODE_FROZEN', node.name, 'warning'),
+      level: 'FROZEN',
       title: `node ${node.name} is frozen: it neither starts nor stops services`,
       sentences: frozen,
       commands: [`ha unfreeze --node ${node.name}`],
@@ -219,6 +225,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (node.drained || drained.length > 0) {
     items.push({
       ...base('NODE_DRAINED', node.name, 'warning'),
+      level: 'DEGRADED',
       title: `node ${node.name} is drained: it accepts no services`,
       sentences: drained,
       commands: [`ha undrain ${node.name}`],
@@ -247,6 +254,8 @@ function mediumItems(
     return [
       {
         ...base('LINK_FAULT', medium.id, 'warning'),
+        code: 'LINK',
+        node,
         title: `${medium.id} has failed on ${node}: ${medium.fault}`,
         sentences: [`${medium.kind} ${medium.label}`],
         commands: ['ha hb'],
@@ -257,6 +266,8 @@ function mediumItems(
     .filter((peer) => living.has(peer.node) && peer.state !== 'up')
     .map((peer) => ({
       ...base('LINK_DOWN', medium.id, 'warning'),
+      code: 'LINK',
+      node: peer.node,
       title: `${medium.id} to ${peer.node} is ${peer.state}: ${linkTrouble(peer)}`,
       sentences: [`${medium.kind} ${medium.label}`],
       commands: ['ha hb'],

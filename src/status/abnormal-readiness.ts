@@ -28,6 +28,8 @@ function itemOf(unready: Unready, here: string): Item {
     severity: 'warning',
     subject: service.name,
     where: node,
+    node,
+    level: unready.isDecisive ? 'NOT READY' : 'DEGRADED',
     title: unreadyText(unready),
     ageMs: null,
     sentences: [

@@ -13,11 +13,12 @@ import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {unguardedInstance} from './guard.ts';
-import {isDown} from './headline.ts';
 import type {Item} from './item.ts';
-import {formatWait, isFailed, isFrozenInstance, isMoving, runningNodes} from './model.ts';
-import {movesByItself} from './model.ts';
+import type {Level} from './levels.ts';
+import {formatWait, isFrozenInstance, isMoving, runningNodes} from './model.ts';
+import {hasOrder, isDown, isPresent, movesByItself} from './model.ts';
 import {progressText} from './progress.ts';
+import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
 import {whereaboutsText} from './whereabouts.ts';
 
@@ -56,6 +57,8 @@ function dualItem(service: ServiceView): readonly Item[] {
   return [
     {
       kind: 'DUAL_ACTIVE',
+      level: 'DUAL_ACTIVE',
+      node: nodes[0]!,
       severity: 'critical',
       subject: service.name,
       title: `${service.name} runs on ${nodes.join(' and ')}`,
@@ -82,6 +85,8 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
     return [
       {
         kind: state,
+        level: failedLevel(view, service, failed),
+        node: failed[0]!.node,
         severity: 'critical',
         subject: service.name,
         where,
@@ -107,6 +112,19 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
   });
 }
 
+/** The state of a node that is no longer heard is stale, so its failed stop is no alarm. */
+function failedLevel(
+  view: DaemonView,
+  service: ServiceView,
+  failed: readonly InstanceView[],
+): Level {
+  const isHeard = (name: string) => view.nodes.some((one) => one.name === name && isPresent(one));
+  const isLeft = failed.some(({state, node}) => state === 'STOP_FAILED' && isHeard(node));
+  if (isLeft && runningNodes(service).length > 0) return 'ALARM';
+  const [weakest] = unreadyNodes({...view, services: [service]});
+  return weakest?.isDecisive === true ? 'NOT READY' : 'DEGRADED';
+}
+
 /**
  * Returns the commands to suggest after a failed start: normally `ha clear`, but `ha check` and
  * related commands if a configuration error caused the failure.
@@ -126,6 +144,7 @@ function heldItem(service: ServiceView): readonly Item[] {
     return [
       {
         kind: 'PART_STOPPED',
+        node,
         severity: 'note' as const,
         subject: service.name,
         title: `${service.name} runs on ${node} without ${held.join(', ')}`,
@@ -142,11 +161,30 @@ function heldItem(service: ServiceView): readonly Item[] {
  * something before starting the service, the item names the reason.
  */
 function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
-  if (view.joining || !isDown(service) || service.instances.some(isFailed)) return [];
+  if (view.joining || !isDown(service)) return [];
   const own = service.instances.find((instance) => instance.local !== null);
   const waiting = own?.local?.waiting ?? null;
-  const common = {kind: 'DOWN', severity: 'critical' as const, subject: service.name};
+  const common = {
+    kind: 'DOWN',
+    level: 'DOWN',
+    severity: 'critical',
+    subject: service.name,
+  } as const;
+  const [failed] = failedItems(view, service);
+  if (failed !== undefined) {
+    const title = `${service.name} is down: it is ${failed.kind} on ${failed.where}`;
+    return [{...failed, ...common, node: null, title, isImplied: true}];
+  }
   const elsewhere = whereaboutsText(view, service);
+  const isBarred = service.instances.every(
+    (one) => one.state === 'UNKNOWN' || isFrozenInstance(one),
+  );
+  const [frozen] = isBarred ? frozenItem(service) : [];
+  if (frozen !== undefined) {
+    const title = elsewhere ?? `${service.name} is down`;
+    const sentences = [`${frozen.title}.`, ...frozen.sentences];
+    return [{...frozen, ...common, node: null, title, sentences, isImplied: true}];
+  }
   if (own === undefined || own.local === null || waiting === null) {
     const title = elsewhere ?? `${service.name} runs nowhere`;
     const skewed = view.nodes.find(({configSkew}) => configSkew);
@@ -207,6 +245,8 @@ function movingItem(service: ServiceView, instance: InstanceView): Item {
   const progress = progressText(instance);
   return {
     kind: `MOVING ${instance.state}`,
+    level: 'CHANGING',
+    node: instance.node,
     severity: 'note',
     subject: service.name,
     title: `${service.name} is ${instance.state} on ${instance.node}`,
@@ -226,6 +266,7 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
   return [
     {
       kind: 'RESTARTING',
+      node: instance.node,
       severity: 'warning',
       subject: service.name,
       title: `a resource of ${service.name} is being restarted on ${instance.node}`,
@@ -239,9 +280,8 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
 function frozenItem(service: ServiceView): readonly Item[] {
   const {orders = []} = service;
   // An absent node reports no state, but the orders for it stand.
-  const isOrdered = ({node, state}: InstanceView): boolean =>
-    state === 'UNKNOWN' &&
-    orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+  const isOrdered = (one: InstanceView): boolean =>
+    one.state === 'UNKNOWN' && (hasOrder(service, one) || one.local?.freeze != null);
   const seen = service.instances.filter(isFrozenInstance);
   const frozen = seen.length > 0 ? seen : service.instances.filter(isOrdered);
   if (frozen.length === 0 || runningNodes(service).length > 1) return [];
@@ -263,6 +303,8 @@ function frozenItem(service: ServiceView): readonly Item[] {
   return [
     {
       kind: everywhere ? 'FROZEN' : `FROZEN ${where}`,
+      level: seen.length > 0 || service.frozen ? 'FROZEN' : 'DEGRADED',
+      node: frozen[0]!.node,
       severity: 'warning',
       subject: service.name,
       title: `${service.name} is frozen on ${where}: ${effect}`,
@@ -291,6 +333,7 @@ function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   return [
     {
       kind: 'PARTIAL',
+      node: own.node,
       severity: 'warning',
       subject: service.name,
       title: `${service.name} is only partly up on ${own.node}`,
@@ -315,6 +358,7 @@ function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
   const rids = up.map(({rid}) => rid).join(',');
   return {
     kind: 'PARTIAL',
+    node,
     severity: 'warning',
     subject: name,
     title: `some resources of ${name} are up on ${node}, although ${name} is not started there`,
@@ -335,6 +379,7 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
   return [
     {
       kind: 'NO_ANSWER',
+      node: own.node,
       severity: 'note',
       subject: name,
       title: `${name} on ${own.node}: the last probe had no clear result`,
@@ -354,6 +399,7 @@ function impairedItem(service: ServiceView): readonly Item[] {
   return [
     {
       kind: 'IMPAIRED',
+      node: own.node,
       severity: 'warning',
       subject: service.name,
       title: `${service.name} runs on ${own.node}, but a resource is impaired`,
@@ -381,6 +427,7 @@ function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): rea
   return [
     {
       kind: 'UNGUARDED',
+      node,
       severity: 'warning',
       subject: name,
       where: node,

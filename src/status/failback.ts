@@ -17,6 +17,7 @@ export function failbackItems({name, owner, failback}: ServiceView): readonly It
       severity: isGivenUp ? 'warning' : 'note',
       subject: name,
       where: owner,
+      node: owner,
       title: `${name} runs on ${owner}, but prefers ${to}${when && `; failback ${when}`}`,
       ageMs: null,
       sentences: [cause === null ? `${owner} decides when it returns.` : `${cause.detail}.`],

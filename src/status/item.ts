@@ -2,17 +2,22 @@
 
 import {formatAge} from '../kernel/duration.ts';
 import {conditionOf} from './condition.ts';
+import type {Level} from './levels.ts';
 import type {Line, Tone} from './lines.ts';
 import {dim, pageWidth, paragraph, strong} from './lines.ts';
 import {wrap} from './text.ts';
 
 export interface Item {
-  /**
-   * The type of problem. Items of the same kind are grouped. If the first word of the kind is an
-   * alarm code such as `DOWN`, the status shows this item and hides the engine's alarm with that
-   * code.
-   */
+  /** A code, and perhaps more words, such as a reason. Items of the same kind are grouped. */
   readonly kind: string;
+  /** The code of the problem, if it is not the first word of the kind. */
+  readonly code?: string;
+  /** The first line of the status is at least this bad. */
+  readonly level?: Level;
+  /** The node where the condition exists, or the first of them. */
+  readonly node?: string | null;
+  /** Set if it is not printed, because a failure or a freeze of the service says the same. */
+  readonly isImplied?: true;
   readonly severity: 'critical' | 'warning' | 'note';
   /** The affected service, node or link. Empty for the cluster. */
   readonly subject: string;
@@ -29,6 +34,13 @@ export interface Item {
   readonly sentences: readonly string[];
   /** Commands that resolve the condition, best first. */
   readonly commands: readonly string[];
+}
+
+const order = {critical: 0, warning: 1, note: 2} as const;
+
+/** Sorts the worst first. */
+export function bySeverity(one: Pick<Item, 'severity'>, other: Pick<Item, 'severity'>): number {
+  return order[one.severity] - order[other.severity];
 }
 
 const marks: Readonly<Record<Item['severity'], {readonly mark: string; readonly tone: Tone}>> = {
@@ -60,7 +72,7 @@ function commandLines(command: string): readonly Line[] {
 }
 
 /** Removes repeated commands, so that each is suggested only by the first item that has it. */
-export function withoutRepeats(items: readonly Item[]): readonly Item[] {
+export function withoutRepeats<One extends Item>(items: readonly One[]): readonly One[] {
   const seen = new Set<string>();
   return items.map((item) => {
     const commands = item.commands.filter((command) => !seen.has(command));

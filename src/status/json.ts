@@ -6,11 +6,11 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, NodeView, ServiceView} from '../engine/state/view.ts';
-import {abnormal} from './abnormal.ts';
+import {abnormal, type Shown} from './abnormal.ts';
 import {conditionOf} from './condition.ts';
 import {nextTryAt} from './failed-start.ts';
 import {headline} from './headline.ts';
-import {withoutRepeats, type Item} from './item.ts';
+import {withoutRepeats} from './item.ts';
 import {instantBefore, isRunning} from './model.ts';
 import type {Stale} from './model.ts';
 import {treeJson} from './tree-model.ts';
@@ -74,15 +74,15 @@ function nodeJson(view: DaemonView, node: NodeView): Record<string, unknown> {
 }
 
 /** Converts one problem to JSON. These are the problems that `ha status` lists below the links. */
-function problemJson({
-  severity,
-  subject,
-  title,
-  ageMs,
-  sentences,
-  commands,
-}: Item): Record<string, unknown> {
+function problemJson(shown: Shown): Record<string, unknown> {
+  const {id, ids, code, service, node, severity, subject, title, ageMs, sentences, commands} =
+    shown;
   return {
+    id,
+    ids,
+    kind: code,
+    service,
+    node,
     severity,
     subject: subject === '' ? null : subject,
     title,

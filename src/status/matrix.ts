@@ -5,9 +5,8 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../engine/sta
 import type {ServiceState} from '../kernel/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, strong} from './lines.ts';
-import {isMoving, runningNodes} from './model.ts';
+import {isDown, isMoving, runningNodes} from './model.ts';
 import {isReadyThere} from './readiness.ts';
-import {isDown} from './headline.ts';
 import {table} from './table.ts';
 
 /**

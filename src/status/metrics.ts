@@ -8,6 +8,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {ReadinessView} from '../engine/state/view.ts';
 import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
+import {problemsOf} from './problems.ts';
 import {measuredTakeover} from './unguarded.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -218,6 +219,16 @@ export const metrics: readonly Metric[] = [
           ),
         ),
       ),
+  },
+  {
+    name: 'ha_problem',
+    type: 'gauge',
+    help: '1 for each problem of the status, by id, kind, severity and service.',
+    samples: (view) =>
+      [...Map.groupBy(problemsOf(view), ({id}) => id).values()].flatMap(([worst]) => {
+        const {id, code: kind, severity, service} = worst!;
+        return one(1, {id, kind, severity, ...(service !== null && {service})});
+      }),
   },
   {
     name: 'ha_alarm',

@@ -78,7 +78,28 @@ export function isFrozenInstance(instance: InstanceView): boolean {
 export function isRestingOnPurpose(service: ServiceView): boolean {
   if (service.orchestrate === 'no') return true;
   const known = service.instances.filter((instance) => instance.state !== 'UNKNOWN');
-  return known.length > 0 && known.every(isFrozenInstance);
+  if (known.length === 0 || !known.every(isFrozenInstance)) return false;
+  // An order that only keeps the service off the surviving nodes was not meant to end it.
+  const lost = service.instances.find(({state, owner}) => owner && state === 'UNKNOWN');
+  return lost === undefined || service.orders === undefined || hasOrder(service, lost);
+}
+
+/** True if a standing order about the service applies to the node. */
+export function hasOrder({orders = []}: ServiceView, {node}: InstanceView): boolean {
+  return orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+}
+
+/**
+ * True if the service should run, but no node runs it or is about to start it. A service does not
+ * count as down if its node is in maintenance: that node's daemon has exited, but has left the
+ * service running.
+ */
+export function isDown(service: ServiceView): boolean {
+  if (runningNodes(service).length > 0) return false;
+  if (service.instances.some(isFailed)) return true;
+  const kept = service.instances.some(({local}) => local?.waiting?.reason === 'peer-maintenance');
+  if (kept) return false;
+  return !isRestingOnPurpose(service) && !service.instances.some(isMoving);
 }
 
 export function isPresent(node: NodeView): boolean {

@@ -5,6 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
+import {abnormalLines} from './abnormal.ts';
 import {arbiterText} from './arbiter.ts';
 import {formatAge} from '../kernel/duration.ts';
 import type {Line, Tone} from './lines.ts';
@@ -36,12 +37,6 @@ const levelTones: Readonly<Record<Level, Tone>> = {
 export interface OverviewOptions {
   /** Set if the daemon did not respond and a cached view is shown instead. Otherwise null. */
   readonly stale: Stale | null;
-  /**
-   * The lines that describe the cluster's problems (from `abnormalLines`), or null if there are no
-   * problems. They are passed in so that the caller can skip loading the modules that describe
-   * faults, which makes `ha status` faster for a healthy cluster.
-   */
-  readonly abnormal: readonly Line[] | null;
   /** Shows all services, however many there are. */
   readonly all: boolean;
 }
@@ -68,7 +63,7 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
     ...arbiterLines(view),
     ...guardLines(view),
     ...watchdogLines(view),
-    ...(options.abnormal ?? []),
+    ...abnormalLines(view),
   ];
 }
 

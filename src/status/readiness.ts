@@ -55,9 +55,8 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
   const heirs = movesByItself(service) ? mainInstances(service) : [];
   const hasHeir = passive.some((one) => heirs.includes(one) && isReadyThere(one));
   return passive.flatMap((instance): readonly Unready[] => {
-    // What hinders only a takeover matters only to a node that needs no order.
     const isHeir = heirs.includes(instance);
-    const word = isHeir ? instance.readiness?.word : instance.readiness?.startWord;
+    const word = wordFor(service, instance);
     if (word === undefined || word === 'ready') return [];
     // A proof that is worse than the word is replaced by another one.
     const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
@@ -68,6 +67,12 @@ function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly U
     const told = checks[0]?.word === word ? checks : [];
     return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
   });
+}
+
+/** What hinders only a takeover matters only to a node that needs no order. */
+export function wordFor(service: ServiceView, instance: InstanceView): ReadyWord | undefined {
+  const isHeir = movesByItself(service) && mainInstances(service).includes(instance);
+  return isHeir ? instance.readiness?.word : instance.readiness?.startWord;
 }
 
 function byWord(one: {readonly word: string}, other: {readonly word: string}): number {

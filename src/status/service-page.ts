@@ -40,7 +40,8 @@ export function servicePage(
   const remedies = readinessItems(narrowed)
     .filter(({commands}) => commands.length > 1)
     .map((item) => ({...item, sentences: [], commands: item.commands.slice(0, 1)}));
-  const items = [...alarms.map(alarmItem), ...serviceItems(narrowed), ...remedies];
+  const own = serviceItems(narrowed).filter(({isImplied}) => isImplied !== true);
+  const items = [...alarms.map(alarmItem), ...own, ...remedies];
   return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
 }
 

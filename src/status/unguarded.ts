@@ -3,7 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView, TakeoverView} from '../engine/state/view.ts';
 import type {ServiceName} from '../kernel/ids.ts';
-import {isFrozenInstance, isRunning, mainInstances} from './model.ts';
+import {isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
 import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 
 /**
@@ -53,4 +53,13 @@ export function measuredTakeover(view: DaemonView): TakeoverView {
   const except = new Set([...(takeover.except ?? []), ...stuck]);
   const isAll = view.services.filter(isWatched).every(({name}) => except.has(name));
   return {...takeover, except: [...except], ...(isAll && {possible: false, worstMs: null})};
+}
+
+/**
+ * True if every service would be taken over if its node failed now. Also true if the cluster has
+ * only one node, or has no services that fail over automatically.
+ */
+export function isProtected(view: DaemonView): boolean {
+  if (view.nodes.length < 2 || !view.services.some(movesByItself)) return true;
+  return view.takeover.possible && unguarded(view).names.length === 0;
 }

@@ -125,6 +125,8 @@ const alarm = of<AlarmView>()(
     text: z.string(),
     remedies: texts,
     service: z.string().exactOptional(),
+    node: z.string().exactOptional(),
+    part: z.string().exactOptional(),
     ageMs: ms,
   }),
 ).meta({id: 'Alarm'});
@@ -321,6 +323,11 @@ const service = object({
 
 /** A problem that `ha status` reports below the heartbeat links. */
 const trouble = object({
+  id: z.string(),
+  ids: texts,
+  kind: z.string(),
+  service: z.string().nullable(),
+  node: z.string().nullable(),
   severity: z.enum(['critical', 'warning', 'note']),
   subject: z.string().nullable(),
   title: z.string(),

@@ -1,10 +1,11 @@
 /** Who tells what, played with the books of several nodes. */
 
 import {expect, test} from 'vitest';
-import {heed, notesOf, observe, type Entry} from '../../src/alerts/book.ts';
+import {observe, type Entry} from '../../src/alerts/book.ts';
 import {causesOf, type Cause} from '../../src/alerts/causes.ts';
 import {afterTry, dueNow, type What} from '../../src/alerts/due.ts';
-import {linesOf, notesIn} from '../../src/alerts/notes.ts';
+import {heed} from '../../src/alerts/heed.ts';
+import {linesOf, notesOf, reportIn} from '../../src/alerts/notes.ts';
 import type {AgedCheck} from '../../src/kernel/readiness.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
 import {healthy, own, service} from '../status/views.ts';
@@ -33,17 +34,22 @@ class Node {
     this.book = observe(this.book, {causes, nowMs, newId});
     const living = this.#all.filter(({lives}) => lives);
     for (const other of living.filter((one) => one !== this)) {
-      const notes = notesIn(linesOf(notesOf(other.book, nowMs)));
+      const {notes} = reportIn(linesOf(notesOf(other.book, nowMs)));
       this.book = heed(this.book, {notes, node: other.name, nowMs});
     }
-    const turn = {node: this.name, nowMs, rank: living.indexOf(this)};
+    const turn = {
+      node: this.name,
+      nowMs,
+      rank: living.indexOf(this),
+      living: living.map(({name}) => name),
+    };
     const told: What[] = [];
     this.book = this.book.map((entry) => {
       const what = dueNow(entry, alert, turn);
       if (what === null) return entry;
       if (this.works) told.push(what);
-      const fault = this.works ? null : 'no connection';
-      return afterTry(entry, alert.name, {what, node: this.name, fault, nowMs});
+      const answer = {ok: this.works, text: 'no connection'};
+      return afterTry(entry, alert.name, {what, node: this.name, answer, nowMs});
     });
     return told;
   }
@@ -81,7 +87,7 @@ test('three nodes see a fault, and the first one tells it and its end', () => {
 test('the name of an alert may be a word such as my-mail', () => {
   const said = 'clear' as const;
   const note = {id: 'id-1', key: 'DOWN web', alert: 'alert#my-mail', said, ageMs: 5};
-  expect(notesIn(linesOf([note]))).toEqual([note]);
+  expect(reportIn(linesOf([note])).notes).toEqual([note]);
 });
 
 test('a short fault is not told', () => {
@@ -110,13 +116,14 @@ test('another node tells the end if the first one has died meanwhile', () => {
   expect(play.see([], 10 * minuteMs).told).toEqual(['node1 problem', 'node2 clear']);
 });
 
-test('a fault returns before anybody could tell its end: its return is told, too', () => {
+test('a fault returns before anybody could tell its end: its alert stays open', () => {
   const play = new Play(2).see(down, 2 * minuteMs);
   for (const node of play.nodes) node.works = false;
   play.see([], minuteMs).see(down, minuteMs);
   for (const node of play.nodes) node.works = true;
   play.see(down, 30 * minuteMs);
-  expect(play.told.toSorted()).toEqual(['node1 problem', 'node2 clear', 'node2 problem']);
+  expect(play.told).toEqual(['node1 problem']);
+  expect(play.see([], 5 * minuteMs).told).toEqual(['node1 problem', 'node1 clear']);
 });
 
 test('a lasting fault is told again', () => {
@@ -165,7 +172,7 @@ test.each([
 ] as const)('the filter %j and the cause %j: %s', (filter, cause, isTold) => {
   const [entry] = observe([], {causes: [causeOf(cause)], nowMs: 0, newId: () => 'id'});
   const chosen = alertOf(filter as object);
-  const due = dueNow(entry!, chosen, {node: 'node1', nowMs: minuteMs, rank: 0});
+  const due = dueNow(entry!, chosen, {node: 'node1', nowMs: minuteMs, rank: 0, living: []});
   expect(due).toBe(isTold ? 'problem' : null);
 });
 

@@ -4,11 +4,11 @@ import {mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import type {Answer} from '../../src/alerts/answer.ts';
-import type {Note} from '../../src/alerts/book.ts';
 import {Watch} from '../../src/alerts/io/watch.ts';
 import type {Message} from '../../src/alerts/message.ts';
+import {linesOf, reportIn, type Note} from '../../src/alerts/notes.ts';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
-import {healthy} from '../status/views.ts';
+import {healthy, other, own} from '../status/views.ts';
 import {alertOf} from './support.ts';
 
 const minuteMs = 60_000;
@@ -32,8 +32,9 @@ class Scene {
       daemon: {
         view: async () => this.view,
         eventsSince: async () => ['an event'],
-        leave: async (notes) => void (this.notes = notes),
-        notesOf: async () => this.heard,
+        leave: async (lines) => void (this.notes = reportIn(lines).notes),
+        notesOf: async () => linesOf(this.heard),
+        journal: async () => [],
       },
       say: (line) => void this.said.push(line),
       nowMs: () => this.nowMs,
@@ -124,15 +125,14 @@ test('a daemon that does not answer neither begins nor ends a fault', async () =
   expect(scene.told).toEqual(['problem NODE_LOST node2']);
 });
 
-/** The services `s0` and on, whose start has failed. */
+/** The services `s0` and on, whose start has failed on the other node. */
 function failed(count: number): DaemonView {
   const view = healthy();
   const [first] = view.services as [(typeof view.services)[number]];
-  const instances = first.instances.map((one) => ({...one, state: 'START_FAILED' as const}));
+  const instances = [own('STARTED'), other('START_FAILED')];
   const services = Array.from({length: count}, (_, at) => ({
     ...first,
     name: `s${at}` as typeof first.name,
-    owner: null,
     instances,
   }));
   return {...view, services};

@@ -157,6 +157,16 @@ describe('ha alert list', () => {
     expect((await place.ha(['alert', 'list'])).stdout).toContain('; 1 failed attempt, next');
   });
 
+  test('shows a move as sent, with what was refused', async () => {
+    const tellings = {
+      'alert#1': {...untold, said: 'clear' as const, by: 'node1', atMs: nowMs, fault: '550 a@b'},
+      'alert#2': {...untold, tries: 1, refused: {what: 'event', atMs: nowMs}, fault: 'status 400'},
+    };
+    const cause = causeOf({kind: 'MOVED', sentence: 'web has moved'});
+    const place = await withBook({...over, cause, tellings});
+    expect((await place.ha(['alert', 'list'])).stdout).toMatchSnapshot();
+  });
+
   test('has the same facts in JSON', async () => {
     const place = await withBook(lasting, over);
     const {stdout} = await place.ha(['alert', 'list', '--json']);

@@ -155,7 +155,9 @@ describe('alarms about services', () => {
     const sums = {digest: config.digest, parts: {}, files: {}, alarms};
     const peer = answering(() => (isThere ? sums : null));
     compare = compareWith({wallMs: () => 10_000, peer: () => peer});
-    await eventually(() => expect(compare.alarmsOfOthers()).toEqual([{...broken, ageMs: 6_000}]));
+    await eventually(() =>
+      expect(compare.alarmsOfOthers()).toEqual([{...broken, node: 'node2', ageMs: 6_000}]),
+    );
     isThere = false;
     compare.look();
     await eventually(() => expect(compare.alarmsOfOthers()).toEqual([]));

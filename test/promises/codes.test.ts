@@ -22,7 +22,8 @@ const alarmCode = /'([A-Z]+(?:_[A-Z]+)*)'/g;
 const alarmFiles = [
   'src/engine/status/alarms',
   'src/daemon/sync/late-copies',
-  'src/status/headline',
+  'src/status/levels',
+  'src/status/abnormal-services',
 ];
 
 const words: Readonly<Record<string, readonly string[]>> = {

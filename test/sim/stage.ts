@@ -17,6 +17,7 @@ import type {ServiceName} from '../../src/kernel/ids.ts';
 import {createChecks} from '../../src/sim/checks/index.ts';
 import type {Checks} from '../../src/sim/checks/index.ts';
 import {parseCommand} from '../../src/sim/command-line.ts';
+import {wallOffsetMs} from '../../src/sim/daemon.ts';
 import type {Observer} from '../../src/sim/observer.ts';
 import {isHonest} from '../../src/sim/operator.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
@@ -24,6 +25,7 @@ import {parseScenario} from '../../src/sim/scenario.ts';
 import {configOf} from '../../src/sim/shape.ts';
 import {Transcript} from '../../src/sim/transcript.ts';
 import {World} from '../../src/sim/world.ts';
+import type {EventRecord} from '../../src/status/events.ts';
 
 /** Orders that were given to a daemon directly have numbers above those of the scenario. */
 const idsFrom = 1_000_000;
@@ -41,6 +43,8 @@ export class Stage {
   #count = idsFrom;
   /** The journals of all nodes. */
   readonly records: RecordEntry[] = [];
+  /** The same, as the journals store them. */
+  readonly events: EventRecord[] = [];
   #effects: {readonly node: string; readonly effect: Effect}[] = [];
 
   constructor(text: string, {change = (config) => config}: StageOptions = {}) {
@@ -52,7 +56,9 @@ export class Stage {
         this.#effects.push(...effects.map((effect) => ({node, effect})));
         for (const effect of effects) {
           if (effect.type === 'reply') this.#answers.set(effect.id, effect.answer);
-          if (effect.type === 'record') this.records.push(effect.entry);
+          if (effect.type !== 'record') continue;
+          this.records.push(effect.entry);
+          this.events.push({...effect.entry, node, at: new Date(this.wallMs).toISOString()});
         }
       },
     };
@@ -72,6 +78,10 @@ export class Stage {
       if (step.kind === 'do') this.#world.apply(step.action);
       else this.run(step.ms);
     }
+  }
+
+  get wallMs(): number {
+    return wallOffsetMs + this.#world.clock.nowMs();
   }
 
   get transcript(): string {

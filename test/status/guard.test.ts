@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {abnormal} from '../../src/status/abnormal.ts';
 import {guardText, holdSentences} from '../../src/status/guard.ts';
-import {headline, isQuiet} from '../../src/status/headline.ts';
+import {headline} from '../../src/status/headline.ts';
 import {metricsText} from '../../src/status/metrics.ts';
 import {naming} from '../naming.ts';
 import {healthy, holding, local, node, other, own, peerNode, service} from './views.ts';
@@ -19,7 +19,7 @@ const kinds = (view: DaemonView): readonly string[] => abnormal(view).map(({kind
 
 describe('the guard in the status', () => {
   test('is no problem while it holds', () => {
-    expect(isQuiet(guarded)).toBe(true);
+    expect(abnormal(guarded)).toEqual([]);
     expect(kinds(guarded)).toEqual([]);
   });
 
@@ -38,7 +38,6 @@ describe('the guard in the status', () => {
 
   test('warns of a living node of release 0.2', () => {
     const view = {...guarded, nodes: [guarded.nodes[0]!, peerNode()]};
-    expect(isQuiet(view)).toBe(false);
     expect(abnormal(view)).toMatchObject([{kind: 'NO_GUARD', severity: 'warning'}]);
     expect(headline(view, null)).toEqual({level: 'OK', text: naming('node2')});
     expect(kinds({...view, nodes: [node(), peerNode()]})).toEqual([]);

@@ -1,8 +1,7 @@
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {abnormal, abnormalLines, itemsPerKindMax} from '../../src/status/abnormal.ts';
+import {abnormal, itemsPerKindMax} from '../../src/status/abnormal.ts';
 import {resourceId} from '../../src/kernel/ids.ts';
-import {isQuiet} from '../../src/status/headline.ts';
 import {toText} from '../../src/status/lines.ts';
 import {servicesShownMax} from '../../src/status/matrix.ts';
 import {overview} from '../../src/status/overview.ts';
@@ -29,7 +28,7 @@ import {
 import {naming} from '../naming.ts';
 
 const page = (view: DaemonView): string =>
-  toText(overview(view, {stale: null, all: false, abnormal: abnormalLines(view)}), {colour: false});
+  toText(overview(view, {stale: null, all: false}), {colour: false});
 
 describe('the overview', () => {
   test('of a healthy pair fits a glance and has nothing below the links', () => {
@@ -75,12 +74,12 @@ describe('the overview', () => {
   });
 
   test('of a dead daemon shows what was last known, and its age', () => {
-    const text = toText(overview(healthy(), {stale, all: false, abnormal: null}), {colour: false});
+    const text = toText(overview(healthy(), {stale, all: false}), {colour: false});
     expect(text).toMatchSnapshot();
   });
 
   test('of a dead daemon is red where colour is on, and nothing else shines', () => {
-    const text = toText(overview(healthy(), {stale, all: false, abnormal: null}), {colour: true});
+    const text = toText(overview(healthy(), {stale, all: false}), {colour: true});
     expect(text.split('\n').slice(0, 6)).toMatchSnapshot();
   });
 
@@ -130,9 +129,7 @@ describe('the overview', () => {
     expect(page(view)).toEqual(naming(new RegExp(`\\b${many.length} more .*: ha status --all`)));
     expect(page(view)).toContain('s99       START_FAILED');
     expect(page(view)).not.toContain('s12');
-    expect(
-      toText(overview(view, {stale: null, all: true, abnormal: null}), {colour: false}),
-    ).toContain('s12 ');
+    expect(toText(overview(view, {stale: null, all: true}), {colour: false})).toContain('s12 ');
   });
 
   test('gathers equal trouble of many services into one item', () => {
@@ -252,14 +249,12 @@ describe('a quiet cluster', () => {
     ['restarting', healthy({services: [service('web', {instances: [repaired]})]}), false],
     ['drained', healthy({nodes: [node({drained: true}), peerNode()]}), false],
   ])('%s has nothing to say exactly where it is quiet', (_title, view, quiet) => {
-    expect(isQuiet(view)).toBe(quiet);
     expect(abnormal(view).length === 0).toBe(quiet);
   });
 
   test('has nothing to say of what is not whole where nothing runs', () => {
     const idle = {...impaired, state: 'STOPPED'} as const;
     const view = healthy({services: [service('web', {instances: [idle, other('STARTED')]})]});
-    expect(isQuiet(view)).toBe(true);
     expect(abnormal(view)).toEqual([]);
   });
 

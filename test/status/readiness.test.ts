@@ -7,7 +7,7 @@ import {nodeName} from '../../src/kernel/ids.ts';
 import type {AgedCheck} from '../../src/kernel/readiness.ts';
 import {abnormal, abnormalLines} from '../../src/status/abnormal.ts';
 import {explain} from '../../src/status/explain.ts';
-import {headline, isQuiet, type Level} from '../../src/status/headline.ts';
+import {headline, type Level} from '../../src/status/headline.ts';
 import {statusJson} from '../../src/status/json.ts';
 import {toText} from '../../src/status/lines.ts';
 import {matrix} from '../../src/status/matrix.ts';
@@ -72,7 +72,7 @@ describe('the first line and the problems', () => {
   test.each(rows)('%s', (_, view, level) => {
     expect(headline(view, null).level).toBe(level);
     expect(check(view, null).exit).toBe(level === 'OK' ? 0 : 1);
-    expect(isQuiet(view)).toBe(abnormal(view).length === 0);
+    expect(level === 'OK').toBe(abnormal(view).length === 0);
     const text = `${firstLine(view, null)}\n${toText(abnormalLines(view), {colour: false})}`;
     expect(text).toMatchSnapshot();
   });

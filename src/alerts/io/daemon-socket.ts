@@ -9,11 +9,11 @@ import {protocolVersion, type Request} from '../../control/types.ts';
 import {nodeName} from '../../kernel/ids.ts';
 import {eventLine, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {toText} from '../../status/lines.ts';
-import type {Note} from '../book.ts';
-import {linesOf, notesIn} from '../notes.ts';
 
 const localMs = 5_000;
 const remoteMs = 10_000;
+/** A daemon that reads its journal is not silent, so the whole answer has a limit too. */
+const wholeMs = 30_000;
 const eventsRead = 200;
 const eventsShown = 20;
 
@@ -36,14 +36,22 @@ export class DaemonSocket {
     return end?.exit === 0 ? (end.data as DaemonView) : null;
   }
 
+  /** The newest records of a peer, or with null of this node. Null if they can not be read. */
+  async journal(peer: string | null, limit: number): Promise<readonly EventRecord[] | null> {
+    const records: EventRecord[] = [];
+    const node = peer === null ? null : nodeName(peer);
+    const question = {op: 'events', node, service: null, sinceSeq: 0, limit} as const;
+    const end = await this.#ask({...question, follow: false}, (record) => {
+      if (isEventRecord(record)) records.push(record);
+    });
+    return end?.exit === 0 ? records : null;
+  }
+
   /** Returns the newest events since `atMs`, as lines of `ha events`. */
   async eventsSince(atMs: number): Promise<readonly string[]> {
-    const records: EventRecord[] = [];
-    const question = {op: 'events', service: null, sinceSeq: 0, limit: eventsRead} as const;
-    await this.#ask({...question, node: null, follow: false}, (record) => {
-      if (isEventRecord(record) && Date.parse(record.at) >= atMs) records.push(record);
-    });
+    const records = (await this.journal(null, eventsRead)) ?? [];
     return records
+      .filter(({at}) => Date.parse(at) >= atMs)
       .slice(-eventsShown)
       .map((record) => toText([eventLine(record)], {colour: false}).trimEnd());
   }
@@ -52,19 +60,21 @@ export class DaemonSocket {
    * Tells the local daemon which alerts this node has sent, so that the other nodes can ask for
    * that list.
    */
-  async leave(notes: readonly Note[]): Promise<void> {
-    await this.#ask({op: 'alert-notes', node: null, notes: linesOf(notes)});
+  async leave(notes: readonly string[]): Promise<void> {
+    await this.#ask({op: 'alert-notes', node: null, notes});
   }
 
-  async notesOf(node: string): Promise<readonly Note[]> {
+  /** Null if the node does not answer. */
+  async notesOf(node: string): Promise<readonly string[] | null> {
     const end = await this.#ask({op: 'alert-notes', node: nodeName(node)});
-    return end?.exit === 0 ? notesIn(end.data) : [];
+    return end?.exit === 0 && Array.isArray(end.data) ? end.data.map(String) : null;
   }
 
   async #ask(question: Question, onEvent?: (record: unknown) => void): Promise<CallEnd | null> {
     const end = await call({
       socketPath: this.#path,
       request: {v: protocolVersion, id: 1, actor: 'alerts', ...question},
+      signal: AbortSignal.timeout(wholeMs),
       silenceMs: question.node === null ? localMs : remoteMs,
       ...(onEvent === undefined ? {} : {onEvent}),
     });

@@ -137,7 +137,7 @@ function jsonOf({id, cause, sinceMs, goneMs, overMs, tellings}: Entry): unknown 
   const {severity, kind, service, node, sentence} = cause;
   const alerts = Object.entries(tellings).map(([name, telling]) => ({
     alert: name,
-    told: telling.said === 'nothing' ? null : telling.said,
+    told: telling.said === 'nothing' ? null : kind === 'MOVED' ? 'event' : telling.said,
     by: telling.by,
     at: telling.by === null ? null : time(telling.atMs),
     failedTries: telling.tries,
@@ -152,19 +152,26 @@ function linesOf(
   nowMs: number,
 ): readonly string[] {
   const end = overMs === null ? 'ongoing' : `over after ${formatAge((goneMs ?? overMs) - sinceMs)}`;
-  const told = Object.entries(tellings).map(([name, telling]) => tellingLine(name, telling, nowMs));
+  const told = Object.entries(tellings).map(([name, telling]) =>
+    tellingLine(name, telling, nowMs, cause.kind === 'MOVED'),
+  );
   return [
     printable(`${time(sinceMs)} ${cause.severity}, ${end}: ${cause.sentence}`),
     ...(told.length === 0 ? ['  no alert was sent'] : told),
   ];
 }
 
-function tellingLine(name: string, telling: Telling, nowMs: number): string {
-  const {said, by, atMs, tries, nextMs, fault} = telling;
-  const words = {nothing: 'not sent yet', problem: 'sent', clear: 'reported as over'}[said];
+function tellingLine(name: string, telling: Telling, nowMs: number, isEvent: boolean): string {
+  const {said, by, atMs, tries, nextMs, fault, refused} = telling;
+  const words = {
+    nothing: 'not sent yet',
+    problem: 'sent',
+    clear: isEvent ? 'sent' : 'reported as over',
+  }[said];
   const who = by === null ? '' : ` by ${by}, ${formatAge(Math.max(0, nowMs - atMs))} ago`;
   const next = formatAge(Math.max(0, nextMs - nowMs));
   const failed = plural(tries, 'failed attempt');
-  const wait = tries === 0 ? '' : `; ${failed}, next attempt in ${next}: ${fault}`;
+  const then = refused === undefined ? `next attempt in ${next}` : 'refused for good';
+  const wait = tries > 0 ? `; ${failed}, ${then}: ${fault}` : fault && `; ${fault}`;
   return printable(`  ${name}: ${words}${who}${wait}`);
 }

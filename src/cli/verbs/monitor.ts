@@ -14,7 +14,7 @@ import type {Line} from '../../status/lines.ts';
 import {ask, askView, nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {Journals} from '../output/journals.ts';
-import {overviewLines} from '../output/overview-lines.ts';
+import {overview} from '../../status/overview.ts';
 import {colourOf} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 import {giveOrder, isOrderKey, keyHelp} from './monitor-orders.ts';
@@ -114,7 +114,7 @@ async function frame(invocation: Invocation, journals: Journals): Promise<string
   const body: readonly Line[] =
     typeof seen === 'number'
       ? complaint.split('\n').map((text): Line => [text])
-      : await overviewLines(seen, flags['all'] === true);
+      : overview(seen.view, {stale: seen.stale, all: flags['all'] === true});
   const when = new Date(world.wallMs()).toISOString().slice(11, 19);
   const {columns, rows} = world.stdout;
   const past = typeof seen === 'number' ? [] : pastLines(seen.view, journals, columns - 1);

@@ -4,7 +4,7 @@ import {exitCodes} from '../../kernel/exit-codes.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {overviewLines} from '../output/overview-lines.ts';
+import {overview} from '../../status/overview.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 
@@ -31,7 +31,7 @@ async function show(invocation: Invocation, seen: SeenView): Promise<number> {
   } else if (flags['compact'] === true) {
     const {compact} = await import('../../status/compact.ts');
     printLines(world, compact(view, stale));
-  } else printLines(world, await overviewLines(seen, flags['all'] === true));
+  } else printLines(world, overview(seen.view, {stale: seen.stale, all: flags['all'] === true}));
   return exitCodes.done;
 }
 

@@ -72,7 +72,7 @@ export class Peers {
       const ageMs = Math.min(trouble.ageMs, stateAgeMs) - openingMs;
       if (!isHeard || ageMs < 0) return [];
       const text = `${name} is alive, but TCP to it works over no link: ${trouble.why}`;
-      return [{code: 'PEER_CHANNEL', severity: 'warning', text, remedies: [], ageMs}];
+      return [{code: 'PEER_CHANNEL', severity: 'warning', text, remedies: [], node: name, ageMs}];
     });
   }
 

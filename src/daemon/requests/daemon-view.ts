@@ -5,6 +5,7 @@ import {readFileSync} from 'node:fs';
 import {gradeOf} from '../../config/takeover.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
+import {isPresent} from '../../status/model.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';
@@ -75,7 +76,10 @@ export function daemonView(
       ...(shell.channelAlarms ?? []),
       ...hostIdAlarms(config, view.node, hostIds),
       ...lateCopies(copies),
-      ...alarmsOfOthers,
+      // What a node said before it fell silent is no longer known to be true.
+      ...alarmsOfOthers.filter(({node}) =>
+        view.nodes.some((one) => one.name === node && isPresent(one)),
+      ),
       ...patchAlarms(shell.patch ?? null),
     ],
     ...(shell.patch && {patch: shell.patch}),

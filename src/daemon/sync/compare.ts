@@ -216,8 +216,8 @@ export class Compare {
    */
   alarmsOfOthers(): readonly AlarmView[] {
     const wallMs = this.#ports.wallMs();
-    return [...this.#known.values()].flatMap(({sums, fault}) =>
-      fault === '' ? shownAlarms(sums?.alarms ?? [], wallMs) : [],
+    return [...this.#known].flatMap(([node, {sums, fault}]) =>
+      fault === '' ? shownAlarms(sums?.alarms ?? [], wallMs).map((one) => ({...one, node})) : [],
     );
   }
 

@@ -41,6 +41,8 @@ export function lagText(lag: CopyLag): string {
 function alarmOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
   const bound = `at most ${formatDuration(lag.maxMs)}`;
   return warning('COPY_LATE', {
+    node: lag.node,
+    part: `${service} ${rid}`,
     text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)} (allowed: ${bound})`,
     remedies: [`ha sync update ${service} --rid ${rid}`, `ha status ${service}`],
     ageMs: lag.ageMs === null ? 0 : lag.ageMs - lag.maxMs,
@@ -51,6 +53,8 @@ function refusalOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
   const sync = lag.refusal === 'foreign-data' ? 'resync' : 'update';
   const how = sync === 'resync' ? ' --dry-run' : '';
   return warning('COPY_REFUSED', {
+    node: lag.node,
+    part: `${service} ${rid}`,
     text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)}`,
     remedies: [`ha sync ${sync} ${service} --rid ${rid}${how}`, `ha status ${service}`],
     ageMs: 0,

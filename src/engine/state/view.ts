@@ -384,6 +384,10 @@ export interface AlarmView {
   readonly remedies: readonly string[];
   /** The service that the alarm is about. Absent if it is not about a single service. */
   readonly service?: ServiceName;
+  /** The node that the alarm is about. Absent for the node that reports it, and for the cluster. */
+  readonly node?: string;
+  /** The device or the copy, if a node can have several alarms with this code. */
+  readonly part?: string;
   readonly ageMs: number;
 }
 

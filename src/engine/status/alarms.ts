@@ -215,12 +215,13 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
     const text = `two machines use the name ${peer.name}; no service starts until this is fixed`;
-    standing.set(`dup/${peer.name}`, duplicateAlarm(text));
+    standing.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
   }
   for (const {id} of engine.config.disks) {
     if (peer.slots.get(id)?.isStill !== true) continue;
     const text = `${id} proves nothing: ${slotDoubt(peer, id) ?? ''}`;
-    standing.set(`still/${peer.name}/${id}`, critical('DISK_NOT_SHARED', text, ['ha hb']));
+    const alarm = critical('DISK_NOT_SHARED', text, ['ha hb']);
+    standing.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }
   // The node has announced its maintenance, so its silence causes no alarm before the end of the
   // announced time.
@@ -241,10 +242,16 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {
     const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
-    standing.set(`jeopardy/${peer.name}`, critical('JEOPARDY', text, ['ha hb']));
+    standing.set(`jeopardy/${peer.name}`, {
+      ...critical('JEOPARDY', text, ['ha hb']),
+      node: peer.name,
+    });
   } else {
     const text = `${good} of ${engine.media.length} links to ${peer.name} work properly`;
-    standing.set(`degraded/${peer.name}`, warning('DEGRADED', text, ['ha hb']));
+    standing.set(`degraded/${peer.name}`, {
+      ...warning('DEGRADED', text, ['ha hb']),
+      node: peer.name,
+    });
   }
 }
 
@@ -254,21 +261,22 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
       `${name} kept sending heartbeats after its fence device reported "off": ` +
       'the device can not be trusted';
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`lied/${name}`, critical('FENCE_LIED', text, remedies));
+    standing.set(`lied/${name}`, {...critical('FENCE_LIED', text, remedies), node: name});
   } else if (fence.state === 'failed') {
     const text = `${name} could not be fenced: ${fence.detail}`;
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`fence/${name}`, critical('FENCE_FAILED', text, remedies));
+    standing.set(`fence/${name}`, {...critical('FENCE_FAILED', text, remedies), node: name});
   }
 }
 
 /** A device that fails its test raises the alarm even if another proof replaces it. */
-function addOfTests(standing: Map<string, Alarm>, {fence}: PeerRuntime): void {
+function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   for (const {last} of fence.look.tests) {
     if (last === null || last.check.word === 'ready') continue;
     const {about, detail} = last.check;
     const remedies = ['ha check', 'ha daemon reload'];
-    standing.set(about, warning('FENCE_UNSURE', `[${about}]: ${detail}`, remedies));
+    const alarm = warning('FENCE_UNSURE', `[${about}]: ${detail}`, remedies);
+    standing.set(about, {...alarm, node: name, part: about});
   }
 }
 

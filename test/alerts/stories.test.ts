@@ -1,0 +1,239 @@
+/** What a receiver gets from the alert processes of a simulated pair, with their real files. */
+
+import {mkdirSync, mkdtempSync, rmSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {expect, onTestFinished, test} from 'vitest';
+import type {Answer} from '../../src/alerts/answer.ts';
+import {bookPath, readBook, writeBook} from '../../src/alerts/io/book-file.ts';
+import {Watch} from '../../src/alerts/io/watch.ts';
+import {textOf, titleOf, type Message} from '../../src/alerts/message.ts';
+import {untold} from '../../src/alerts/book.ts';
+import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {AlarmView} from '../../src/engine/state/view.ts';
+import {incidentsOf} from '../../src/status/history/incidents.ts';
+import {Stage} from '../sim/stage.ts';
+import {alertOf, causeOf} from './support.ts';
+
+const nodes = ['node1', 'node2'];
+const lookMs = 5_000;
+const alert = alertOf({timeoutMs: 2_000, remindMs: 600_000});
+const fine: Answer = {ok: true, text: 'fine'};
+
+class Story {
+  readonly folder = mkdtempSync(`${tmpdir()}/ha-story-`);
+  readonly stage: Stage;
+  readonly messages: Message[] = [];
+  readonly #watches = new Map<string, Watch>();
+  readonly #notes = new Map<string, readonly string[]>();
+  /** Alarms that only the daemon of node1 has. */
+  alarms: readonly AlarmView[] = [];
+  /** Time that has passed only for the alerts. */
+  aheadMs = 0;
+  answer = (_: Message): Answer => fine;
+
+  constructor(...more: readonly string[]) {
+    onTestFinished(() => rmSync(this.folder, {recursive: true}));
+    for (const node of nodes) mkdirSync(`${this.folder}/${node}`);
+    const services = ['web', ...more].map(
+      (name) => `service ${name} restarts=0 start=8s memory=1h`,
+    );
+    const lines = ['cluster links=2 disks=1', ...services, 'boot node1', 'boot node2', 'run 90s'];
+    this.stage = new Stage(lines.join('\n'));
+  }
+
+  /** Does the actions, lets time pass, and returns what was sent meanwhile. */
+  async play(minutes: number, ...actions: readonly string[]): Promise<readonly string[]> {
+    const before = this.messages.length;
+    for (const action of actions) {
+      this.stage.do(action);
+      for (const node of nodes.filter((one) => this.stage.view(one) === null)) {
+        this.#watches.delete(node);
+        this.#notes.delete(node);
+      }
+    }
+    for (let ms = 0; ms < minutes * 60_000; ms += lookMs) {
+      this.stage.run(lookMs);
+      for (const node of nodes.filter((one) => this.stage.view(one) !== null)) {
+        await this.watch(node).look();
+        await this.watch(node).settled();
+      }
+    }
+    const sent = this.messages.slice(before);
+    return sent.map(({what, cause}) => `${what} ${cause.key.replace(/ \d+$/, '')}`).sort();
+  }
+
+  watch(node: string): Watch {
+    const known = this.#watches.get(node);
+    if (known !== undefined) return known;
+    const {stage} = this;
+    const watch = new Watch({
+      node,
+      state: `${this.folder}/${node}`,
+      daemon: {
+        view: async () => {
+          const view = stage.view(node) as DaemonView;
+          return {...view, alarms: [...view.alarms, ...(node === 'node1' ? this.alarms : [])]};
+        },
+        journal: async (peer) => stage.events.filter((one) => one.node === (peer ?? node)),
+        eventsSince: async () => [],
+        leave: async (lines) => void this.#notes.set(node, lines),
+        notesOf: async (peer) => this.#notes.get(peer) ?? null,
+      },
+      say: () => undefined,
+      nowMs: () => stage.wallMs + this.aheadMs,
+      deliver: async (_, message) => {
+        this.messages.push(message);
+        return this.answer(message);
+      },
+    });
+    watch.apply([alert]);
+    this.#watches.set(node, watch);
+    return watch;
+  }
+
+  idsOf(kind: string): readonly string[] {
+    return [...new Set(this.messages.filter(({cause}) => cause.kind === kind).map(({id}) => id))];
+  }
+}
+
+const restart = (node: string) => [`kill-daemon ${node}`, `start-daemon ${node}`];
+const noWatchdog: AlarmView = {
+  code: 'WATCHDOG_FAILED',
+  severity: 'warning',
+  text: 'no\ndevice',
+  remedies: [],
+  ageMs: 0,
+};
+
+test('a takeover is told once, in the sentence of the history', async () => {
+  const story = new Story('db');
+  expect(await story.play(2, 'crash node1')).toEqual([
+    'event MOVED web',
+    'problem NODE_LOST node1',
+  ]);
+  const move = story.messages.find(({what}) => what === 'event')!;
+  const [incident] = incidentsOf(story.stage.events.filter(({node}) => node === 'node2'));
+  expect(`${move.cause.sentence}.`).toBe(incident!.sentence);
+  expect(move).toMatchObject({others: ['db'], nodeId: 2});
+  expect(
+    `${titleOf(move)}\n${textOf(move)}`.replaceAll(move.cause.sentence, 'IT'),
+  ).toMatchSnapshot();
+  expect(await story.play(2, 'boot node1')).toEqual(['clear NODE_LOST node1']);
+  expect(await story.play(2, ...restart('node2'))).toEqual([]);
+});
+
+test('a switch is not told, but the move after a failed resource is', async () => {
+  const story = new Story();
+  expect(await story.play(1, 'ha node1 switch web --to node2')).toEqual([]);
+  const told = await story.play(2, 'script node2 web start fail', 'die node2 web');
+  expect(told.filter((line) => line.includes('MOVED'))).toEqual(['event MOVED web']);
+});
+
+test('an outage is one alert through all its reasons, tries and restarts', async () => {
+  const story = new Story();
+  await story.play(1, 'ha node2 drain', 'script node2 web start fail');
+  expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
+  expect(await story.play(3, 'ha node2 undrain')).toEqual([
+    'clear NODE_DRAINED node2',
+    'problem START_FAILED web',
+  ]);
+  expect(await story.play(2, ...restart('node2'))).toEqual([]);
+  const told = await story.play(2, 'script node2 web start ok', 'ha node2 clear web');
+  expect(told).toContain('clear DOWN web');
+  expect(story.idsOf('DOWN')).toHaveLength(1);
+});
+
+test.each([
+  ['START_FAILED', ['script node2 web start fail', 'ha node1 switch web --to node2']],
+  ['FROZEN', ['ha node2 freeze-stop web']],
+])('an outage is told although %s is open for the service', async (kind, actions) => {
+  const story = new Story();
+  expect(await story.play(1, ...actions)).toContain(`problem ${kind} web`);
+  expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
+});
+
+test('the survivor ends the alert of a dead node, which does not repeat that hours later', async () => {
+  const story = new Story();
+  const told = await story.play(2, 'probe-answers node1 web unknown');
+  expect(told).toEqual(['problem RESOURCE_UNKNOWN web']);
+  expect(await story.play(2, 'crash node1')).toContain('clear RESOURCE_UNKNOWN web');
+  expect(story.idsOf('RESOURCE_UNKNOWN')).toHaveLength(1);
+  story.aheadMs = 7_200_000;
+  await story.play(0.2);
+  expect(await story.play(3, 'repair-all')).toEqual(['clear NODE_LOST node1']);
+});
+
+test('a fault that a new daemon finds late is neither ended nor repeated', async () => {
+  const story = new Story();
+  story.alarms = [noWatchdog];
+  expect(await story.play(2)).toEqual(['problem WATCHDOG_FAILED node1']);
+  story.alarms = [];
+  expect(await story.play(0.9, ...restart('node1'))).toEqual([]);
+  story.alarms = [noWatchdog];
+  expect(await story.play(2)).toEqual([]);
+});
+
+test('the faults of a node that is off stay open, and end even if it has lost its list', async () => {
+  const story = new Story();
+  story.alarms = [noWatchdog];
+  await story.play(1, 'cut hb#1 *>*');
+  expect(await story.play(3, 'crash node1')).toEqual([
+    'event MOVED web',
+    'problem NODE_LOST node1',
+  ]);
+  rmSync(bookPath(`${story.folder}/node1`));
+  story.alarms = [];
+  expect(await story.play(3, 'repair-all')).toEqual([
+    'clear LINK hb#1',
+    'clear NODE_LOST node1',
+    'clear WATCHDOG_FAILED node1',
+  ]);
+});
+
+test('notes that are some seconds old do not put the reminder off', async () => {
+  expect(await new Story().play(12, 'ha node2 drain')).toEqual([
+    'problem NODE_DRAINED node2',
+    'reminder NODE_DRAINED node2',
+  ]);
+});
+
+test('after Retry-After no node sends anything, not even after a restart', async () => {
+  const story = new Story();
+  story.answer = () => ({ok: false, text: '429', retryAfterMs: 1_000_000});
+  expect(await story.play(1, 'ha node2 drain')).toHaveLength(1);
+  story.answer = () => fine;
+  expect(await story.play(15, ...restart('node1'), 'cut hb#1 *>*')).toEqual([]);
+  expect(await story.play(3)).toEqual(['problem LINK hb#1', 'problem NODE_DRAINED node2']);
+});
+
+test('each node offers a refused alert once, and again when the section has changed', async () => {
+  const story = new Story();
+  story.answer = () => ({ok: false, text: '400', isPermanent: true});
+  await story.play(5, 'ha node2 drain');
+  expect(story.messages.map(({teller}) => teller)).toEqual(nodes);
+  story.answer = () => ({ok: true, text: '550', refused: ['gone@example.com']});
+  story.watch('node1').apply([alert]);
+  expect(await story.play(2)).toEqual(['problem NODE_DRAINED node2']);
+  const tellings = {'alert#1': expect.objectContaining({said: 'problem', tries: 0, fault: '550'})};
+  expect(await readBook(`${story.folder}/node1`)).toMatchObject({value: [{tellings}]});
+});
+
+test('alerts that release 0.2 has opened under other keys go on, and end with their ids', async () => {
+  const story = new Story();
+  const {wallMs: atMs} = story.stage;
+  const tellings = {'alert#1': {...untold, said: 'problem' as const, by: 'node1', atMs}};
+  const rest = {sinceMs: atMs, goneMs: null, overMs: null, returns: 0, tellings};
+  const own = {key: 'WATCHDOG_FAILED', kind: 'WATCHDOG_FAILED', service: null};
+  await writeBook(`${story.folder}/node1`, [
+    {...rest, id: 'a', cause: causeOf({key: 'FROZEN node2 web', kind: 'FROZEN node2'})},
+    {...rest, id: 'b', cause: causeOf(own)},
+  ]);
+  story.alarms = [noWatchdog];
+  expect(await story.play(2, 'ha node2 freeze-stop web')).toEqual([]);
+  story.alarms = [];
+  await story.play(2, 'ha node2 unfreeze web');
+  expect(story.messages.map(({what, id}) => `${what} ${id}`).sort()).toEqual([
+    'clear a',
+    'clear b',
+  ]);
+});

@@ -1,0 +1,24 @@
+import {expect, test} from 'vitest';
+import {daemonView} from '../../../src/daemon/requests/daemon-view.ts';
+import {configOf, defaultShape} from '../../../src/sim/shape.ts';
+import {healthy, takeoverWaiting} from '../../status/views.ts';
+
+test('the alarms of another node are shown only while it is heard', () => {
+  const alarm = {code: 'IMPAIRED', severity: 'warning', text: '', remedies: [], ageMs: 0} as const;
+  const shell = {
+    life: {version: '0.3.0', pid: 1, startedAt: '', configDirectory: '/etc/ha'},
+    config: configOf(defaultShape),
+    wallMs: 0,
+    loopLag: {p99Ms: 1, maxMs: 2},
+    drops: {},
+    mediaPids: {},
+    resources: {},
+    tasks: [],
+    copies: [],
+    faultCount: 0,
+    differences: {},
+    alarmsOfOthers: [{...alarm, node: 'node2'}],
+  };
+  expect(daemonView(healthy(), shell).alarms).toEqual(shell.alarmsOfOthers);
+  expect(daemonView(takeoverWaiting(), shell).alarms).toEqual([]);
+});

@@ -1,0 +1,52 @@
+import {expect, test} from 'vitest';
+import type {DaemonView} from '../../src/control/daemon-view.ts';
+import {headline} from '../../src/status/headline.ts';
+import {isHidden} from '../../src/status/hidden.ts';
+import {statusJson} from '../../src/status/json.ts';
+import {metricsText} from '../../src/status/metrics.ts';
+import {problemsOf} from '../../src/status/problems.ts';
+import {checked, missing, passed} from './ready-views.ts';
+import {healthy, node, other, own, peerNode, service, starting, takeoverWaiting} from './views.ts';
+
+const idsOf = (view: DaemonView): readonly string[] => problemsOf(view).map(({id}) => id);
+
+test('the first line, the JSON and the metrics have the same problems', () => {
+  const instances = [own('START_FAILED'), other('START_FAILED')];
+  const view = healthy({services: ['a', 'b', 'c', 'd'].map((name) => service(name, {instances}))});
+  const ids = idsOf(view);
+  expect(ids.slice(0, 2)).toEqual(['START_FAILED a', 'DOWN a']);
+  expect(headline(view, null).level).toBe('DOWN');
+  expect(statusJson(view, null)['problems']).toMatchObject([{kind: 'START_FAILED', ids}]);
+  expect(metricsText(view).match(/(?<=^ha_problem\{id=")[^"]+/gm)).toEqual(ids);
+});
+
+test('an id has neither the reason nor the nodes that a text names', () => {
+  expect(idsOf(takeoverWaiting())).toEqual(['DOWN web', 'NODE_LOST node2']);
+  const alarms = [
+    {code: 'GUARD_FAILED'},
+    {code: 'FILES_DIFFER'},
+    {code: 'COPY_LATE', node: 'node2', part: 'db sync#1'},
+  ].map((one) => ({...one, severity: 'warning' as const, text: 'node2', remedies: [], ageMs: 0}));
+  expect(idsOf(healthy({alarms}))).toEqual([
+    'GUARD_FAILED node1',
+    'FILES_DIFFER',
+    'COPY_LATE node2 db sync#1',
+  ]);
+});
+
+test('an outage is not over while the service only starts', () => {
+  const down = {code: 'DOWN', service: 'web', node: null};
+  const views = [starting(), healthy(), healthy({services: []})];
+  expect(views.map((view) => isHidden(view, down, []))).toEqual([true, false, false]);
+});
+
+test.each([
+  ['vanishes', peerNode({state: 'dead'}), other('UNKNOWN'), true],
+  ['is drained', peerNode({drained: true}), checked([missing]), true],
+  ['passes its checks', peerNode(), checked([passed]), false],
+])('an unready node that %s', (_title, peer, there, mayLast) => {
+  const services = [service('db', {instances: [own('STARTED'), there]})];
+  const view = healthy({nodes: [node(), peer], services});
+  expect(problemsOf(view).filter((one) => one.service === 'db')).toEqual([]);
+  expect(isHidden(view, {code: 'NOT_READY', service: 'db', node: 'node2'}, [])).toBe(mayLast);
+});
