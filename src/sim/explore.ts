@@ -12,7 +12,12 @@ export interface RunOptions {
   /** Replaces the engine's function `step`, so that tests can add a defect. */
   readonly step?: StepFunction;
   readonly limits?: PaceLimits;
+  /** True to let the nodes send alerts, and to check them. */
+  readonly hasAlerts?: boolean;
 }
+
+/** Alerts make a run slower by a seventh, so only every tenth seed has them. */
+export const optionsOf = ({seed}: Schedule): RunOptions => ({hasAlerts: seed % 10 === 0});
 
 /** Runs a simulation until a rule is violated. Returns the violation, or null if there was none. */
 export function runSchedule(schedule: Schedule, options: RunOptions = {}): Violation | null {
@@ -22,7 +27,7 @@ export function runSchedule(schedule: Schedule, options: RunOptions = {}): Viola
     seed: schedule.seed,
     noise: true,
     observers: (self) => {
-      checks = createChecks(self);
+      checks = createChecks(self, options);
       return checks.observers;
     },
     ...options,

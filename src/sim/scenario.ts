@@ -84,7 +84,7 @@ export function playScenario(scenario: Scenario, wording?: Wording): string {
     seed: scenario.noise ?? 0,
     noise: scenario.noise !== null,
     observers: (self) => {
-      checks = createChecks(self);
+      checks = createChecks(self, {hasAlerts: true});
       return [...checks.observers, transcript];
     },
   });

@@ -8,7 +8,7 @@
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../kernel/exit-codes.ts';
-import {runSchedule, shrink} from '../../sim/explore.ts';
+import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
 import {formatSchedule} from '../../sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../sim/swarm.ts';
@@ -59,10 +59,10 @@ export async function simulate(invocation: Invocation): Promise<number> {
   let virtualMs = 0;
   for (; seed < plan.from + plan.count && failure === null; seed += 1) {
     for (const schedule of [drawSchedule(seed, plan), drawWorkday(seed, plan)]) {
-      const violation = runSchedule(schedule);
+      const violation = runSchedule(schedule, optionsOf(schedule));
       virtualMs += schedule.endMs;
       if (violation === null) continue;
-      const shortest = shrink(schedule, violation);
+      const shortest = shrink(schedule, violation, optionsOf(schedule));
       const {rule, atMs, text} = violation;
       failure = {seed, rule, atMs, text, schedule: formatSchedule(shortest)};
       break;

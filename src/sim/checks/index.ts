@@ -2,6 +2,7 @@
 
 import type {Observer} from '../observer.ts';
 import type {World} from '../world.ts';
+import {Alerts} from './alerts.ts';
 import {Authenticity} from './authentic.ts';
 import {StallBarrier} from './barrier.ts';
 import {Bounds} from './bounds.ts';
@@ -42,7 +43,7 @@ export interface Checks {
   checkEnd(quietMs: number): void;
 }
 
-export function createChecks(world: World): Checks {
+export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const violations: Violation[] = [];
   const report = (violation: Omit<Violation, 'atMs'>): void => {
     violations.push({...violation, atMs: world.clock.nowMs()});
@@ -53,6 +54,7 @@ export function createChecks(world: World): Checks {
   const circumstances = new Circumstances(ledger);
   const orders = new Orders(ledger, report);
   const failbacks = new Failbacks(report);
+  const alerts = hasAlerts ? new Alerts(world, report) : null;
   return {
     observers: [
       ledger,
@@ -79,6 +81,7 @@ export function createChecks(world: World): Checks {
       new Restless(world, report),
       new Retries(world, report),
       orders,
+      ...(alerts === null ? [] : [alerts]),
     ],
     violations,
     checkEnd: (quietMs) => {
@@ -87,6 +90,7 @@ export function createChecks(world: World): Checks {
       checkLiveness(world, (found) => {
         if (!failbacks.isMoving(found.service, world.clock.nowMs())) report(found);
       });
+      if (violations.length === 0) alerts?.checkEnd();
     },
   };
 }

@@ -35,6 +35,7 @@ export type RuleId =
   | 'L13'
   | 'L14'
   | 'L15'
+  | 'L16'
   | 'X1'
   | 'X2';
 

@@ -1,0 +1,39 @@
+/** Rule L16 finds an alert process that keeps something to itself. */
+
+import {expect, onTestFinished, test, vi} from 'vitest';
+import * as hidden from '../../src/status/hidden.ts';
+import {Teller} from '../../src/alerts/teller.ts';
+import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
+
+const story = `cluster links=2 disks=1
+service web start=4s
+boot node1
+boot node2
+run 60s
+crash node1
+run 60s
+boot node1
+ha node2 drain
+run 120s
+settled 120s`;
+
+function broken(): readonly string[] {
+  onTestFinished(() => void vi.restoreAllMocks());
+  const parsed = parseScenario(story);
+  if (!parsed.ok) throw new Error(parsed.error);
+  return playScenario(parsed.value).match(/BROKEN .*/g) ?? [];
+}
+
+test('the real alerts break no rule', () => {
+  expect(broken()).toEqual([]);
+});
+
+test('a problem without an alert is found', () => {
+  vi.spyOn(Teller.prototype, 'due').mockReturnValue([]);
+  expect(broken()).toContainEqual(expect.stringMatching(/L16.*NODE_DRAINED/));
+});
+
+test('an alert that never ends is found', () => {
+  vi.spyOn(hidden, 'isHidden').mockReturnValue(true);
+  expect(broken()).toContainEqual(expect.stringMatching(/L16.*NODE_LOST/));
+});
