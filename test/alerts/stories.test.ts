@@ -152,7 +152,7 @@ test.each([
   expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
 });
 
-test('the survivor ends the alert of a dead node, which does not repeat that hours later', async () => {
+test('the survivor ends the alert of a dead node, which never repeats that', async () => {
   const story = new Story();
   const told = await story.play(2, 'probe-answers node1 web unknown');
   expect(told).toEqual(['problem RESOURCE_UNKNOWN web']);
@@ -173,7 +173,7 @@ test('a fault that a new daemon finds late is neither ended nor repeated', async
   expect(await story.play(2)).toEqual([]);
 });
 
-test('the faults of a node that is off stay open, and end even if it has lost its list', async () => {
+test('the faults of a dead node stay open, and end even if it has lost its list', async () => {
   const story = new Story();
   story.alarms = [noWatchdog];
   await story.play(1, 'cut hb#1 *>*');
@@ -218,7 +218,7 @@ test('each node offers a refused alert once, and again when the section has chan
   expect(await readBook(`${story.folder}/node1`)).toMatchObject({value: [{tellings}]});
 });
 
-test('alerts that release 0.2 has opened under other keys go on, and end with their ids', async () => {
+test('open alerts of release 0.2 go on under new keys, and end with their ids', async () => {
   const story = new Story();
   const {wallMs: atMs} = story.stage;
   const tellings = {'alert#1': {...untold, said: 'problem' as const, by: 'node1', atMs}};

@@ -22,6 +22,7 @@ const alarmCode = /'([A-Z]+(?:_[A-Z]+)*)'/g;
 const alarmFiles = [
   'src/engine/status/alarms',
   'src/daemon/sync/late-copies',
+  'src/status/headline',
   'src/status/levels',
   'src/status/abnormal-services',
 ];
