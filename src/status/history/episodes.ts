@@ -175,7 +175,8 @@ class Reader {
     episode?.records.push(record);
     // The node is still heard, so no record will say that it is back.
     const isVain = record.data['off'] === false || record.cause.reason === 'fence-lied';
-    if (isVain && episode?.records.every(({kind}) => kind !== 'peer')) this.#silences.delete(peer);
+    const isStillHeard = episode?.records.every((one) => one.kind !== 'peer') === true;
+    if (isVain && isStillHeard) this.#silences.delete(peer);
   }
 
   #ofPeer(record: EventRecord, peer: string): void {

@@ -129,8 +129,8 @@ function tellCommand(record: EventRecord): Told {
     const way = cause.reason === 'failback' ? 'back' : 'away';
     return {tone: 'plain', title: `${node} moves ${service ?? ''} ${way}`};
   }
-  const what =
-    `${typeof verb === 'string' ? verb.replace(/^freeze-/, '') : 'change'} ${service ?? ''}`.trimEnd();
+  const typed = typeof verb === 'string' ? verb.replace(/^freeze-/, '') : 'change';
+  const what = service === null ? typed : `${typed} ${service}`;
   return {tone: 'plain', title: `${actorOf(record)} orders: ${what}`};
 }
 

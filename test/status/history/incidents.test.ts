@@ -104,7 +104,8 @@ describe('no outage is made of', () => {
 
   test('a start by hand while the standby is off', () => {
     const played = story(
-      'ha node2 freeze-stop web;ha node1 freeze-stop web;run 5s;crash node2;run 60s;ha node1 unfreeze web;run 5s',
+      'ha node2 freeze-stop web;ha node1 freeze-stop web;run 5s;' +
+        'crash node2;run 60s;ha node1 unfreeze web;run 5s',
     );
     expect(seconds(only(played, 'node1'), 'node1')).toMatchObject({planned: 66, unplanned: 0});
   });
