@@ -29,7 +29,7 @@ class Story {
   alarms: readonly AlarmView[] = [];
   /** Time that has passed only for the alerts. */
   aheadMs = 0;
-  answer = (_: Message): Answer => fine;
+  answer = (): Answer => fine;
 
   constructor(...more: readonly string[]) {
     onTestFinished(() => rmSync(this.folder, {recursive: true}));
@@ -83,7 +83,7 @@ class Story {
       nowMs: () => stage.wallMs + this.aheadMs,
       deliver: async (_, message) => {
         this.messages.push(message);
-        return this.answer(message);
+        return this.answer();
       },
     });
     watch.apply([alert]);
