@@ -18,7 +18,7 @@ const beyondMs = 10_000;
 const connectionsMax = 64;
 
 /** The process only compares this. It sends to no receiver that the daemon has not given to it. */
-const settingsOf = ({place: _, ...settings}: AlertConfig): string => JSON.stringify(settings);
+const settingsOf = (alert: AlertConfig): string => JSON.stringify({...alert, place: null});
 
 export function serveTests(
   run: string,
