@@ -81,9 +81,9 @@ describe.skipIf(!hasNspawn)('the guard of the shipped unit', {timeout: 2 * deadl
   });
 
   test('leaves the HTTP port open after --keep, and the next start replaces it', async () => {
-    const ask = "curl --noproxy '*' -s -m 9 -w '%{http_code}' 127.0.0.1:7780/service/web || true";
+    const ask = 'curl --noproxy "*" -s -m 9 -w "%{http_code}" 127.0.0.1:7780/service/web || true';
     const healthy = async (): Promise<void> => expect(await inside(ask)).toBe('STARTED\n200');
-    const gates = "pgrep -f '[w]eb-main.*/run/ha\"'";
+    const gates = 'pgrep -f "[w]eb-main.*/run/ha"';
     const replaced = async (): Promise<void> =>
       expect(await inside(gates)).toBe(await inside(`${gates} -P ${await mainPid()}`));
     await eventually(replaced, deadlineMs);
