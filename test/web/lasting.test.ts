@@ -19,7 +19,7 @@ let node1: TestDaemon;
 let port: number;
 const stranger = createServer((socket) => socket.destroy());
 const service = serviceName('web');
-const until = (check: () => unknown): Promise<unknown> => eventually(check, 150_000);
+const until = (holds: () => unknown): Promise<unknown> => eventually(holds, 150_000);
 const section = (): string => `[web]\nlisten@node1 = ${port}\nlisten@node2 = 0\n`;
 
 beforeAll(async () => {
