@@ -290,7 +290,7 @@ describe('a switch', () => {
 
 describe('a node where the start has failed', () => {
   /** node2 has failed, web is back on node1, and node2's pause is over. */
-  function failed(): readonly [Desk, Desk] {
+  function failed(back: 'done' | 'failed' = 'done'): readonly [Desk, Desk] {
     const retry = {startRetries: 0, retryDelayMs: 10_000, retryDelayMaxMs: 60_000};
     const desks = pair({readyMs: 1_000, retry});
     const [one, two] = desks;
@@ -307,11 +307,18 @@ describe('a node where the start has failed', () => {
     step(() => one.command(move));
     step(() => one.finish('done'));
     step(() => two.finish('failed'));
-    step(() => one.finish('done'));
+    step(() => one.finish(back));
+    if (back === 'failed') return desks;
     step(() => run(desks, 11_000));
     expect(desks.map((desk) => desk.state())).toEqual(['STARTED', 'STOPPED']);
     return desks;
   }
+
+  it('ends the switch if the way back fails too', () => {
+    const [one] = failed('failed');
+    expect(one.state()).toBe('START_FAILED');
+    expect(replies(one)).toMatchObject([{exit: exitCodes.failed, text: naming('node2')}]);
+  });
 
   it('stays marked although its checks pass, until an operator clears it', () => {
     const desks = failed();

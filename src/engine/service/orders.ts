@@ -232,6 +232,10 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
     const text = `${name} did not move to ${target}, and is running on ${older} again`;
     return answer(exitCodes.failed, text);
   }
+  if (service.state === 'START_FAILED') {
+    const text = `${name} did not start on ${order.target ?? 'another node'}, and not here again`;
+    return answer(exitCodes.failed, `${text}: ${service.cause.detail}`);
+  }
   if (service.state === 'STOPPED') return comeBack(engine, service, order);
   if (service.state !== 'FROZEN_STOP') return null;
   const why = `${name} was stopped or frozen during the switch, and is now FROZEN_STOP`;
