@@ -146,3 +146,14 @@ it('announces the addresses as often as keepalived did', async () => {
   const {texts} = await read(`global_defs { vrrp_garp_master_refresh 5 }\n${instance(address)}`);
   expect(texts['cluster.conf']).toContain('announce_interval = 5s\n');
 });
+
+it('names a failover that becomes slower, and an address that is no longer preferred', async () => {
+  const six = 'virtual_ipaddress {\n2001:db8::1/64 preferred_lft forever\n}';
+  const text = instance(`advert_int 0.5\n${address}`) + instance(`advert_int 10\n${six}`, 'slow');
+  const result = await imported(
+    readKeepalived,
+    {'keepalived.conf': text},
+    {nodes: ['node1', 'node2']},
+  );
+  expect(notesOf(result, 'changed')).toEqual(naming('40s', '2s', '2001:db8::1'));
+});

@@ -93,7 +93,7 @@ export function planOf(source: KeepalivedSource, path: string): Plan {
   const units = unitsOf(source, instances);
   const services = units.map((unit) => serviceOf(source, unit));
   const groups = named(statements, 'vrrp_sync_group');
-  const times = timesOf(ownView(source), instances);
+  const times = timesOf(source, instances);
   const nodes = views.map(({node}) => node).join(' ');
   if (instances.length === 0)
     notes.changed(`${path} has no vrrp_instance: no service was imported`);

@@ -99,16 +99,25 @@ const trackRemark =
  * which VRRP counts a node as down.
  */
 export function timesOf(
-  view: NodeView,
+  source: KeepalivedSource,
   instances: readonly Statement[],
 ): {readonly keys: readonly Key[]; readonly remarks: readonly string[]} {
   if (instances.length === 0) return {keys: [], remarks: []};
+  const view = ownView(source);
   const valuesOf = (word: string): readonly (number | null)[] =>
     instances.map(({body}) => numberOf(body, word) ?? numberOf(globalsOf(view), `vrrp_${word}`));
   const silences = valuesOf('down_timer_adverts').map(
     (count, at) => ((count ?? 3) + 1) * (numberOf(instances[at]!.body, 'advert_int') ?? 1),
   );
-  const dead = formatDuration(within(Math.max(...silences) * secondMs, secondMs, hourMs));
+  const deadMs = within(Math.max(...silences) * secondMs, secondMs, hourMs);
+  const dead = formatDuration(deadMs);
+  const fastestMs = Math.round(Math.min(...silences) * secondMs);
+  if (fastestMs > 0 && fastestMs < Math.round(deadMs)) {
+    source.notes.changed(
+      `all services fail over after ${dead}, although advert_int gave one of them ` +
+        `${formatDuration(fastestMs)}. The cluster has one time for this: "dead" in [cluster]`,
+    );
+  }
   const refreshes = valuesOf('garp_master_refresh').flatMap((one) => (one ? [one] : []));
   const refreshMs = within(Math.min(...refreshes) * secondMs, secondMs, dayMs);
   const keys: readonly Key[] = [

@@ -96,6 +96,9 @@ function addressesOf(source: KeepalivedSource, instance: Statement): readonly Pl
             'with an [app#N] script',
         );
       }
+      if (address.includes(':') && after('preferred_lft') === 'forever') {
+        notes.changed(`${address} gets preferred_lft 0: the host's own connections do not use it`);
+      }
       const keys: readonly Key[] = [
         ['ipname', address],
         ...keysFor('ipdev', views, deviceOn),
