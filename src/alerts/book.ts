@@ -76,6 +76,8 @@ export const untold: Telling = {
  * fault does not cause a flood of alerts.
  */
 const awayMs = [15_000, 900_000] as const;
+/** So many outages in a row end without that delay, so that the next one gets its own alert. */
+const promptOutages = 4;
 /**
  * How long an entry is kept after its fault is over, ms. During this time `ha alert list` shows it,
  * and the other nodes can read which alerts were sent.
@@ -195,7 +197,9 @@ function updated(entry: Entry, cause: Cause | undefined, {nowMs, mayLast}: Sight
 
 function absent(entry: Entry, nowMs: number): Entry {
   const goneMs = Math.min(entry.goneMs ?? nowMs, nowMs);
-  const enough = Math.min(awayMs[0] * 2 ** entry.returns, awayMs[1]);
+  const isNews = entry.cause.kind === 'DOWN' && entry.returns < promptOutages;
+  const returns = isNews ? 0 : entry.returns;
+  const enough = Math.min(awayMs[0] * 2 ** returns, awayMs[1]);
   const isOver = nowMs - goneMs >= enough;
   return {...entry, goneMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
 }

@@ -2,8 +2,9 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {NodeView} from '../engine/state/view.ts';
+import {settleMs} from '../status/hidden.ts';
 import {bySeverity, type Item} from '../status/item.ts';
-import {isFailed, isFrozenInstance} from '../status/model.ts';
+import {isFailed, isFrozenInstance, isPresent} from '../status/model.ts';
 import {problemsOf, type Problem} from '../status/problems.ts';
 import {ableNodes} from '../status/readiness.ts';
 
@@ -48,9 +49,11 @@ export function causesOf(view: DaemonView): readonly Cause[] | null {
   const undampedMs = (worstMs ?? takeoverMsDefault) - (damping?.leftMs ?? 0);
   const takeover = view.nodes.some(isLost) ? undampedMs : 0;
   const takeable = takeableServices(view);
+  const unprobed = unprobedServices(view);
   const causes = new Map<string, Cause>();
   for (const problem of problemsOf(view)) {
-    const cause = causeOf(problem, takeable.has(problem.service) ? takeover : 0);
+    const waitMs = takeable.has(problem.service) ? takeover : 0;
+    const cause = causeOf(problem, Math.max(waitMs, unprobed.has(problem.service) ? settleMs : 0));
     const known = causes.get(cause.key);
     causes.set(cause.key, known === undefined ? cause : joined(known, cause));
   }
@@ -83,6 +86,15 @@ function takeableServices(view: DaemonView): ReadonlySet<string | null> {
     instances.some((one) => able.has(one.node) && !isFrozenInstance(one) && !isFailed(one)),
   );
   return new Set(takeable.map(({name}) => name));
+}
+
+/** These may well run: the new daemon of their last node has not probed them yet. */
+function unprobedServices({nodes, services}: DaemonView): ReadonlySet<string | null> {
+  const living = new Set(nodes.filter(isPresent).map(({name}) => name));
+  const unprobed = services.filter(({instances}) =>
+    instances.some(({node, state, owner}) => owner && state === 'UNKNOWN' && living.has(node)),
+  );
+  return new Set(unprobed.map(({name}) => name));
 }
 
 const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';

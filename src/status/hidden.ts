@@ -21,7 +21,8 @@ export interface Former {
 export const settleMs = 60_000;
 
 /** Every node can tell at any time whether these exist. */
-const evident = /^(?:NODE_\w+|CLUSTER_FROZEN|JOINING|MOVING|PATCH_STOPPED|FENCE_FAILED)$/;
+const evident =
+  /^(?:NODE_\w+|CLUSTER_FROZEN|JOINING|MOVING|RESTARTING|PATCH_STOPPED|FENCE_FAILED)$/;
 /** These end with the run of the service on their node. */
 const ofRun = new Set([
   'CLIENTS_CUT_OFF',
@@ -33,7 +34,6 @@ const ofRun = new Set([
   'PART_STOPPED',
   'RESOURCE_BROKEN',
   'RESOURCE_UNKNOWN',
-  'RESTARTING',
   'STOP_FAILED',
   'UNGUARDED',
 ]);

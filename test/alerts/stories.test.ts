@@ -152,6 +152,35 @@ test.each([
   expect(await story.play(2, 'crash node1')).toContain('problem DOWN web');
 });
 
+test('outages that follow each other closely are each told', async () => {
+  const story = new Story();
+  await story.play(0.5, 'ha node2 drain');
+  for (let outage = 0; outage < 4; outage += 1) {
+    const told = await story.play(1, 'script node1 web start fail', 'die node1 web');
+    expect(told).toContain('problem DOWN web');
+    await story.play(0.75, 'script node1 web start ok', 'ha node1 clear web');
+  }
+});
+
+test('a service that a new daemon has not probed yet is not told as down', async () => {
+  const story = new Story();
+  const told = await story.play(0.75, 'probe-answers node1 web unknown', ...restart('node1'));
+  expect(told).not.toContain('problem DOWN web');
+  expect(await story.play(1)).toContain('problem DOWN web');
+});
+
+test('an alert that comes late says that its fault is gone', async () => {
+  const story = new Story();
+  story.answer = () => ({ok: false, text: '503'});
+  await story.play(0.5, 'ha node2 drain');
+  await story.play(0.1, 'ha node2 undrain');
+  story.answer = () => fine;
+  await story.play(2);
+  const texts = story.messages.filter(({what}) => what === 'problem').map(textOf);
+  expect(texts[0]).toContain('so far');
+  expect(texts.at(-1)).not.toContain('so far');
+});
+
 test('the survivor ends the alert of a dead node, which never repeats that', async () => {
   const story = new Story();
   const told = await story.play(2, 'probe-answers node1 web unknown');

@@ -31,6 +31,7 @@ export const slow: readonly string[] = [
   'demo/*',
   'web/{page/*,tls,lasting}',
   'witness/port',
+  'alerts/stories',
 
   'sim/{etcd,fence,quorum,swarm,power-cut}',
   'forecast/simulated',

@@ -152,6 +152,7 @@ export class Watch {
       others: others.map((other) => other.cause.service ?? other.cause.node ?? other.cause.kind),
       sinceMs,
       nowMs: what === 'clear' ? (goneMs ?? nowMs()) : nowMs(),
+      ...(what === 'problem' && entries.every((one) => one.goneMs !== null) && {goneMs: goneMs!}),
       events: what === 'reminder' ? [] : await daemon.eventsSince(fromMs - beforeMs),
     };
   }
