@@ -46,6 +46,8 @@ interface Track {
   epoch: number | null;
   /** Since it last ran. There are two if a planned stop was followed by a failure. */
   absences: Absence[];
+  /** The restart of a resource that has just failed. The stop that follows continues it. */
+  failedRestart?: Absence | undefined;
   /** When it last started or stopped. */
   changedMs: number;
   /** Nodes that it was taken from, and that have not recorded their own stop yet. */
@@ -236,6 +238,7 @@ class Reader {
       if (before === undefined) this.#away(record, track);
     } else if (kind === 'plan-end' && before?.episode.why === 'restarting-resource') {
       end(track, timeOf(record), data['kind'] === 'done' ? node : null);
+      track.failedRestart = before.to === null ? before : undefined;
     } else if (data['code'] === 'CLIENTS_CUT_OFF') this.#ofClients(record, track);
     else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
       this.#fail(record, track);
@@ -323,11 +326,21 @@ class Reader {
     }
     forget(track);
     const absence = this.#away(record, track);
-    if (successor === null) return;
+    if (successor === null) return this.#joinRestart(absence, track);
     // The start came before the stop, so the clocks of the two nodes differ.
     absence.to = successor;
     absence.episode.records.push(record);
     forget(track);
+  }
+
+  #joinRestart(absence: Absence, track: Track): void {
+    const restart = track.failedRestart;
+    track.failedRestart = undefined;
+    if (restart?.from !== absence.from || healthyStops.has(absence.episode.why)) return;
+    if (absence.fromMs - restart.toMs! > togetherMs) return;
+    this.#episodes.splice(this.#episodes.lastIndexOf(restart.episode), 1);
+    absence.fromMs = restart.fromMs;
+    absence.episode.records.unshift(...restart.episode.records);
   }
 
   /** From a failure on, a planned absence is no longer planned. */

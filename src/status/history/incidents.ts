@@ -1,4 +1,4 @@
-/** The incidents in the journals of a cluster. The page, `ha history` and the alerts tell them. */
+/** The incidents in the journals of a cluster. The page, the history and the alerts tell them. */
 
 import type {EventRecord} from '../events.ts';
 import {episodesOf, plannedReasons, type Absence, type Episode} from './episodes.ts';

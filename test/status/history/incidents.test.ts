@@ -63,6 +63,15 @@ test.each(
   expect(told.join('\n')).toMatchSnapshot();
 });
 
+test('a failed restart and the move after it are one incident', () => {
+  const played = story('script node1 web start fail;die node1 web;run 90s', '', 'restarts=1');
+  const restart = played.records.find(
+    ({kind, cause}) => kind === 'plan' && cause.reason === 'restarting-resource',
+  );
+  const fromMs = Date.parse(restart!.at);
+  expect(incidentsOf(played.records)).toMatchObject([{outages: [{fromMs, to: 'node2'}]}]);
+});
+
 describe('a takeover', () => {
   test('counts from the last heartbeat, not from the end of the dead time', () => {
     const [outage] = outages(powerLoss);
