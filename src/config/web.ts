@@ -19,9 +19,6 @@ export const webKeys = {
   key: {type: 'path', fallback: '-', scoped: true},
 } as const satisfies KeyTable;
 
-/** The authority of `tls = yes`. `ha apply` and `ha join` carry all files of this folder. */
-export const authorityFile = 'secrets/web-authority.pem';
-
 export interface WebAddress {
   /** An IP address. Null for all addresses of the node. */
   readonly host: string | null;

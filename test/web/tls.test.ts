@@ -27,7 +27,7 @@ const nodes = ['node1', 'node2'];
 const folder = mkdtempSync(join(tmpdir(), 'ha-tls-'));
 afterAll(() => rmSync(folder, {recursive: true}));
 
-/** Asks OpenSSL, and NSS, the library of Firefox, whether they accept the certificate of a server. */
+/** Asks OpenSSL, and NSS, the library of Firefox, whether they accept a server. */
 function accepted(authority: Certified, {cert}: Certified): readonly boolean[] {
   const cwd = mkdtempSync(join(folder, 'trust-'));
   writeFileSync(join(cwd, 'ca.pem'), authority.cert);

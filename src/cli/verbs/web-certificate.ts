@@ -1,11 +1,11 @@
 /** `ha web certificate` prints the authority of `tls = yes`, replaces it, or adds names to it. */
 
-import {authorityFile, defaultWeb} from '../../config/web.ts';
+import {defaultWeb} from '../../config/web.ts';
 import type {Certified} from '../../drivers/host/certificates.ts';
 import {exitCodes} from '../../kernel/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {extended, newAuthority, uncovered} from '../../web/io/own-certificate.ts';
-import {readAuthority} from '../../web/io/tls-source.ts';
+import {authorityFile, readAuthority} from '../../web/io/tls-source.ts';
 import {applyChange} from '../apply/apply-change.ts';
 import {say} from '../apply/edits.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

@@ -3,7 +3,7 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {networkInterfaces} from 'node:os';
-import {authorityFile, type WebConfig} from '../../config/web.ts';
+import type {WebConfig} from '../../config/web.ts';
 import type {Certified} from '../../drivers/host/certificates.ts';
 import {apart} from '../../drivers/host/faults.ts';
 import {identityOf, type IdentityFiles} from '../../drivers/host/tls-identity.ts';
@@ -11,6 +11,9 @@ import {readKeyFile} from '../../heartbeat/io/key-file.ts';
 import {err, ok, type Result} from '../../kernel/result.ts';
 import type {TlsTexts} from '../messages.ts';
 import {derivedAuthority, ownIdentity, uncovered} from './own-certificate.ts';
+
+/** The authority of `tls = yes`. All files of this folder are carried to the other nodes. */
+export const authorityFile = 'secrets/web-authority.pem';
 
 export interface TlsPlace {
   readonly conf: string;
