@@ -77,7 +77,7 @@ export const untold: Telling = {
  */
 const awayMs = [15_000, 900_000] as const;
 /** So many outages in a row end without that delay, so that the next one gets its own alert. */
-const promptOutages = 4;
+const promptOutages = 3;
 /**
  * How long an entry is kept after its fault is over, ms. During this time `ha alert list` shows it,
  * and the other nodes can read which alerts were sent.
