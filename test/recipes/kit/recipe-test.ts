@@ -143,7 +143,7 @@ class Play {
     await active.powerOff();
     await client.served();
     const gap = client.gapSince(cutMs);
-    if (crashes > 1) await this.#printSteps(Date.now() - (performance.now() - cutMs));
+    await this.#printSteps(Date.now() - (performance.now() - cutMs));
     await active.powerOn();
     await this.#untilReady();
     return gap;
