@@ -58,7 +58,8 @@ export async function history(invocation: Invocation): Promise<number> {
   if (limit === null) return badLimit(invocation);
   const service = invocation.operands[0]! as ServiceName;
   const exit = await show(invocation, {service, limit, follow: false, wanted: isHistory});
-  if (exit === exitCodes.done && invocation.flags['json'] !== true) {
+  const {json, node} = invocation.flags;
+  if (exit === exitCodes.done && json !== true && node === undefined) {
     await tellStory(invocation, service, limit);
   }
   return exit;
