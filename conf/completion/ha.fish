@@ -466,6 +466,7 @@ complete -c ha -n '__fish_seen_subcommand_from web' -l nodename -r -d 'name of t
 complete -c ha -n '__fish_seen_subcommand_from web' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from web' -l json -d 'print JSON, for scripts'
 complete -c ha -n '__fish_seen_subcommand_from web' -l role -r -d 'the token'\''s role: look, operate or admin'
+complete -c ha -n '__fish_seen_subcommand_from web' -l yes -s y -d 'do not ask for confirmation; needed in scripts'
 complete -c ha -n '__fish_seen_subcommand_from alert' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from alert' -l state -r -d 'state directory (HA_STATE)'
 complete -c ha -n '__fish_seen_subcommand_from alert' -l run -r -d 'directory of the control socket (HA_RUN)'
