@@ -16,7 +16,9 @@ async function startWebServer(cluster: Cluster, address: string): Promise<void> 
   await startAt(site, ['sh', '-c', serve], 'up');
 }
 
+/** A client is remembered on both nodes only once the two HAProxies have found each other. */
 const otherClient = `
+until ss -N "$1" -Htn state established | grep -q ':1024\\b'; do sleep 0.1; done
 ip addr add 10.50.0.78/24 dev eth0
 curl --silent --fail --interface 10.50.0.78 http://10.50.0.100/
 `;
@@ -28,15 +30,19 @@ now=$(curl --silent --fail --max-time 2 http://10.50.0.100/)
 [ "$now" = "$(cat "$1")" ]
 `;
 let first = '';
+let namespace = '';
 
 recipeTest('haproxy', {
   service: 'balancer',
   around: async (cluster) => {
     first = join(cluster.shared, 'first-web-server');
+    namespace = cluster.network.namespaceOf('node1');
     await siteIn(cluster, '10.50.0.254');
     for (const address of ['10.50.0.21', '10.50.0.22']) await startWebServer(cluster, address);
   },
   whileAllOff: () => rmSync(first, {force: true}),
-  prepare: ['sh', '-ec', otherClient],
+  get prepare() {
+    return ['sh', '-ec', otherClient, 'sh', namespace];
+  },
   write: () => ['sh', '-ec', visit, 'sh', first],
 });
