@@ -25,6 +25,7 @@ export const namedByKeys = {
   '`[container#N]` with `type = lxc` cf': 'foreign',
   '`[alert#N]` webhook_file': 'secret',
   '`[alert#N]` password_file': 'secret',
+  '`[alert#N]` proxy_password_file': 'secret',
   '`[alert#N]` ca_file': 'secret',
   '`[alert#N]` template': 'script',
   '`[arbitrator#1]` ca_file': 'arbiter',
@@ -85,6 +86,8 @@ function webText(site: Site): string {
 const alertText = (at: (key: Key | Program) => string): string => `[alert#1]
 webhook_file = ${at('`[alert#N]` webhook_file')}
 password_file = ${at('`[alert#N]` password_file')}
+proxy = http://ha@127.0.0.1:3128
+proxy_password_file = ${at('`[alert#N]` proxy_password_file')}
 ca_file = ${at('`[alert#N]` ca_file')}
 template = ${at('`[alert#N]` template')}
 [alert#2]
