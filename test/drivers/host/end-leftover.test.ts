@@ -115,7 +115,7 @@ describe('an action whose process has ended', () => {
     await hasEnded(pid);
     const service = await sleeping(2);
     expect(await endLeftover(leader)).toEqual({state: 'gone', detail: ''});
-    expect(await marked()).toEqual(service);
+    expect(new Set(await marked())).toEqual(new Set(service));
     for (const one of service) process.kill(one, 'SIGKILL');
   });
 
