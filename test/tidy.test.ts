@@ -115,7 +115,7 @@ describe('a circle of imports', () => {
     ];
     expect(checkCircles(files)).toEqual([
       'src/kernel/a.ts:1: in a circle of imports, give what they share a file of its own: ' +
-        ['a', 'b', 'c', 'a'].map((name) => `src/kernel/${name}.ts`).join(' -> '),
+        ['a', 'b', 'c', 'a'].map((name) => `src/base/common/${name}.ts`).join(' -> '),
     ]);
   });
 

@@ -5,7 +5,7 @@
  * alert.
  */
 
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 import type {Cause} from './causes.ts';
 import {currentCause, isHeir} from './former-keys.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the text of an alert: the fault, its evidence, recent events, and commands to run. */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import {printable} from '../status/text.ts';
 import type {Cause} from './causes.ts';
 import type {What} from './due.ts';

@@ -10,7 +10,7 @@
  */
 
 import {noteCharsMax, requestBytesMax} from '../control/types.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 import {printable} from '../status/text.ts';
 import {keptMs, type Entry} from './book.ts';
 import type {Cause} from './causes.ts';

@@ -10,7 +10,7 @@
  * request can not overwrite a newer entry.
  */
 
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 /**
  * The arbiter entry named `node`, which shows that a node holds its lease. etcd deletes the entry

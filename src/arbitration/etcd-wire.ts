@@ -4,7 +4,7 @@
  * whole response is invalid.
  */
 
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry, NodeEntry} from './arbiter.ts';
 
 /**

@@ -4,7 +4,7 @@
  * request cannot forge a reply.
  */
 
-import {internetChecksum} from '../kernel/internet-checksum.ts';
+import {internetChecksum} from '../base/common/internet-checksum.ts';
 
 export const echoTokenBytes = 8;
 

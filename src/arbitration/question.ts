@@ -4,9 +4,9 @@
  * Loading rejects another version, and any missing or invalid field.
  */
 
-import {serviceClassNames} from '../kernel/proof.ts';
-import {err, ok} from '../kernel/result.ts';
-import type {Result} from '../kernel/result.ts';
+import {serviceClassNames} from '../base/common/proof.ts';
+import {err, ok} from '../base/common/result.ts';
+import type {Result} from '../base/common/result.ts';
 
 import type {
   DiskEvidence,

@@ -5,12 +5,12 @@
  */
 
 import type {ServiceClass} from '../config/types.ts';
-import type {Cause} from '../kernel/words.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import type {ProofClass} from '../kernel/proof.ts';
+import type {Cause} from '../base/common/words.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {ProofClass} from '../base/common/proof.ts';
 
-export {proofClasses, proofNeeded, proofRank} from '../kernel/proof.ts';
-export type {ProofClass} from '../kernel/proof.ts';
+export {proofClasses, proofNeeded, proofRank} from '../base/common/proof.ts';
+export type {ProofClass} from '../base/common/proof.ts';
 
 /**
  * What this node knows about the peer from one network link. Ages are in ms. An age is null if

@@ -3,7 +3,7 @@
  * VALUE` lines for each device of the group. The block of a clone also describes its clone session.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {isNumber, type CloneSession} from './clone-sessions.ts';
 
 type Block = ReadonlyMap<string, string>;

@@ -4,8 +4,8 @@
  * none of these actions is allowed.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
-import {readXml} from '../kernel/xml.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
+import {readXml} from '../base/common/xml.ts';
 import type {CopyStatus} from './judge-copy.ts';
 import {textOf, within} from './xml-path.ts';
 

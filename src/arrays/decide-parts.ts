@@ -3,7 +3,7 @@
 import type {CopyDecision, CopyOrder, CopyReason, CopySight, GroupAt} from './copy-types.ts';
 import {oldestOf} from './array-time.ts';
 import type {CopyGroup, GroupRole, GroupStatus} from './remote-copy.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 
 /** A group whose role and status are known. */
 export interface Known {

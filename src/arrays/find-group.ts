@@ -1,6 +1,6 @@
 /** Finds one group among the groups that an array lists. */
 
-import type {Result} from '../kernel/result.ts';
+import type {Result} from '../base/common/result.ts';
 import type {GroupSight} from './copy-types.ts';
 import {standbyStatus, type CopyGroup} from './remote-copy.ts';
 

@@ -3,7 +3,7 @@
  * is no terminal. All other text is kept, even if it contains the prompt character `%`.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 
 const prompt = /^(?:[\w.-]+ )?cli% ?/;
 const noise = 'Pseudo-terminal will not be allocated because stdin is not a terminal.';

@@ -4,7 +4,7 @@
  * stderr. It matches OpenSVC's response byte for byte, because some clients compare it as text.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 
 export interface ProxyRequest {
   readonly service: string;

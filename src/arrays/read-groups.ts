@@ -6,7 +6,7 @@
  * - If the output ends in the middle of a line, all of it is rejected.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {readArrayTime, type ArrayTime} from './array-time.ts';
 import {parseCsvLine} from './csv.ts';
 import {linesOf} from './output-lines.ts';

@@ -4,7 +4,7 @@
  * unreachable.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {parseCsvLine} from './csv.ts';
 import {linesOf} from './output-lines.ts';
 import type {LinkState} from './remote-copy.ts';

@@ -1,6 +1,6 @@
 /** Parses `showsys` and `showuser`: the array's identity, and the login account's role. */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {parseCsvLine} from './csv.ts';
 import {linesOf} from './output-lines.ts';
 

@@ -1,7 +1,7 @@
 /** Says whether a service could start on the volumes of this node's array, from its last answer. */
 
-import {copyReadiness, type LastRun} from '../kernel/copy-readiness.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import {copyReadiness, type LastRun} from '../base/common/copy-readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {oldestOf} from './array-time.ts';
 import type {GroupAt, GroupSight} from './copy-types.ts';
 import {wordsUnknown} from './decide-parts.ts';

@@ -2,7 +2,7 @@
  * Finds elements in Solutions Enabler's XML output (`-output xml_e`), given a path of tag names.
  */
 
-import type {XmlElement} from '../kernel/xml.ts';
+import type {XmlElement} from '../base/common/xml.ts';
 
 export function within(element: XmlElement, ...path: readonly string[]): readonly XmlElement[] {
   let found: readonly XmlElement[] = [element];

@@ -6,7 +6,7 @@
 
 import {run} from './run.ts';
 import type {Output, World} from './terminal/process-context.ts';
-import {platform} from '../os/platform.ts';
+import {platform} from '../base/os/platform.ts';
 
 function output(stream: NodeJS.WriteStream): Output {
   // Ignore write errors. They are normal if the reader closes the pipe, as in `ha events | head`.
@@ -46,7 +46,7 @@ const world: World = {
     return askLine(question);
   },
   async runAtTerminal(words) {
-    const {runAtTerminal} = await import('../drivers/host/run-at-terminal.ts');
+    const {runAtTerminal} = await import('../base/host/run-at-terminal.ts');
     return runAtTerminal(words);
   },
   onKey(listener) {
@@ -71,8 +71,8 @@ const world: World = {
     return actorName(process.env);
   },
   async machine() {
-    const {resetFault} = await import('../drivers/host/reset.ts');
-    const {findTracking} = await import('../drivers/host/cgroup-place.ts');
+    const {resetFault} = await import('../base/host/reset.ts');
+    const {findTracking} = await import('../base/host/cgroup-place.ts');
     const tracking = findTracking();
     return {noReset: resetFault(), noCgroups: tracking.way === 'marks' ? tracking.detail : null};
   },

@@ -1,7 +1,7 @@
 /** Runs one command line and returns its exit code. */
 
 import {commands, findCommand} from './command-table/commands.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {ownNames} from './terminal/own-names.ts';
 import {runCommand} from './command-table/run-command.ts';
 import type {World} from './terminal/process-context.ts';

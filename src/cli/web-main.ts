@@ -6,14 +6,14 @@
 
 import type {WebConfig} from '../config/web.ts';
 import {followServing} from '../control/io/serving-file.ts';
-import {apart} from '../drivers/host/faults.ts';
-import {beginPulse} from '../drivers/host/kept-servant.ts';
+import {apart} from '../base/host/faults.ts';
+import {beginPulse} from '../base/host/kept-servant.ts';
 import {linger, mark, retireOthers} from '../web/io/succession.ts';
 import {program} from './command-table/run-command.ts';
 import type {Paths} from './terminal/paths.ts';
 import type {Output, World} from './terminal/process-context.ts';
 import {runWeb} from './verbs/web.ts';
-import {platform} from '../os/platform.ts';
+import {platform} from '../base/os/platform.ts';
 
 interface Settings {
   readonly paths: Paths;

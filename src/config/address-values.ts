@@ -1,6 +1,6 @@
 /** Reads the addresses of heartbeats and ping targets, and gives each its one spelling. */
 
-import {isLinkLocal, parseAddress, parseScoped} from '../kernel/ip-address.ts';
+import {isLinkLocal, parseAddress, parseScoped} from '../base/common/ip-address.ts';
 
 /** Null if the text is no address of one host, or IPv4 in the form of IPv6. */
 export function ipText(text: string): string | null {

@@ -1,8 +1,8 @@
 /** `[alert#N]` of cluster.conf: who gets an alert about which faults, and how it is sent. */
 
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import {nodeName, serviceName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import {nodeName, serviceName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
 import {quote, type Report} from './findings.ts';
 import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';

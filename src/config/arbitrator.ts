@@ -4,7 +4,7 @@
  * section.
  */
 
-import {nodeName, type NodeName} from '../kernel/ids.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import {quote, type Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import type {IniSection} from './ini.ts';
@@ -12,7 +12,7 @@ import type {KeyTable} from './key-spec.ts';
 import type {Place} from './place.ts';
 import {readSection, type Section} from './section.ts';
 import type {ArbiterConfig, ArbiterFiles} from './types.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 const secondMs = 1_000;
 const minuteMs = 60_000;

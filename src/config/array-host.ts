@@ -3,7 +3,7 @@
  * array.
  */
 
-import {commandLine} from '../kernel/shell-word.ts';
+import {commandLine} from '../base/common/shell-word.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';

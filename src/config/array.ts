@@ -9,7 +9,7 @@ import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';
 import {readSection, type Section} from './section.ts';
 import type {Place} from './place.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 const secondMs = 1_000;
 const minuteMs = 60 * secondMs;

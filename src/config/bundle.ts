@@ -4,9 +4,9 @@
  * validate a bundle with `parseBundle` before it uses the files.
  */
 
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
-import {err, ok, type HaError, type Result} from '../kernel/result.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 
 export interface BundleEntry {
   /** Path below the configuration directory: `web.conf`, `web.d`, `web.d/S10web`. */

@@ -3,11 +3,11 @@
  * skipped if the fact that it needs was not collected from the host.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
-import {familyOf} from '../kernel/ip-address.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {familyOf} from '../base/common/ip-address.ts';
 import {ipv6GroupOf} from './address-values.ts';
-import {launchKey} from '../kernel/run-as.ts';
-import type {Steps} from '../kernel/steps.ts';
+import {launchKey} from '../base/common/run-as.ts';
+import type {Steps} from '../base/common/steps.ts';
 import {checkArrayHost} from './array-host.ts';
 import {checkArbiterHost} from './arbitrator.ts';
 import {refuseLacking} from './check-lacks.ts';

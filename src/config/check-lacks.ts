@@ -1,6 +1,6 @@
 /** Refuses resources that need something which the operating system of this host lacks. */
 
-import type {Lack} from '../kernel/lack.ts';
+import type {Lack} from '../base/common/lack.ts';
 import type {ConfigFiles} from './config-files.ts';
 import type {Report} from './findings.ts';
 import type {Place} from './place.ts';

@@ -1,6 +1,6 @@
 /** Checks that there are enough heartbeats, and that they do not conflict with each other. */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ClusterDraft} from './draft.ts';
 import type {DiskDraft, LinkDraft} from './drafts.ts';
 import type {Report} from './findings.ts';

@@ -3,7 +3,7 @@
  * could not be distinguished.
  */
 
-import {hashName} from '../kernel/hash.ts';
+import {hashName} from '../base/common/hash.ts';
 import type {ClusterDraft} from './draft.ts';
 import type {Report} from './findings.ts';
 import type {Place} from './place.ts';

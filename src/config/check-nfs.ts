@@ -1,6 +1,6 @@
 /** Checks the NFS shares of a host that exports with mountd. */
 
-import {exportLines} from '../kernel/mountd-exports.ts';
+import {exportLines} from '../base/common/mountd-exports.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import type {ResourceConfig} from './types.ts';

@@ -3,7 +3,7 @@
  * service needs.
  */
 
-import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../kernel/proof.ts';
+import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../base/common/proof.ts';
 import type {ClusterDraft} from './draft.ts';
 import type {Report} from './findings.ts';
 import {inequalityCodes} from './inequalities.ts';

@@ -1,6 +1,11 @@
 /** Checks the files that hold the values for `secrets_environment` and `configs_environment`. */
 
-import {fillCommand, objectPath, storedPath, type StoredValue} from '../kernel/stored-values.ts';
+import {
+  fillCommand,
+  objectPath,
+  storedPath,
+  type StoredValue,
+} from '../base/common/stored-values.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import {storedOf, type ResourceConfig} from './resources/table.ts';

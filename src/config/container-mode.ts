@@ -4,7 +4,7 @@
  * on the host has `mode = hosted`.
  */
 
-import {isMeantAsLauncher} from '../kernel/launcher-name.ts';
+import {isMeantAsLauncher} from '../base/common/launcher-name.ts';
 import type {Report} from './findings.ts';
 import {unquote, type IniDocument, type IniEntry, type IniSection} from './ini.ts';
 import {familyOfSection} from './language/aliases.ts';

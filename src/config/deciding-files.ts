@@ -4,9 +4,9 @@
  * table `decidingKinds` lists the kinds of files, and the finding code for each.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
-import type {Steps} from '../kernel/steps.ts';
-import {remedyOf, writerMessage} from '../kernel/foreign-writer.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {Steps} from '../base/common/steps.ts';
+import {remedyOf, writerMessage} from '../base/common/foreign-writer.ts';
 import {alertScripts, alertSecrets} from './alert.ts';
 import {arrayFiles, copyAdvice} from './array-host.ts';
 import {credentialPaths} from './arbitrator.ts';

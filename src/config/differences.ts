@@ -5,7 +5,7 @@
 
 import {silent} from './findings.ts';
 import {readIni, unquote} from './ini.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
 
 /**
  * The contents of one file in a form that can be compared. For an INI file, it maps `[section]

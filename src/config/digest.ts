@@ -5,9 +5,9 @@
  * compared. docs/configuration.md lists the compared settings.
  */
 
-import {digestText} from '../kernel/hash.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
+import {digestText} from '../base/common/hash.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
 import {kindOf} from './resources/table.ts';
 import type {ClusterConfig, Endpoint, FenceConfig, ResourceConfig, ServiceConfig} from './types.ts';
 

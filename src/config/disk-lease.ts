@@ -3,7 +3,7 @@
  * renewed every 2 I/O timeouts, and lasts 8 I/O timeouts.
  */
 
-import type {DiskId, NodeName} from '../kernel/ids.ts';
+import type {DiskId, NodeName} from '../base/common/ids.ts';
 import {slotBlocksMax} from './limits.ts';
 import {diskDeadMsMin, leaseWaitMs} from './inequalities.ts';
 import type {Place} from './place.ts';

@@ -3,7 +3,7 @@
  * that moved would be read by one node where another one has not written yet.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {findKey, setKey} from './edit-ini.ts';
 import type {Refusal} from './edit-services.ts';
 import {unquote} from './ini.ts';

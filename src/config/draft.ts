@@ -3,8 +3,8 @@
  * by its default, so that the remaining checks can also run. So one run reports all errors.
  */
 
-import {nodeName, type NodeName} from '../kernel/ids.ts';
-import {mediaMax} from '../kernel/limits.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
+import {mediaMax} from '../base/common/limits.ts';
 import {readArrays} from './array.ts';
 import {readArbitrator} from './arbitrator.ts';
 import {clusterFile, readClusterFile, type ClusterSections} from './cluster-file.ts';

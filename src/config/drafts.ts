@@ -2,7 +2,7 @@
  * Parsed heartbeats together with their positions in the files, so that findings can point there.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {Place} from './place.ts';
 import type {DiskConfig, LinkConfig} from './types.ts';
 

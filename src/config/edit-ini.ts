@@ -4,7 +4,7 @@
  * read again to check that only this key has changed.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import type {ConfigCode} from './codes.ts';
 import {quote, silent} from './findings.ts';
 import {readIni, stripComment, unquote, type IniEntry, type IniSection} from './ini.ts';

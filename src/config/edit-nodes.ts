@@ -4,7 +4,7 @@
  * although that is an error until the node is listed.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {clusterFile} from './cluster-file.ts';
 import {pinSlots, withSlots} from './disk-slots.ts';
 import {findKey} from './edit-ini.ts';

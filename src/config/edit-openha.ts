@@ -3,8 +3,8 @@
  * or removed. All other lines stay exactly as they are.
  */
 
-import {servicesMax} from '../kernel/limits.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {servicesMax} from '../base/common/limits.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import type {ConfigCode} from './codes.ts';
 import {quote, silent} from './findings.ts';
 import {fieldLines, monitorLine, serviceLine} from './openha-lines.ts';

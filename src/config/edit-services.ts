@@ -1,7 +1,7 @@
 /** The edits that rename or remove a service, together with what other files say about it. */
 
-import {isName} from '../kernel/ids.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {isName} from '../base/common/ids.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {rootNames} from './bundle.ts';
 import {clusterFile} from './cluster-file.ts';
 import type {ConfigFiles} from './config-files.ts';

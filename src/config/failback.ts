@@ -3,7 +3,7 @@
  * that it prefers. Only the node that runs the service acts on them, so they are in no checksum.
  */
 
-import type {Schedule} from '../kernel/schedule/types.ts';
+import type {Schedule} from '../base/common/schedule/types.ts';
 import type {Report} from './findings.ts';
 import type {KeyTable} from './key-spec.ts';
 import type {PlacementPolicy} from './placement.ts';

@@ -4,8 +4,8 @@
  */
 
 import type {ConfigCode} from './codes.ts';
-import {offMsMax} from '../kernel/fence-agent.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
+import {offMsMax} from '../base/common/fence-agent.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
 import {tellShort} from './fence.ts';
 import {quote, type Report} from './findings.ts';
 import {clusterFile} from './cluster-file.ts';

@@ -4,8 +4,8 @@
  * "off", this does not prove that the node is off.
  */
 
-import {digestText} from '../kernel/hash.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
+import {digestText} from '../base/common/hash.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
 import type {FenceConfig} from './types.ts';
 
 /** The maximum number of remembered fence devices. It is more than any cluster can have. */

@@ -4,7 +4,7 @@
  */
 
 import {isBlind} from './fence-seen.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ClusterConfig, FenceConfig, Timing} from './types.ts';
 
 type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;

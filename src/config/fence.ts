@@ -3,9 +3,9 @@
  * `fenceKeys` are parameters of the fence agent.
  */
 
-import {formatDuration} from '../kernel/duration.ts';
-import {offMsMax, whyUnfit} from '../kernel/fence-agent.ts';
-import {nodeName, type NodeName} from '../kernel/ids.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {offMsMax, whyUnfit} from '../base/common/fence-agent.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import {quote, type Report} from './findings.ts';
 import {unquote, type IniEntry, type IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';

@@ -4,7 +4,7 @@
  * copies these files even without this section.
  */
 
-import type {Schedule} from '../kernel/schedule/types.ts';
+import type {Schedule} from '../base/common/schedule/types.ts';
 import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';
 import {resourceKeyFate} from './known-keys.ts';

@@ -4,7 +4,7 @@
  * severity separately, so that a flood of notes can not crowd out an error.
  */
 
-import {hideSecretWords} from '../kernel/secret-names.ts';
+import {hideSecretWords} from '../base/common/secret-names.ts';
 import {configCodes, type ConfigCode} from './codes.ts';
 import {findingsMax} from './limits.ts';
 import type {Finding, Place} from './place.ts';

@@ -1,6 +1,6 @@
 /** What the guard of a node can do about a service, as far as the configuration tells. */
 
-import type {NodeName, ResourceId} from '../kernel/ids.ts';
+import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import {leasedResources, reachOf, resetBarrier, sharesMachine, type Reach} from './guard.ts';
 import {isBoundByLease, isLeasedByMajority, leasesOf} from './inequalities.ts';
 import {mainNodes} from './sites.ts';

@@ -1,7 +1,7 @@
 /** What the configuration alone tells about the guard's hold on a service (docs/safety.md). */
 
-import {lastStepsMs} from '../kernel/ending.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {lastStepsMs} from '../base/common/ending.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {leasesOf, waitMarginMs} from './inequalities.ts';
 import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from './types.ts';
 

@@ -1,7 +1,7 @@
 /** Reads the sections `[hb#N]` of cluster.conf. */
 
-import {diskId, linkId, nodeName, type NodeName} from '../kernel/ids.ts';
-import {familyOf, isLinkLocal} from '../kernel/ip-address.ts';
+import {diskId, linkId, nodeName, type NodeName} from '../base/common/ids.ts';
+import {familyOf, isLinkLocal} from '../base/common/ip-address.ts';
 import {ipv6GroupOf} from './address-values.ts';
 import {diskConfig} from './disk-lease.ts';
 import type {DiskDraft, LinkDraft, MediaDraft} from './drafts.ts';

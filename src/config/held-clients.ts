@@ -1,6 +1,6 @@
 /** Whose packets are held back while a service starts or stops, and whether this host can do it. */
 
-import {holdsAny, type HeldPorts} from '../kernel/hold.ts';
+import {holdsAny, type HeldPorts} from '../base/common/hold.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import type {IpResource} from './resources/ip.ts';

@@ -2,9 +2,9 @@
  * Facts collected on this host about the files, devices and programs that the configuration names.
  */
 
-import type {FenceSeconds} from '../kernel/fence-agent.ts';
-import type {ForeignWriter} from '../kernel/foreign-writer.ts';
-import type {Lack} from '../kernel/lack.ts';
+import type {FenceSeconds} from '../base/common/fence-agent.ts';
+import type {ForeignWriter} from '../base/common/foreign-writer.ts';
+import type {Lack} from '../base/common/lack.ts';
 import type {OcfMetadata} from './ocf/metadata.ts';
 
 /** What this host reports about a fence agent or command. */

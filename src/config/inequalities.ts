@@ -5,7 +5,7 @@
  */
 
 import type {ConfigCode} from './codes.ts';
-import {proofNeeded} from '../kernel/proof.ts';
+import {proofNeeded} from '../base/common/proof.ts';
 import type {Place} from './place.ts';
 import type {
   ClusterConfig,

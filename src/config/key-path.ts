@@ -1,6 +1,6 @@
 /** Parses `section.key@scope`, alone or with a new value: `=`, `+=`, `|=`, `-=`, `[0]=`. */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import type {KeyPath} from './edit-ini.ts';
 import {quote} from './findings.ts';
 

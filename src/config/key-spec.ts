@@ -3,8 +3,8 @@
  * docs/configuration.md use these tables.
  */
 
-import {formatDuration} from '../kernel/duration.ts';
-import type {Schedule} from '../kernel/schedule/types.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import type {Schedule} from '../base/common/schedule/types.ts';
 
 interface KeyBase {
   /**

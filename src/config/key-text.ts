@@ -1,6 +1,6 @@
 /** Checks whether the daemon can use the text of secret.key, and whether it could be guessed. */
 
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 /** Maximum size of secret.key in bytes. The daemon refuses a larger file. */
 export const keyFileBytesMax = 4_096;

@@ -3,7 +3,7 @@
  * that exceeds a limit is reported.
  */
 
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 /** The maximum file size, bytes. A `services` file with 1,024 long lines is about 200 KB. */
 export const fileBytesMax = limits.files.fileBytes.most;

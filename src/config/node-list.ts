@@ -2,7 +2,7 @@
  * The nodes of the cluster, from `[cluster]` or OpenHA's nodes file. This node must be one of them.
  */
 
-import {nodesMax} from '../kernel/limits.ts';
+import {nodesMax} from '../base/common/limits.ts';
 import {quote, type Report} from './findings.ts';
 import type {clusterKeys} from './keys.ts';
 import {checkMembers, type NamedPlace} from './members.ts';

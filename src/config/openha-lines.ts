@@ -4,7 +4,7 @@
  * not affect the other lines.
  */
 
-import {isName} from '../kernel/ids.ts';
+import {isName} from '../base/common/ids.ts';
 import {quote, type Report} from './findings.ts';
 import {readLines, type Line} from './lines.ts';
 import {slotBlockMax} from './limits.ts';

@@ -11,7 +11,7 @@
  * Each kind of heartbeat is numbered separately: `hb#net1`, `hb#unicast1`, `hb#disk1`.
  */
 
-import {diskId, linkId, nodeName, type NodeName} from '../kernel/ids.ts';
+import {diskId, linkId, nodeName, type NodeName} from '../base/common/ids.ts';
 import {diskConfig} from './disk-lease.ts';
 import type {DiskDraft, LinkDraft, MediaDraft} from './drafts.ts';
 import {quote, type Report} from './findings.ts';

@@ -4,7 +4,7 @@
  */
 
 import {plainPlacement} from './placement.ts';
-import {nodeName, resourceId, serviceName} from '../kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../base/common/ids.ts';
 import {
   actionMsDefault,
   monitorMsDefault,

@@ -4,7 +4,7 @@
  * run under ha keep their meaning, so these are warnings, and `ha import opensvc` writes the keys.
  */
 
-import type {Steps} from '../kernel/steps.ts';
+import type {Steps} from '../base/common/steps.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {collectFindings, silent, type Report} from './findings.ts';
 import {readIni, unquote, type IniEntry, type IniSection} from './ini.ts';

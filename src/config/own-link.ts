@@ -1,6 +1,6 @@
 /** This node's end of a heartbeat link, as plain data that can be saved. */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ClusterConfig, LinkConfig, LinkEnd} from './types.ts';
 
 export interface OwnLink extends Pick<LinkConfig, 'id' | 'kind' | 'deadMs' | 'ttl' | 'loopback'> {

@@ -23,8 +23,8 @@ import {collectFindings, silent} from './findings.ts';
 import type {Launch} from './resources/run-as.ts';
 import {needsOf, storedOf} from './resources/table.ts';
 import type {ConfigOutcome} from './outcome.ts';
-import {finish, type Steps} from '../kernel/steps.ts';
-import type {StoredValue} from '../kernel/stored-values.ts';
+import {finish, type Steps} from '../base/common/steps.ts';
+import type {StoredValue} from '../base/common/stored-values.ts';
 import type {ClusterConfig} from './types.ts';
 
 /**

@@ -3,14 +3,14 @@
  * the network.
  */
 
-import {nodeName, type NodeName} from '../kernel/ids.ts';
-import {formatDuration} from '../kernel/duration.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
+import {formatDuration} from '../base/common/duration.ts';
 import type {Report} from './findings.ts';
 import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';
 import {readSection, type Section} from './section.ts';
 import type {PingConfig, Timing} from './types.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 const targetsMax = limits.cluster.pingTargets.most;
 const intervalMsMin = 50;

@@ -4,7 +4,7 @@
  * nodes.
  */
 
-import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
+import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
 
 /** The values of the key `placement`. The default is `last start`. */
 export const placementPolicies = [

@@ -2,7 +2,7 @@
  * The ZFS pools that the services of this node use, and the other nodes that may import each pool.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ClusterConfig} from './types.ts';
 
 export interface SharedPool {

@@ -3,8 +3,8 @@
  * have been read.
  */
 
-import {digestText} from '../kernel/hash.ts';
-import {compareNames, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
+import {digestText} from '../base/common/hash.ts';
+import {compareNames, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
 import type {Report} from './findings.ts';
 import {didYouMean} from './nearest.ts';
 import type {Place} from './place.ts';

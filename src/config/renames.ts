@@ -7,7 +7,7 @@
  * The resources of all nodes are compared, so nodes with the same files come to the same answer.
  */
 
-import type {ServiceName} from '../kernel/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import {asText, fromText} from './as-text.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from './types.ts';
 

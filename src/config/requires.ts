@@ -1,7 +1,7 @@
 /** Parses conditions about other resources, as in `start_requires`. */
 
 import {requiredStates, type Condition, type RequiredState} from './key-spec.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 /** The states that are allowed if a condition names none. */
 const statesDefault: readonly RequiredState[] = ['up', 'stdby up'];

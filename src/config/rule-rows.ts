@@ -7,7 +7,7 @@
  */
 
 import {biasMs, firstShotMs} from './fence-time.ts';
-import {formatDuration as time} from '../kernel/duration.ts';
+import {formatDuration as time} from '../base/common/duration.ts';
 import {
   beatsTolerated,
   diskDeadMsMin,

@@ -5,7 +5,7 @@
  * why.
  */
 
-import {formatDuration as time} from '../kernel/duration.ts';
+import {formatDuration as time} from '../base/common/duration.ts';
 import {fenceMsMax} from './fence-time.ts';
 import {ruleIds, waitMarginMs} from './inequalities.ts';
 import type {Inequality, RuleId, TimedConfig} from './inequalities.ts';

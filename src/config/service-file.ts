@@ -3,7 +3,7 @@
  * features are supported.
  */
 
-import {nodeName, serviceName, type NodeName, type ServiceName} from '../kernel/ids.ts';
+import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
 import {withModeContainer} from './container-mode.ts';
 import {startsByOrder, withOwnFlag} from './copies-only.ts';
 import {

@@ -3,8 +3,8 @@
  * sorted by name.
  */
 
-import {compareNames, isName, type ServiceName} from '../kernel/ids.ts';
-import {servicesMax} from '../kernel/limits.ts';
+import {compareNames, isName, type ServiceName} from '../base/common/ids.ts';
+import {servicesMax} from '../base/common/limits.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {quote, type Report} from './findings.ts';
 import type {IniSection} from './ini.ts';

@@ -5,7 +5,7 @@
  * a service at all than to start it without, say, its file system.
  */
 
-import {filesRid} from '../kernel/sync-verbs.ts';
+import {filesRid} from '../base/common/sync-verbs.ts';
 import {lacksContainer} from './container-mode.ts';
 import {quote, type Report} from './findings.ts';
 import {copiesNothing, onlyChecks} from './idle-sections.ts';

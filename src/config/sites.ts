@@ -8,7 +8,7 @@
  * sites, the main site first.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceConfig} from './types.ts';
 
 type Sites = Pick<ServiceConfig, 'nodes' | 'drpnodes'>;

@@ -3,9 +3,9 @@
  * used, and how long the takeover can take. The table `sources` lists the ways to get a proof.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
-import {proofNeeded as needs, proofRank} from '../kernel/proof.ts';
-import type {ProofClass} from '../kernel/proof.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {proofNeeded as needs, proofRank} from '../base/common/proof.ts';
+import type {ProofClass} from '../base/common/proof.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from './types.ts';

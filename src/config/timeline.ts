@@ -3,7 +3,7 @@
  * timing rules with their margins, the safety grade, and the longest duration of a takeover.
  */
 
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
 import {absentRules, inequalities} from './rules.ts';

@@ -3,7 +3,7 @@
  * the service. Each node acts on its own results, so the section is in no checksum.
  */
 
-import type {RunAs} from '../kernel/run-as.ts';
+import type {RunAs} from '../base/common/run-as.ts';
 import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';
 import {asDaemon, runAsKeys} from './resources/run-as.ts';

@@ -3,7 +3,7 @@
  * durations are in milliseconds.
  */
 
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {FilesCopy} from './files-copy.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Place} from './place.ts';

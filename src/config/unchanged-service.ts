@@ -5,8 +5,8 @@
  * long that the peers would miss this node's heartbeats.
  */
 
-import type {ServiceName} from '../kernel/ids.ts';
-import {servicesMax} from '../kernel/limits.ts';
+import type {ServiceName} from '../base/common/ids.ts';
+import {servicesMax} from '../base/common/limits.ts';
 import {deepFreeze} from './deep-freeze.ts';
 import type {Report} from './findings.ts';
 import {findingsMax} from './limits.ts';

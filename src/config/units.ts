@@ -1,6 +1,6 @@
 /** Checks `[systemd#N]` on this host, with the data that systemd reports about the units. */
 
-import {durationMsMax, formatDuration} from '../kernel/duration.ts';
+import {durationMsMax, formatDuration} from '../base/common/duration.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts, UnitFact} from './host-facts.ts';
 import type {SystemdResource} from './resources/systemd.ts';

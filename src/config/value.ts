@@ -1,10 +1,10 @@
 /** Validates one value according to its key's type. Every invalid value is reported. */
 
 import {ipText, ipv6GroupText, targetText} from './address-values.ts';
-import {durationMsMax, formatDuration, parseDuration} from '../kernel/duration.ts';
-import {isName} from '../kernel/ids.ts';
-import {parseSchedule} from '../kernel/schedule/parse.ts';
-import type {Schedule} from '../kernel/schedule/types.ts';
+import {durationMsMax, formatDuration, parseDuration} from '../base/common/duration.ts';
+import {isName} from '../base/common/ids.ts';
+import {parseSchedule} from '../base/common/schedule/parse.ts';
+import type {Schedule} from '../base/common/schedule/types.ts';
 import {quote, type Report} from './findings.ts';
 import {unquote, type IniEntry} from './ini.ts';
 import {

@@ -3,7 +3,7 @@
  * its services in time.
  */
 
-import {nodeName, type NodeName} from '../kernel/ids.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
 import type {IniSection} from './ini.ts';

@@ -1,7 +1,7 @@
 /** `[web]` of cluster.conf: the HTTP port of `ha web`. Each node may have its own values. */
 
-import {limits} from '../kernel/limit-table.ts';
-import {nodeName, type NodeName} from '../kernel/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import {quote, type Report} from './findings.ts';
 import type {IniSection} from './ini.ts';
 import type {KeyTable} from './key-spec.ts';

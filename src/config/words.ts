@@ -6,7 +6,7 @@
  * it, it would reach the program as a literal argument.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {wordsMax} from './limits.ts';
 
 /**

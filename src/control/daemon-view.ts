@@ -4,9 +4,9 @@
  */
 
 import type {EngineView} from '../engine/state/view.ts';
-import type {CopyView} from '../kernel/copy-view.ts';
-import type {PatchView} from '../kernel/patch.ts';
-import type {TaskView} from '../kernel/schedule/types.ts';
+import type {CopyView} from '../base/common/copy-view.ts';
+import type {PatchView} from '../base/common/patch.ts';
+import type {TaskView} from '../base/common/schedule/types.ts';
 
 export interface DaemonView extends EngineView {
   /** The time when the status was made, in RFC 3339. */

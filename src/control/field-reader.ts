@@ -4,7 +4,7 @@
  * field.
  */
 
-import {isName} from '../kernel/ids.ts';
+import {isName} from '../base/common/ids.ts';
 
 export class FieldReader {
   readonly #where: string;

@@ -1,6 +1,6 @@
 /** Parses and validates the requests of `ha apply`. */
 
-import {unreachable} from '../kernel/assert.ts';
+import {unreachable} from '../base/common/assert.ts';
 import {applySteps, pieceCharsMax, sumsMax, whatCharsMax} from './apply-types.ts';
 import type {ApplyRequest} from './apply-types.ts';
 import type {FieldReader} from './field-reader.ts';

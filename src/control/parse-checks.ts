@@ -3,8 +3,8 @@
  * fields are ignored, texts are cut, and a service with a check that is not understood is left out.
  */
 
-import {isName, nodeName} from '../kernel/ids.ts';
-import {readyWords, type AgedCheck, type CopyOrigin} from '../kernel/readiness.ts';
+import {isName, nodeName} from '../base/common/ids.ts';
+import {readyWords, type AgedCheck, type CopyOrigin} from '../base/common/readiness.ts';
 
 /** The most services in one request. With the limits below, the answer fits one line. */
 export const checkedServicesMax = 8;

@@ -2,12 +2,12 @@
 
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
 import type {Command, On, Scope} from '../engine/state/types.ts';
-import {unreachable} from '../kernel/assert.ts';
-import {nodeName, serviceName} from '../kernel/ids.ts';
-import type {ServiceName} from '../kernel/ids.ts';
-import {durationMsMax} from '../kernel/duration.ts';
-import {limits} from '../kernel/limit-table.ts';
-import {selectorCharsMax, type Selection} from '../kernel/selection.ts';
+import {unreachable} from '../base/common/assert.ts';
+import {nodeName, serviceName} from '../base/common/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
+import {durationMsMax} from '../base/common/duration.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {selectorCharsMax, type Selection} from '../base/common/selection.ts';
 import {FieldReader} from './field-reader.ts';
 
 const verbs = [

@@ -1,7 +1,7 @@
 /** Reads the requests of `ha patch`, and its record, whether from another node or from the disk. */
 
-import {nodeName} from '../kernel/ids.ts';
-import {nodesMax} from '../kernel/limits.ts';
+import {nodeName} from '../base/common/ids.ts';
+import {nodesMax} from '../base/common/limits.ts';
 import {
   commandCharsMax,
   lineCharsMax,
@@ -10,8 +10,8 @@ import {
   patchSteps,
   stopLinesMax,
   stopReasons,
-} from '../kernel/patch.ts';
-import type {Patch, PatchOrder, PatchStop} from '../kernel/patch.ts';
+} from '../base/common/patch.ts';
+import type {Patch, PatchOrder, PatchStop} from '../base/common/patch.ts';
 import {FieldReader} from './field-reader.ts';
 
 const plainActions = ['show', ...patchActions] as const;

@@ -1,16 +1,16 @@
 /** Parses and validates requests. Each line becomes a valid request or an error message. */
 
-import {unreachable} from '../kernel/assert.ts';
-import {diskCharsMax, hostCharsMax} from '../kernel/copy-fate.ts';
-import {drillFaults, drillMsMax, type DrillOrder} from '../kernel/drill.ts';
-import {hintCharsMax, hintSources, hintWordsMax, type Hint} from '../kernel/hint.ts';
-import {nodeName, resourceId, serviceName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
-import {nodesMax, servicesMax} from '../kernel/limits.ts';
-import type {ResourceId, ServiceName} from '../kernel/ids.ts';
-import {err, ok} from '../kernel/result.ts';
-import type {HaError, Result} from '../kernel/result.ts';
-import type {JobRun} from '../kernel/schedule/types.ts';
+import {unreachable} from '../base/common/assert.ts';
+import {diskCharsMax, hostCharsMax} from '../base/common/copy-fate.ts';
+import {drillFaults, drillMsMax, type DrillOrder} from '../base/common/drill.ts';
+import {hintCharsMax, hintSources, hintWordsMax, type Hint} from '../base/common/hint.ts';
+import {nodeName, resourceId, serviceName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {nodesMax, servicesMax} from '../base/common/limits.ts';
+import type {ResourceId, ServiceName} from '../base/common/ids.ts';
+import {err, ok} from '../base/common/result.ts';
+import type {HaError, Result} from '../base/common/result.ts';
+import type {JobRun} from '../base/common/schedule/types.ts';
 import {FieldReader, show} from './field-reader.ts';
 import {applyOps, isApplyOp, readApply} from './parse-apply.ts';
 import {checkedServicesMax} from './parse-checks.ts';

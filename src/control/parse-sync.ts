@@ -1,11 +1,11 @@
 /** Parses and validates the requests for replication, and for exchanging files between nodes. */
 
-import {unreachable} from '../kernel/assert.ts';
-import {roundsMax, type FolderStep} from '../kernel/folder-step.ts';
-import {resourceId, serviceName, type ResourceId, type ServiceName} from '../kernel/ids.ts';
-import {selectorCharsMax} from '../kernel/selection.ts';
-import {syncVerbs} from '../kernel/sync-verbs.ts';
-import {trialSteps} from '../kernel/trial.ts';
+import {unreachable} from '../base/common/assert.ts';
+import {roundsMax, type FolderStep} from '../base/common/folder-step.ts';
+import {resourceId, serviceName, type ResourceId, type ServiceName} from '../base/common/ids.ts';
+import {selectorCharsMax} from '../base/common/selection.ts';
+import {syncVerbs} from '../base/common/sync-verbs.ts';
+import {trialSteps} from '../base/common/trial.ts';
 import type {FieldReader} from './field-reader.ts';
 import type {Request} from './types.ts';
 

@@ -1,6 +1,6 @@
 /** The path of the socket through which clients reach the daemon. */
 
-import {limits} from '../kernel/limit-table.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 /** The longest socket path that every system supports, without the terminating zero byte. */
 export const socketPathCharsMax = limits.running.socketPathBytes.most;

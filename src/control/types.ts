@@ -10,14 +10,14 @@
 import type {ApplyRequest} from './apply-types.ts';
 import type {PatchRequest} from './parse-patch.ts';
 import type {Command} from '../engine/state/types.ts';
-import type {DrillOrder} from '../kernel/drill.ts';
-import type {Hint} from '../kernel/hint.ts';
-import type {FolderStep} from '../kernel/folder-step.ts';
-import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
-import type {JobRun} from '../kernel/schedule/types.ts';
-import type {SyncVerb} from '../kernel/sync-verbs.ts';
-import type {TrialOrder} from '../kernel/trial.ts';
+import type {DrillOrder} from '../base/common/drill.ts';
+import type {Hint} from '../base/common/hint.ts';
+import type {FolderStep} from '../base/common/folder-step.ts';
+import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
+import type {JobRun} from '../base/common/schedule/types.ts';
+import type {SyncVerb} from '../base/common/sync-verbs.ts';
+import type {TrialOrder} from '../base/common/trial.ts';
 
 /** The version of the protocol. A request with another version is refused with an error message. */
 export const protocolVersion = 1;

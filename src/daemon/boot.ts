@@ -3,7 +3,7 @@
 import {performance} from 'node:perf_hooks';
 import {isatty} from 'node:tty';
 import type {ClusterConfig} from '../config/types.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {Boundary} from './process/boundary.ts';
 import {Daemon} from './daemon.ts';
 import {readVersion} from './requests/daemon-view.ts';
@@ -14,13 +14,13 @@ import {createLog, stepLevel} from './log/log.ts';
 import type {Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
 import {parseOptions} from './process/options.ts';
-import {urgency} from '../os/urgency.ts';
+import {urgency} from '../base/os/urgency.ts';
 import {prepare} from './start/prepare.ts';
 import {openServiceManager} from './start/service-manager.ts';
 import {shutdownFault} from './start/shutdown-limits.ts';
 import {shutdownMs} from './start/shutdown-time.ts';
 import type {StartFailure} from './process/start-failure.ts';
-import {platform} from '../os/platform.ts';
+import {platform} from '../base/os/platform.ts';
 
 /**
  * Durations are measured with the monotonic clock. The wall clock is for times that people read or

@@ -5,11 +5,11 @@
 
 for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => undefined);
 
-const {urgency} = await import('../os/urgency.ts');
+const {urgency} = await import('../base/os/urgency.ts');
 const {boot} = await urgency.hurryDaemon(async () => {
   const {parseOptions} = await import('./process/options.ts');
   const {knock} = await import('../guard/io/knock.ts');
-  const {platform} = await import('../os/platform.ts');
+  const {platform} = await import('../base/os/platform.ts');
   const options = parseOptions(process.argv.slice(2), {env: process.env, platform});
   if (options.ok) knock(options.value.run);
   return import('./boot.ts');

@@ -4,8 +4,8 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import {apart} from '../drivers/host/faults.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {apart} from '../base/host/faults.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Log} from './log/log.ts';
 import {inTurn} from './process/in-turn.ts';
 import {orderEnd, type EndPorts} from './requests/order-end.ts';

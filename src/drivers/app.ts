@@ -7,18 +7,18 @@
 
 import type {AppResource} from '../config/resources/app.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import {commandLine} from '../kernel/shell-word.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {commandLine} from '../base/common/shell-word.ts';
 import {missingMount} from './unmounted-program.ts';
 import {call, prepareCall, withRest, type Call, type DriverHost} from './call.ts';
-import {CalledLaunchers} from './host/called-launchers.ts';
-import {readLaunchers, type LaunchersRead} from './host/launchers.ts';
+import {CalledLaunchers} from '../base/host/called-launchers.ts';
+import {readLaunchers, type LaunchersRead} from '../base/host/launchers.ts';
 import {outcomeOf} from './outcome.ts';
-import {wordsBefore} from './host/run-as.ts';
+import {wordsBefore} from '../base/host/run-as.ts';
 import {withOthers} from './script-copy.ts';
 import {storedVariables, withStored, type StoredVariables} from './stored.ts';
 import {answer, lastActionCounts, unverifiable, verdictByCodes, verdictOf} from './verdict.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {allOf, refusal, unmeasured} from './ready/answers.ts';
 import {commandReady, programReady} from './ready/programs.ts';
 import {onOwnStorage, unlessProvided} from './ready/provided.ts';

@@ -4,27 +4,27 @@
  * OpenSVC.
  */
 
-import {hideInOutput} from '../kernel/secret-names.ts';
+import {hideInOutput} from '../base/common/secret-names.ts';
 import type {ArrayConfig} from '../config/array.ts';
 import type {RsyncResource} from '../config/resources/sync-rsync.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {DriverContext, StepOutcome} from '../failover/types.ts';
-import type {StorageIds} from '../kernel/disk-source.ts';
-import type {HostId} from '../kernel/host-id.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import type {LastRun} from '../kernel/copy-readiness.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {StorageIds} from '../base/common/disk-source.ts';
+import type {HostId} from '../base/common/host-id.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {LastRun} from '../base/common/copy-readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {containerOf, entryFault, wordsInside} from './container/enter.ts';
-import type {StartChild} from './host/child.ts';
+import type {StartChild} from '../base/host/child.ts';
 import type {Announcer} from './ip/announce.ts';
 import type {Platform} from './ip/commands.ts';
-import {markName} from './host/action-records.ts';
-import type {ActionRecord, ActionRecords} from './host/action-records.ts';
-import {lostInShell} from './host/enter-group.ts';
-import {lastLine, printable, quotedOutput} from './host/output.ts';
-import {recentChecks} from './host/recent-checks.ts';
-import {run, type RunResult} from './host/run.ts';
-import {launchFault} from './host/run-as.ts';
+import {markName} from '../base/host/action-records.ts';
+import type {ActionRecord, ActionRecords} from '../base/host/action-records.ts';
+import {lostInShell} from '../base/host/enter-group.ts';
+import {lastLine, printable, quotedOutput} from '../base/host/output.ts';
+import {recentChecks} from '../base/host/recent-checks.ts';
+import {run, type RunResult} from '../base/host/run.ts';
+import {launchFault} from '../base/host/run-as.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
 

@@ -2,7 +2,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {DriverContext} from '../failover/types.ts';
-import type {Grip} from '../kernel/grip.ts';
+import type {Grip} from '../base/common/grip.ts';
 import type {DriverHost} from './call.ts';
 
 /** With `action`, only the programs of that action. */

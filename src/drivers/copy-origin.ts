@@ -1,11 +1,11 @@
 /** What the drivers of all kinds of copies share when they are asked whether they are ready. */
 
 import type {CopyBase} from '../config/resources/copy.ts';
-import {copyReceivers} from '../kernel/copy-receivers.ts';
+import {copyReceivers} from '../base/common/copy-receivers.ts';
 import type {DriverContext} from '../failover/types.ts';
-import {copyReadiness, type LastRun} from '../kernel/copy-readiness.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import type {CopyOrigin, Readiness} from '../kernel/readiness.ts';
+import {copyReadiness, type LastRun} from '../base/common/copy-readiness.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {CopyOrigin, Readiness} from '../base/common/readiness.ts';
 import type {DriverHost} from './call.ts';
 
 type Host = Pick<DriverHost, 'node' | 'lastRun'>;

@@ -2,12 +2,12 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../failover/types.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import type {ProcessSet} from '../kernel/grip.ts';
-import type {ProcessFacts} from '../os/parts/processes.ts';
-import {findProcesses, firstOf, signalOwn} from './host/find-processes.ts';
-import {printable} from './host/output.ts';
-import {killGroup} from './host/process-set.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import type {ProcessSet} from '../base/common/grip.ts';
+import type {ProcessFacts} from '../base/os/parts/processes.ts';
+import {findProcesses, firstOf, signalOwn} from '../base/host/find-processes.ts';
+import {printable} from '../base/host/output.ts';
+import {killGroup} from '../base/host/process-set.ts';
 import type {Untimed} from './outcome.ts';
 
 export interface Ending {

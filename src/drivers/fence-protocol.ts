@@ -5,8 +5,8 @@
  */
 
 import type {PowerState} from '../failover/types.ts';
-import {hideSecretWords} from '../kernel/secret-names.ts';
-import type {RunResult} from './host/run.ts';
+import {hideSecretWords} from '../base/common/secret-names.ts';
+import type {RunResult} from '../base/host/run.ts';
 
 export type FenceAction = 'off' | 'on' | 'status';
 

@@ -11,14 +11,14 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../config/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../config/types.ts';
 import type {FenceReport, PowerReport} from '../failover/types.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import {powerPollMs, whyNoPower} from '../kernel/fence-agent.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {powerPollMs, whyNoPower} from '../base/common/fence-agent.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
 import {agentInput, powerStateOf, quotable, scrub, type FenceAction} from './fence-protocol.ts';
-import {settled} from './host/faults.ts';
-import {fenceMetadata} from './host/fence-metadata.ts';
-import {run, type RunResult} from './host/run.ts';
-import {readSecret} from './host/secret-file.ts';
+import {settled} from '../base/host/faults.ts';
+import {fenceMetadata} from '../base/host/fence-metadata.ts';
+import {run, type RunResult} from '../base/host/run.ts';
+import {readSecret} from '../base/host/secret-file.ts';
 import {sentence} from './outcome.ts';
 
 export interface FencePorts {

@@ -6,9 +6,9 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
-import {noGrip} from '../kernel/grip.ts';
-import type {Readiness} from '../kernel/readiness.ts';
-import {attempt, settled} from './host/faults.ts';
+import {noGrip} from '../base/common/grip.ts';
+import type {Readiness} from '../base/common/readiness.ts';
+import {attempt, settled} from '../base/host/faults.ts';
 
 const code = 'defect';
 

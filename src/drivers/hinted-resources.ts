@@ -2,7 +2,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver} from '../failover/types.ts';
-import type {Hint} from '../kernel/hint.ts';
+import type {Hint} from '../base/common/hint.ts';
 
 /**
  * Returns true if the event should trigger a probe of the resource. A udev event triggers a probe

@@ -5,9 +5,9 @@
  */
 
 import type {ProbeOutcome} from '../failover/types.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import {quotedOutput} from './host/output.ts';
-import type {RunResult} from './host/run.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {quotedOutput} from '../base/host/output.ts';
+import type {RunResult} from '../base/host/run.ts';
 import {codeOf, sentence} from './outcome.ts';
 import {answer} from './verdict.ts';
 

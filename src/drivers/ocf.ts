@@ -7,16 +7,16 @@
 import {mkdir} from 'node:fs/promises';
 import type {OcfResource} from '../config/resources/ocf.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
-import {isSecretName} from '../kernel/secret-names.ts';
-import {shellWord} from '../kernel/shell-word.ts';
+import {isSecretName} from '../base/common/secret-names.ts';
+import {shellWord} from '../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from './call.ts';
-import type {RunResult} from './host/run.ts';
+import type {RunResult} from '../base/host/run.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './ocf-codes.ts';
 import {outcomeOf} from './outcome.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {notReady} from './ready/answers.ts';
 import {programReady} from './ready/programs.ts';
-import {system} from '../os/system.ts';
+import {system} from '../base/os/system.ts';
 
 type Action = 'start' | 'stop' | 'monitor' | 'meta-data';
 

@@ -6,10 +6,10 @@
 
 import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {StepOutcome} from '../failover/types.ts';
-import {unreachable} from '../kernel/assert.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import {lastLine, printable, quotedOutput} from './host/output.ts';
-import type {RunResult} from './host/run.ts';
+import {unreachable} from '../base/common/assert.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {lastLine, printable, quotedOutput} from '../base/host/output.ts';
+import type {RunResult} from '../base/host/run.ts';
 
 /** The result of a step without its duration. */
 export type Untimed = Omit<StepOutcome, 'durationMs'>;

@@ -9,12 +9,12 @@ import {dirname} from 'node:path';
 import {setTimeout as pause} from 'node:timers/promises';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../failover/types.ts';
-import {isVolume, type StorageIds} from '../kernel/disk-source.ts';
+import {isVolume, type StorageIds} from '../base/common/disk-source.ts';
 import {call, withRest, type DriverHost} from './call.ts';
 import {rowsOf} from './disk/volume-group.ts';
-import {replaceDurably} from './host/durable-file.ts';
-import {apart} from './host/faults.ts';
-import {textOf} from './host/text-of.ts';
+import {replaceDurably} from '../base/host/durable-file.ts';
+import {apart} from '../base/host/faults.ts';
+import {textOf} from '../base/host/text-of.ts';
 import {refused, sentence, timed} from './outcome.ts';
 
 interface Order {

@@ -5,8 +5,8 @@
  */
 
 import {readFile, rm, writeFile} from 'node:fs/promises';
-import {system} from '../os/system.ts';
-import type {BootFolder} from './host/boot-folder.ts';
+import {system} from '../base/os/system.ts';
+import type {BootFolder} from '../base/host/boot-folder.ts';
 
 export class ProcessTrees {
   readonly #folder: BootFolder;

@@ -9,7 +9,7 @@ import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover
 import {call, type DriverHost} from './call.ts';
 import {outcomeOf, sentence} from './outcome.ts';
 import {answer, lastActionCounts, unverifiable, verdictOf} from './verdict.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {notReady, ready, unknown} from './ready/answers.ts';
 import {withTools} from './ready/programs.ts';
 import {unlessProvided} from './ready/provided.ts';

@@ -5,11 +5,11 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext} from '../failover/types.ts';
-import {weakestOf, type Readiness} from '../kernel/readiness.ts';
+import {weakestOf, type Readiness} from '../base/common/readiness.ts';
 import {call, withRest, type DriverHost} from './call.ts';
-import {lastLine} from './host/output.ts';
-import {wordsBefore} from './host/run-as.ts';
-import type {RunResult} from './host/run.ts';
+import {lastLine} from '../base/host/output.ts';
+import {wordsBefore} from '../base/host/run-as.ts';
+import type {RunResult} from '../base/host/run.ts';
 import {sentence} from './outcome.ts';
 import {readCopyLine, withOrigin} from './script-copy.ts';
 import {storedVariables, withStored} from './stored.ts';

@@ -6,9 +6,9 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {DriverContext} from '../failover/types.ts';
-import type {ProcessSet} from '../kernel/grip.ts';
-import {Cgroups} from './host/cgroups.ts';
-import {pidsInGroup} from './host/process-set.ts';
+import type {ProcessSet} from '../base/common/grip.ts';
+import {Cgroups} from '../base/host/cgroups.ts';
+import {pidsInGroup} from '../base/host/process-set.ts';
 
 const roles = ['main', 'trigger', 'stop'] as const;
 export type Role = (typeof roles)[number];

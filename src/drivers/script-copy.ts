@@ -1,10 +1,10 @@
 /** What a script that keeps copies of the data is told, and how it answers: `copy: KEY=VALUE`. */
 
 import type {DriverContext, ProbeOutcome} from '../failover/types.ts';
-import {copyReadiness} from '../kernel/copy-readiness.ts';
-import {nodeName} from '../kernel/ids.ts';
-import {weakestOf, type CopyOrigin, type Readiness} from '../kernel/readiness.ts';
-import {printable} from './host/output.ts';
+import {copyReadiness} from '../base/common/copy-readiness.ts';
+import {nodeName} from '../base/common/ids.ts';
+import {weakestOf, type CopyOrigin, type Readiness} from '../base/common/readiness.ts';
+import {printable} from '../base/host/output.ts';
 
 const prefix = 'copy: ';
 const quotedCharsMax = 100;

@@ -7,12 +7,12 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, dirname, join} from 'node:path';
-import type {DiskSource} from '../kernel/disk-source.ts';
+import type {DiskSource} from '../base/common/disk-source.ts';
 import type {DriverContext} from '../failover/types.ts';
-import {compareNames, type ResourceId} from '../kernel/ids.ts';
+import {compareNames, type ResourceId} from '../base/common/ids.ts';
 import {call, type DriverHost} from './call.ts';
-import {parseTagged, taggedCommand} from './host/pool-label.ts';
-import {textOf} from './host/text-of.ts';
+import {parseTagged, taggedCommand} from '../base/host/pool-label.ts';
+import {textOf} from '../base/host/text-of.ts';
 import {parsePhysicals, physicalsCommand} from './disk/volume-group.ts';
 import {membersCommand, parseMembers} from './disk/md-text.ts';
 import {poolDisksCommand, parsePoolDisks} from './zfs/pool-disks.ts';

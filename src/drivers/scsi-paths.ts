@@ -5,9 +5,9 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, join} from 'node:path';
-import {compareNames} from '../kernel/ids.ts';
-import {blockFolder} from '../os/linux/block-devices.ts';
-import {textOf} from './host/text-of.ts';
+import {compareNames} from '../base/common/ids.ts';
+import {blockFolder} from '../base/os/linux/block-devices.ts';
+import {textOf} from '../base/host/text-of.ts';
 import type {ToolName} from './scsi-reservation-text.ts';
 import type {Lun} from './scsi-reservation-tool.ts';
 

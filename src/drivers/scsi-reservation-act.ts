@@ -5,7 +5,7 @@
  */
 
 import type {StepOutcome} from '../failover/types.ts';
-import {keyOf, ownerOf} from '../kernel/reservation-key.ts';
+import {keyOf, ownerOf} from '../base/common/reservation-key.ts';
 import {nextStep, type LunSeen, type LunStep, type Self} from './scsi-reservation-rule.ts';
 import {give, readLun, type Answer, type Budget, type Lun} from './scsi-reservation-tool.ts';
 

@@ -4,7 +4,7 @@
  * disk.
  */
 
-import {isLater, keyOf, ownerOf, type KeyScheme} from '../kernel/reservation-key.ts';
+import {isLater, keyOf, ownerOf, type KeyScheme} from '../base/common/reservation-key.ts';
 import {registrantsOnly, type Holder} from './scsi-reservation-text.ts';
 
 /**

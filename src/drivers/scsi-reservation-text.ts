@@ -4,7 +4,7 @@
  * could make a disk look free.
  */
 
-import {parseKey} from '../kernel/reservation-key.ts';
+import {parseKey} from '../base/common/reservation-key.ts';
 
 /**
  * The reservation of a disk. `type` is the number of the reservation type in SPC-4, table 119, or

@@ -5,7 +5,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {run, type RunResult} from './host/run.ts';
+import {run, type RunResult} from '../base/host/run.ts';
 import {sentence} from './outcome.ts';
 import {
   endingOf,

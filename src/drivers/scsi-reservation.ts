@@ -9,8 +9,8 @@
 
 import type {ScsiReservation} from '../config/resources/scsi-reservation.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
-import {derivedKey, keyOf} from '../kernel/reservation-key.ts';
-import {plural} from '../kernel/plural.ts';
+import {derivedKey, keyOf} from '../base/common/reservation-key.ts';
+import {plural} from '../base/common/plural.ts';
 import type {DriverHost} from './call.ts';
 import {refused, timed, type Untimed} from './outcome.ts';
 import {findDisks, nameOf} from './scsi-disks.ts';
@@ -26,7 +26,7 @@ import {
   type Order,
 } from './scsi-reservation-tool.ts';
 import {answer} from './verdict.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {allOf, isFault, notReady, ready, refusal, type Asking} from './ready/answers.ts';
 import {pathReady} from './ready/paths.ts';
 import {withTools} from './ready/programs.ts';

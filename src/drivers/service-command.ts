@@ -1,9 +1,9 @@
 /** Runs a command of a service that belongs to no resource: a `[track#N]` check or `on_passive`. */
 
 import type {DriverContext} from '../failover/types.ts';
-import type {RunAs} from '../kernel/run-as.ts';
+import type {RunAs} from '../base/common/run-as.ts';
 import {call, withRest, type DriverHost} from './call.ts';
-import {wordsBefore} from './host/run-as.ts';
+import {wordsBefore} from '../base/host/run-as.ts';
 import {outcomeOf} from './outcome.ts';
 import {serviceRid} from './service-triggers.ts';
 

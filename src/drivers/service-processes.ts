@@ -2,12 +2,12 @@
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {Driver, DriverContext} from '../failover/types.ts';
-import type {ProcessView, ServiceProcesses} from '../kernel/process-view.ts';
-import type {ProcessFacts} from '../os/parts/processes.ts';
-import {system} from '../os/system.ts';
+import type {ProcessView, ServiceProcesses} from '../base/common/process-view.ts';
+import type {ProcessFacts} from '../base/os/parts/processes.ts';
+import {system} from '../base/os/system.ts';
 import type {DriverHost} from './call.ts';
-import {findTracking} from './host/cgroup-place.ts';
-import {findProcesses} from './host/find-processes.ts';
+import {findTracking} from '../base/host/cgroup-place.ts';
+import {findProcesses} from '../base/host/find-processes.ts';
 
 const listedMax = 100;
 const gripMsMax = 1_000;

@@ -5,7 +5,7 @@
  */
 
 import type {StepOutcome, TriggerCall} from '../failover/types.ts';
-import {resourceId} from '../kernel/ids.ts';
+import {resourceId} from '../base/common/ids.ts';
 import type {DriverHost} from './call.ts';
 import {isStuck, runSide, type Around} from './triggers.ts';
 

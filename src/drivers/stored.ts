@@ -5,9 +5,9 @@
 
 import type {WithStored} from '../config/resources/stored.ts';
 import type {DriverContext} from '../failover/types.ts';
-import {storedPath} from '../kernel/stored-values.ts';
-import {inTime} from './host/in-time.ts';
-import {readStoredFiles, type Variable} from './host/stored-files.ts';
+import {storedPath} from '../base/common/stored-values.ts';
+import {inTime} from '../base/host/in-time.ts';
+import {readStoredFiles, type Variable} from '../base/host/stored-files.ts';
 
 export interface StoredVariables {
   /** The variables that could be read. */

@@ -3,7 +3,7 @@
  * the amount left to copy is known. The largest such amount seen so far then counts as the total.
  */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 
 interface Run {
   /**

@@ -3,10 +3,10 @@
  * does not restart a unit that is to stop.
  */
 
-import type {Grip} from '../kernel/grip.ts';
-import {groupAround} from '../os/linux/foreign-group.ts';
+import type {Grip} from '../base/common/grip.ts';
+import {groupAround} from '../base/os/linux/foreign-group.ts';
 import type {Unit} from './systemd-unit.ts';
-import {system} from '../os/system.ts';
+import {system} from '../base/os/system.ts';
 
 /** Programs that only tell another manager what to run. To kill them does not end the work. */
 const clients = /^(?:(?:docker|podman)(?:-compose)?|conmon|nerdctl|ctr|lxc|incus|virsh)$/;

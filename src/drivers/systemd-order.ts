@@ -6,7 +6,7 @@
  */
 
 import {mkdir, rm, rmdir, writeFile} from 'node:fs/promises';
-import {faultOf} from './host/boot-folder.ts';
+import {faultOf} from '../base/host/boot-folder.ts';
 
 const folderOf = (unit: string): string => `/run/systemd/system/${unit}.d`;
 const fileOf = (unit: string): string => `${folderOf(unit)}/50-understudy.conf`;

@@ -5,7 +5,7 @@
  */
 
 import type {ProbeOutcome} from '../failover/types.ts';
-import {printable} from './host/output.ts';
+import {printable} from '../base/host/output.ts';
 import {answer} from './verdict.ts';
 
 export interface Unit {

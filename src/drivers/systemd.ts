@@ -8,11 +8,11 @@
 import type {SystemdResource} from '../config/resources/systemd.ts';
 import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../failover/types.ts';
-import {noGrip, type Grip} from '../kernel/grip.ts';
+import {noGrip, type Grip} from '../base/common/grip.ts';
 import {call, withRest, type DriverHost} from './call.ts';
 import {unitGrip} from './systemd-grip.ts';
 import {holdUnit, letGoOfUnit} from './systemd-order.ts';
-import type {RunResult} from './host/run.ts';
+import type {RunResult} from '../base/host/run.ts';
 import {codeOf, outcomeOf, sentence} from './outcome.ts';
 import {
   loadFault,
@@ -24,7 +24,7 @@ import {
 } from './systemd-unit.ts';
 import {RestartLoops} from './restart-loop.ts';
 import {answer} from './verdict.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 import {notReady, ready, unknown} from './ready/answers.ts';
 import {withTools} from './ready/programs.ts';
 import {unlessProvided} from './ready/provided.ts';

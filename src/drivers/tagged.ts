@@ -4,7 +4,7 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, StepOutcome} from '../failover/types.ts';
-import {emptyGrip} from '../kernel/grip.ts';
+import {emptyGrip} from '../base/common/grip.ts';
 import {neutral} from './verdict.ts';
 import {unmeasured} from './ready/answers.ts';
 

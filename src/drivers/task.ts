@@ -6,9 +6,9 @@
 
 import type {AnyTask} from '../config/resources/task.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
-import {ok} from '../kernel/result.ts';
-import {commandLine} from '../kernel/shell-word.ts';
-import {wordsBefore} from './host/run-as.ts';
+import {ok} from '../base/common/result.ts';
+import {commandLine} from '../base/common/shell-word.ts';
+import {wordsBefore} from '../base/host/run-as.ts';
 import {removeContainer, runContainer} from './container/run-once.ts';
 import {call, withRest, type DriverHost} from './call.ts';
 import {outcomeOf} from './outcome.ts';

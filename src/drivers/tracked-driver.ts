@@ -5,11 +5,11 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
-import type {Grip, ProcessSet} from '../kernel/grip.ts';
+import type {Grip, ProcessSet} from '../base/common/grip.ts';
 import type {DriverHost} from './call.ts';
 import {endProcesses, processesText} from './end-processes.ts';
-import {BootFolder} from './host/boot-folder.ts';
-import {findProcesses} from './host/find-processes.ts';
+import {BootFolder} from '../base/host/boot-folder.ts';
+import {findProcesses} from '../base/host/find-processes.ts';
 import {timed} from './outcome.ts';
 import {ProcessTrees} from './process-trees.ts';
 import {isTracked, keyOf, marksOf, type ResourceGroups, type Subject} from './resource-groups.ts';

@@ -8,8 +8,8 @@ import type {ActionName} from '../config/resources/action-keys.ts';
 import type {Trigger} from '../config/resources/base.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../failover/types.ts';
-import type {ResourceId} from '../kernel/ids.ts';
-import {commandLine} from '../kernel/shell-word.ts';
+import type {ResourceId} from '../base/common/ids.ts';
+import {commandLine} from '../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from './call.ts';
 import {outcomeOf, refused, type Untimed} from './outcome.ts';
 

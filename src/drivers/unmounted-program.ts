@@ -9,7 +9,7 @@ import {dirname, resolve} from 'node:path';
 import type {ServiceConfig} from '../config/types.ts';
 import {mountAt} from './fs/mount-table.ts';
 import {readMounts} from './fs/read-mounts.ts';
-import {inTime} from './host/in-time.ts';
+import {inTime} from '../base/host/in-time.ts';
 
 /** Maximum number of links that are followed. */
 const linksMax = 8;

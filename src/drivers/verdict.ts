@@ -7,7 +7,7 @@
 import type {OutcomeCode} from '../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../failover/types.ts';
 import {codeOf, sentence} from './outcome.ts';
-import type {RunResult} from './host/run.ts';
+import type {RunResult} from '../base/host/run.ts';
 
 /**
  * How exit codes are interpreted:

@@ -10,9 +10,9 @@
  * reported. The write is retried until it succeeds.
  */
 
-import {assert} from '../kernel/assert.ts';
-import type {HaError} from '../kernel/result.ts';
-import type {Timers} from '../kernel/work.ts';
+import {assert} from '../base/common/assert.ts';
+import type {HaError} from '../base/common/result.ts';
+import type {Timers} from '../base/common/work.ts';
 import type {Effect} from './state/types.ts';
 import {SlotOrder} from './turn/slot-order.ts';
 

@@ -7,8 +7,8 @@ import {leasedResources, reachOf} from '../config/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import type {Grips, GuardOrder, Term} from '../guard/types.ts';
-import {noGrip, type Grip} from '../kernel/grip.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import {noGrip, type Grip} from '../base/common/grip.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 
 export interface GripsPorts {
   service(name: ServiceName): ServiceConfig | undefined;

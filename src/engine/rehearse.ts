@@ -6,14 +6,14 @@
 import type {ResourceConfig} from '../config/types.ts';
 import {mergeProbes} from '../failover/merge-probes.ts';
 import type {ActionPlan, ResourceProbe} from '../failover/types.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import type {ServiceState} from '../kernel/words.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import {onCommand} from './commands/commands.ts';
 import {continueMoves} from './service/companions.ts';
 import {copyEngine} from './copy-engine.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
-import {servicesMax} from '../kernel/limits.ts';
+import {servicesMax} from '../base/common/limits.ts';
 import {confirmLooks} from './service/probe-freshness.ts';
 import {sendEvent} from './service/machine.ts';
 import {lookAt} from './turn/decide-service.ts';

@@ -6,8 +6,8 @@
 
 import {renamesBetween} from '../config/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetClaim, keepClaim} from './state/claims.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {ClusterConfig} from '../config/types.ts';
-import type {Serving} from '../kernel/serving.ts';
+import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothRights} from '../ownership/deadline.ts';
 import {Rights} from '../ownership/rights.ts';
 import {runnerOf} from './service/orders.ts';

@@ -4,10 +4,10 @@
  * that have changed, and send the heartbeats.
  */
 
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {priorityDefault} from '../config/placement.ts';
-import {ordersMax, servicesPerTurnMax} from '../kernel/limits.ts';
-import {unreachable} from '../kernel/assert.ts';
+import {ordersMax, servicesPerTurnMax} from '../base/common/limits.ts';
+import {unreachable} from '../base/common/assert.ts';
 import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';
 import {refreshAlarms} from './status/alarms.ts';
 import {tendOrders} from './commands/tend-orders.ts';

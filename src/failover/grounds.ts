@@ -3,8 +3,8 @@
  * facts, a driver decides whether it may force a command, for example the import of a ZFS pool.
  */
 
-import type {NodeName} from '../kernel/ids.ts';
-import type {ProofClass} from '../kernel/proof.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {ProofClass} from '../base/common/proof.ts';
 
 export interface Grounds {
   /**

@@ -7,7 +7,7 @@
  */
 
 import type {ResourceConfig} from '../config/types.ts';
-import type {ResourceId} from '../kernel/ids.ts';
+import type {ResourceId} from '../base/common/ids.ts';
 import type {ResourceProbe, ServiceProbe} from './types.ts';
 
 /**

@@ -5,15 +5,15 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
-import {assert} from '../kernel/assert.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import {actionMsMax} from '../kernel/ending.ts';
-import {familyOf, startRank} from '../kernel/families.ts';
-import {resourceId, type ResourceId} from '../kernel/ids.ts';
-import {plural} from '../kernel/plural.ts';
-import {err, ok} from '../kernel/result.ts';
-import type {HaError, Result} from '../kernel/result.ts';
-import type {Selection} from '../kernel/selection.ts';
+import {assert} from '../base/common/assert.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import {actionMsMax} from '../base/common/ending.ts';
+import {familyOf, startRank} from '../base/common/families.ts';
+import {resourceId, type ResourceId} from '../base/common/ids.ts';
+import {plural} from '../base/common/plural.ts';
+import {err, ok} from '../base/common/result.ts';
+import type {HaError, Result} from '../base/common/result.ts';
+import type {Selection} from '../base/common/selection.ts';
 import type {PlanErrorCode} from './errors.ts';
 import {groundsOf, type Grounds} from './grounds.ts';
 import {selectResources} from './selection.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {ProbeOutcome} from './types.ts';
 
 /** For how many ms the probe result that confirmed a start may be reused. */

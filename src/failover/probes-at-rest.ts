@@ -5,7 +5,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {ProbeOutcome, ServiceProbe} from './types.ts';
 
 /**

@@ -4,9 +4,9 @@
  */
 
 import type {ResourceConfig} from '../config/types.ts';
-import {familyOf, type ResourceTypeName} from '../kernel/families.ts';
-import {err, ok, type HaError, type Result} from '../kernel/result.ts';
-import type {Selection} from '../kernel/selection.ts';
+import {familyOf, type ResourceTypeName} from '../base/common/families.ts';
+import {err, ok, type HaError, type Result} from '../base/common/result.ts';
+import type {Selection} from '../base/common/selection.ts';
 
 /**
  * Returns the resources that match all given options. `ordered` is in start or stop order, and the

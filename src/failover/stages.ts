@@ -6,8 +6,8 @@
  */
 
 import type {ResourceConfig} from '../config/types.ts';
-import {startRank} from '../kernel/families.ts';
-import type {ResourceId} from '../kernel/ids.ts';
+import {startRank} from '../base/common/families.ts';
+import type {ResourceId} from '../base/common/ids.ts';
 import type {PlanStep} from './types.ts';
 
 /** Assigns each resource to a stage, numbered from 0. `ordered` must be in start order. */

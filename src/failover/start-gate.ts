@@ -1,4 +1,4 @@
-import {wait, type Work} from '../kernel/work.ts';
+import {wait, type Work} from '../base/common/work.ts';
 
 /**
  * Blocks all starts after a stall, until the daemon has read all waiting messages (docs/safety.md).

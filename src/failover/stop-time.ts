@@ -1,7 +1,7 @@
 /** Computes how long it may take to stop all services of a node. */
 
 import type {ServiceConfig} from '../config/types.ts';
-import {plansParallelMax} from '../kernel/limits.ts';
+import {plansParallelMax} from '../base/common/limits.ts';
 
 /** Returns how many ms the slowest of these services may take to stop. */
 export function longestStopMs(services: Iterable<ServiceConfig>): number {

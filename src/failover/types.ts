@@ -5,13 +5,13 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
-import type {ProbeState, ResourceState} from '../kernel/words.ts';
-import type {Grip} from '../kernel/grip.ts';
-import type {Hint} from '../kernel/hint.ts';
-import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {ProbeState, ResourceState} from '../base/common/words.ts';
+import type {Grip} from '../base/common/grip.ts';
+import type {Hint} from '../base/common/hint.ts';
+import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Grounds} from './grounds.ts';
 import type {OutcomeCode} from './outcome-codes.ts';
-import type {Readiness} from '../kernel/readiness.ts';
+import type {Readiness} from '../base/common/readiness.ts';
 
 /** `SERVICE/EPOCH/KIND/COUNT`. It is unique until the daemon is restarted. */
 export type PlanId = string;

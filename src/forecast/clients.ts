@@ -5,8 +5,8 @@
  */
 
 import {stopBudgetMs} from '../config/inequalities.ts';
-import {formatDuration as time} from '../kernel/duration.ts';
-import {interfaceLookMs} from '../kernel/reach.ts';
+import {formatDuration as time} from '../base/common/duration.ts';
+import {interfaceLookMs} from '../base/common/reach.ts';
 import type {FaultForecast, Ground, Moment, Span} from './types.ts';
 
 export function forecastClients(ground: Ground): FaultForecast {

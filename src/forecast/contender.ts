@@ -11,7 +11,7 @@ import {shotOf} from './fencing.ts';
 import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';
 import type {Phase} from './evidence.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
-import {reasons} from '../kernel/reasons.ts';
+import {reasons} from '../base/common/reasons.ts';
 import {mainNodes} from '../config/sites.ts';
 
 /** A takeover verdict, and the time after the fault at which it is reached. */

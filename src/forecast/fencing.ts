@@ -1,7 +1,7 @@
 /** Computes which node fences the other one in a forecast, and when. */
 
 import {fenceMsMax, powerDeviceOf, turnSpan} from '../config/fence-time.ts';
-import {proofNeeded, proofRank} from '../kernel/proof.ts';
+import {proofNeeded, proofRank} from '../base/common/proof.ts';
 import type {Phase} from './evidence.ts';
 import type {FaultSpec} from './faults.ts';
 import type {Ground, Signs} from './types.ts';

@@ -7,8 +7,8 @@ import {leasesOf, stopBudgetMs, stopReserveMs} from '../config/inequalities.ts';
 import type {Finding} from '../config/place.ts';
 import {mainNodes} from '../config/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
-import {formatDuration as time} from '../kernel/duration.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import {formatDuration as time} from '../base/common/duration.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {asKnown, guardlessText, type GuardFacts} from './guard-known.ts';
 import {lastSteps, unheldText} from './guard-words.ts';
 

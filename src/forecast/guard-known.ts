@@ -4,7 +4,7 @@ import {holdOf, withoutReset} from '../config/guard-hold.ts';
 import {leasedResources, needsCgroup, resetBarrier, sharesMachine} from '../config/guard.ts';
 import {mainNodes} from '../config/sites.ts';
 import type {ClusterConfig, Outliving, ServiceConfig} from '../config/types.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 
 /** What this machine lacks. Each is a clause that says why, or null. */
 export interface Machine {

@@ -10,7 +10,7 @@ import {stopBudgetMs} from '../config/inequalities.ts';
 import {takeoverOf} from '../config/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {mainNodes} from '../config/sites.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {faultSpecs} from './faults.ts';
 import {closedBy, forecastFaults} from './play.ts';
 

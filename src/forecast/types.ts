@@ -4,9 +4,9 @@
  */
 
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import type {ProofClass} from '../kernel/proof.ts';
-import type {ReasonCode} from '../kernel/reasons.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {ProofClass} from '../base/common/proof.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 
 /**
  * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the node

@@ -9,8 +9,8 @@ import {presumedOptions} from '../arbitration/watchdog-drivers.ts';
 import {gradeWatchdog} from '../arbitration/watchdog.ts';
 import type {HostFacts} from '../config/host-facts.ts';
 import type {ClusterConfig} from '../config/types.ts';
-import {formatDuration} from '../kernel/duration.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import type {NodeName} from '../base/common/ids.ts';
 
 export interface WeakWatchdog {
   readonly node: NodeName;

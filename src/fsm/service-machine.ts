@@ -10,7 +10,7 @@
 
 import {assign, emit, setup} from 'xstate';
 import type {ActorRefFrom, SnapshotFrom} from 'xstate';
-import type {ServiceState} from '../kernel/words.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import type {PermitScope, Proposal, Rule, ServiceEvent, ServiceIntent} from './types.ts';
 
 /**

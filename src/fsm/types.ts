@@ -1,6 +1,6 @@
 /** The events that the state machine of a service gets, and the actions that it requests. */
 
-import type {Cause, ProbeState} from '../kernel/words.ts';
+import type {Cause, ProbeState} from '../base/common/words.ts';
 
 /** The conditions for starting resources. `ownership/petition.ts` says what each of them checks. */
 export type Rule =

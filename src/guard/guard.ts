@@ -10,9 +10,9 @@
  * This class has no clock and no operating system, so the simulator runs it too.
  */
 
-import {checkMs} from '../kernel/ending.ts';
-import type {Grip} from '../kernel/grip.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import {checkMs} from '../base/common/ending.ts';
+import type {Grip} from '../base/common/grip.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import type {FoundHold, Grips, GuardNews, GuardOrder, Term} from './types.ts';
 
 /** None of these functions may throw or wait. */

@@ -1,7 +1,7 @@
 /** What the engine and the guard tell each other. All times are on a monotonic clock. */
 
-import type {Grip} from '../kernel/grip.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import type {Grip} from '../base/common/grip.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 
 /** The deadline of one or more services. */
 export interface Term {

@@ -1,4 +1,4 @@
-import {digestText} from '../kernel/hash.ts';
+import {digestText} from '../base/common/hash.ts';
 
 /**
  * Eight bytes that identify the cluster, as two 32-bit numbers. They are derived from the name of

@@ -3,15 +3,15 @@
  * content. This never throws an error, and checks every length before it reads.
  */
 
-import {hex32} from '../kernel/hash.ts';
-import {frameBytesMax, nodesMax, servicesMax} from '../kernel/limits.ts';
-import {err, ok} from '../kernel/result.ts';
-import type {Result} from '../kernel/result.ts';
-import type {NodeLoad} from '../kernel/node-load.ts';
-import {reachWords} from '../kernel/reach.ts';
-import type {Reach} from '../kernel/reach.ts';
-import {readyClaimOf} from '../kernel/readiness.ts';
-import {serviceStates} from '../kernel/words.ts';
+import {hex32} from '../base/common/hash.ts';
+import {frameBytesMax, nodesMax, servicesMax} from '../base/common/limits.ts';
+import {err, ok} from '../base/common/result.ts';
+import type {Result} from '../base/common/result.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import {reachWords} from '../base/common/reach.ts';
+import type {Reach} from '../base/common/reach.ts';
+import {readyClaimOf} from '../base/common/readiness.ts';
+import {serviceStates} from '../base/common/words.ts';
 import * as layout from './layout.ts';
 import type {
   Authenticator,

@@ -3,14 +3,14 @@
  * simulator.
  */
 
-import {assert} from '../kernel/assert.ts';
-import {mix32} from '../kernel/hash.ts';
-import {frameBytesMax, servicesMax} from '../kernel/limits.ts';
-import type {NodeLoad} from '../kernel/node-load.ts';
-import {reachWords} from '../kernel/reach.ts';
-import {readyBitsOf} from '../kernel/readiness.ts';
-import type {ServiceState} from '../kernel/words.ts';
-import {serviceStates} from '../kernel/words.ts';
+import {assert} from '../base/common/assert.ts';
+import {mix32} from '../base/common/hash.ts';
+import {frameBytesMax, servicesMax} from '../base/common/limits.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import {reachWords} from '../base/common/reach.ts';
+import {readyBitsOf} from '../base/common/readiness.ts';
+import type {ServiceState} from '../base/common/words.ts';
+import {serviceStates} from '../base/common/words.ts';
 import {takePiece} from './arena.ts';
 import * as layout from './layout.ts';
 import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';

@@ -3,7 +3,7 @@
  * the real signature, so the simulator can test wrong keys, wrong links, changed bits and new keys.
  */
 
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 import {clusterId} from './cluster-id.ts';
 import {tagBytes} from './layout.ts';
 import type {Authenticator, KeyScope} from './types.ts';

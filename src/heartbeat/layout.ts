@@ -6,7 +6,7 @@
  * fixed header | heard groups | claims | extensions | tag
  */
 
-import {mediaMax, nodesMax} from '../kernel/limits.ts';
+import {mediaMax, nodesMax} from '../base/common/limits.ts';
 
 /** "HAus", the first four bytes of every frame. */
 export const frameMagic = 0x48417573;

@@ -8,7 +8,7 @@
  *   heartbeat that the peer says it has received on this link.
  */
 
-import type {DiskId, LinkId} from '../kernel/ids.ts';
+import type {DiskId, LinkId} from '../base/common/ids.ts';
 import {never} from './sent-ring.ts';
 
 /** The properties of the link or disk. */

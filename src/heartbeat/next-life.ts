@@ -1,6 +1,6 @@
 /** Computes the incarnation, a number that grows with each start of the daemon. */
 
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 
 /**
  * The largest step by which `nextIncarnation` raises the previous incarnation if the clock is

@@ -1,7 +1,7 @@
 /** The state of one other node over all links and disks. */
 
-import {hashName} from '../kernel/hash.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {hashName} from '../base/common/hash.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {recordBytes} from './layout.ts';
 import {LinkTrack} from './link-track.ts';
 import type {MediumSpec} from './link-track.ts';

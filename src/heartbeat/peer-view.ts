@@ -4,10 +4,10 @@
  * The memory use is limited.
  */
 
-import {assert} from '../kernel/assert.ts';
-import {hashName} from '../kernel/hash.ts';
-import type {DiskId, LinkId, NodeName} from '../kernel/ids.ts';
-import {mediaMax, nodesMax} from '../kernel/limits.ts';
+import {assert} from '../base/common/assert.ts';
+import {hashName} from '../base/common/hash.ts';
+import type {DiskId, LinkId, NodeName} from '../base/common/ids.ts';
+import {mediaMax, nodesMax} from '../base/common/limits.ts';
 import {LaterLife} from './later-life.ts';
 import {sooner} from './link-track.ts';
 import type {LinkHealth, LinkTrack, MediumSpec} from './link-track.ts';

@@ -3,7 +3,7 @@
  * reads. `Receiver` compares the slot with earlier reads.
  */
 
-import {servicesMax} from '../kernel/limits.ts';
+import {servicesMax} from '../base/common/limits.ts';
 import {isOurCluster, isZero, peekHeader, verifyTag} from './decode-frame.ts';
 import type {FrameHeader} from './decode-frame.ts';
 import {recordBytes} from './layout.ts';

@@ -1,6 +1,6 @@
 /** The possible results for a received packet or slot. */
 
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {DropReason, Frame} from './types.ts';
 
 /**

@@ -7,8 +7,8 @@
  * So replays, links that work in one direction only, and delayed packets prove nothing.
  */
 
-import {assert} from '../kernel/assert.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {assert} from '../base/common/assert.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {isOurCluster, isZero, peekHeader} from './decode-frame.ts';
 import {senderOfOtherVersion, verifyTag} from './decode-frame.ts';
 import type {FrameHeader} from './decode-frame.ts';

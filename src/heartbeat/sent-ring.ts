@@ -4,7 +4,7 @@
  * first one. So a stored time may be too early, but never too late. Old entries are overwritten.
  */
 
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 
 /** Means that something has not happened. It is earlier than any other time. */
 export const never = -Infinity;

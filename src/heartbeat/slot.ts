@@ -5,7 +5,7 @@
  * number, so that a page left over from an older write can be detected.
  */
 
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 import {takePiece} from './arena.ts';
 import {encodeFrameInto} from './encode-frame.ts';
 import {recordBytes} from './layout.ts';

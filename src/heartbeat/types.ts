@@ -4,10 +4,10 @@
  * followed by further pages.
  */
 
-import type {NodeLoad} from '../kernel/node-load.ts';
-import type {Reach} from '../kernel/reach.ts';
-import type {ServiceState} from '../kernel/words.ts';
-import type {ReadyClaim} from '../kernel/readiness.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import type {Reach} from '../base/common/reach.ts';
+import type {ServiceState} from '../base/common/words.ts';
+import type {ReadyClaim} from '../base/common/readiness.ts';
 
 export interface FrameFlags {
   /** The sender shuts down. All its services are stopped, and probes have confirmed this. */

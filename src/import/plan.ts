@@ -5,7 +5,7 @@
 
 import {definingFile, type Bundle} from '../config/bundle.ts';
 import {writtenValue} from '../config/edit-ini.ts';
-import {isName} from '../kernel/ids.ts';
+import {isName} from '../base/common/ids.ts';
 import {changed, type Imported, type ImportNote} from './types.ts';
 
 /**

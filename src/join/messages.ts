@@ -8,8 +8,8 @@
  * nothing changes on the host.
  */
 
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
 
 /** The version of these messages. Both machines must have the same one. */
 export const joinProtocol = 1;

@@ -4,7 +4,7 @@
  * number and a checksum that also covers the previous line's checksum.
  */
 
-import type {ReasonCode} from '../kernel/reasons.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 
 /**
  * The fields of a new record. The journal adds the sequence number, the timestamp, the daemon's

@@ -5,7 +5,7 @@
 
 import type {Engine} from '../engine/state/state.ts';
 import type {Mark} from '../engine/state/own-rights.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 
 /** True if this node has a valid lease, by its own clock. */

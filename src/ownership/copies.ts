@@ -7,8 +7,8 @@
 
 import type {ResourceConfig} from '../config/types.ts';
 import type {ServiceProbe} from '../failover/types.ts';
-import type {NodeName, ResourceId} from '../kernel/ids.ts';
-import type {Cause} from '../kernel/words.ts';
+import type {NodeName, ResourceId} from '../base/common/ids.ts';
+import type {Cause} from '../base/common/words.ts';
 import {announceService, copiesLack, hasHeard, isCopyScript} from '../engine/state/claims.ts';
 import {cause} from '../engine/state/emit.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../engine/state/peer.ts';

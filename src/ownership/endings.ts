@@ -5,7 +5,7 @@
  */
 
 import type {Engine} from '../engine/state/state.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
 import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
@@ -17,7 +17,7 @@ import {mayAttestP3} from './rights.ts';
 import {remember} from './title.ts';
 import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../engine/state/saved-state.ts';
-import {byAddition} from '../kernel/proof.ts';
+import {byAddition} from '../base/common/proof.ts';
 
 /** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */
 export function savedEnding(

@@ -16,7 +16,7 @@ import type {
 import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/inequalities.ts';
 import type {OwnersNumbers} from '../config/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
-import type {ServiceName, DiskId} from '../kernel/ids.ts';
+import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged, PeerRuntime} from '../engine/state/peer.ts';
 import {isHeld, markOf, leaseOf} from './arbiter-right.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
@@ -25,7 +25,7 @@ import type {Engine, MediumRuntime} from '../engine/state/state.ts';
 import {fencesOf, isSpent} from '../engine/state/fences.ts';
 import {outlivesOn} from '../engine/state/guard.ts';
 import {pingReachable} from '../engine/state/ping.ts';
-import {judgedBurst} from '../kernel/limits.ts';
+import {judgedBurst} from '../base/common/limits.ts';
 import {isOutdated} from './endings.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';

@@ -9,7 +9,7 @@ import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {Refusal} from './refusal.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import {cause} from '../engine/state/emit.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {isAwaitedByTime} from './older-probe-freshness.ts';
 
 /**

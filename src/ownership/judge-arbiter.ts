@@ -6,7 +6,7 @@
  * before and has no lease now. An unreachable arbiter proves nothing.
  */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
 import type {PeerEvidence} from '../arbitration/types.ts';

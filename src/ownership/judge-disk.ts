@@ -7,7 +7,7 @@
  * docs/safety.md.
  */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
 import type {DiskEvidence, PeerEvidence} from '../arbitration/types.ts';

@@ -5,7 +5,7 @@
  * peer must have stopped. Each node reports in its heartbeats which peers it hears.
  */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
 import type {PeerEvidence} from '../arbitration/types.ts';

@@ -9,8 +9,8 @@
  * - Is there enough proof that the peer has stopped?
  */
 
-import {proofMeanings, byAddition} from '../kernel/proof.ts';
-import type {ReasonCode} from '../kernel/reasons.ts';
+import {proofMeanings, byAddition} from '../base/common/proof.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 import {judgeArbiter, judgeLeases} from './judge-arbiter.ts';
 import {judgeDisks} from './judge-disk.ts';
 import {judgeQuorum} from './judge-quorum.ts';

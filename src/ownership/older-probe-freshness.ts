@@ -10,8 +10,8 @@
  */
 
 import type {Frame} from '../heartbeat/types.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import type {ServiceState} from '../kernel/words.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import {claimsToRun} from '../engine/state/claims.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';

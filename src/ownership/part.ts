@@ -1,4 +1,4 @@
-import type {ReasonCode} from '../kernel/reasons.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 import type {ProofClass, Verdict} from '../arbitration/types.ts';
 
 /** The result of one takeover rule: a verdict without its list of evidence. */

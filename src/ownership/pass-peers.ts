@@ -4,8 +4,8 @@
  */
 
 import type {Verdict} from '../arbitration/types.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {Reading} from './evidence.ts';
 import {isDown} from '../engine/state/claims.ts';
 import {cause} from '../engine/state/emit.ts';

@@ -11,13 +11,13 @@ import type {PermitScope} from '../fsm/types.ts';
 import {Petition} from './petition.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import type {Verdict} from '../arbitration/types.ts';
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../engine/state/peer.ts';
 import {keepQuestion} from '../arbitration/question.ts';
 import {lastOwner, takeTitle} from './title.ts';
 import {markOf} from './arbiter-right.ts';
-import {proofRank} from '../kernel/proof.ts';
+import {proofRank} from '../base/common/proof.ts';
 import {record} from '../engine/state/emit.ts';
 
 /**

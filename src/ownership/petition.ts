@@ -13,7 +13,7 @@ import type {ServiceRuntime} from '../engine/state/service.ts';
 import {awaitedLook, owedLook} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../engine/state/claims.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutRight} from './own-conditions.ts';
 import {isAlive} from '../engine/state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';

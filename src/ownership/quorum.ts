@@ -8,7 +8,7 @@
 import type {PeerEvidence} from '../arbitration/types.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {Engine} from '../engine/state/state.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 
 /**
  * True if the peer is left out of every count, because an operator has confirmed that it is dead.

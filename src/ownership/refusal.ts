@@ -1,8 +1,8 @@
 /** Why this node may not start a service now, and the proofs on which it may. */
 
 import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
-import type {Cause} from '../kernel/words.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
+import type {Cause} from '../base/common/words.ts';
 import {cause} from '../engine/state/emit.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {Engine} from '../engine/state/state.ts';

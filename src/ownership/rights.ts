@@ -22,7 +22,7 @@ import {
 import {arbiterLeadMs, promiseSlackMs} from '../config/guard.ts';
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/sites.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {Leases, RightsLeft} from '../engine/state/own-rights.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import {arbiterRightMs} from './arbiter-right.ts';

@@ -6,7 +6,7 @@
 
 import type {LinkEvidence, PeerEvidence} from '../arbitration/types.ts';
 import type {Part} from './part.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import {refusal} from './part.ts';
 
 /** Returns the refusal for the first sign of life, or null if there is none. */

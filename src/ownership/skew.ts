@@ -5,7 +5,7 @@
 
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import {markAllDirty, type Engine} from '../engine/state/state.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './title.ts';
 
 /** True if the peer may use another configuration, by its heartbeats or by its entry in etcd. */

@@ -5,7 +5,7 @@
  * proves nothing until it changes, even after a restart of this daemon.
  */
 
-import type {DiskId, NodeName} from '../kernel/ids.ts';
+import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {Engine} from '../engine/state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../engine/state/peer.ts';
 import {cause, notice, record} from '../engine/state/emit.ts';

@@ -5,10 +5,10 @@
 
 import type {Engine} from '../engine/state/state.ts';
 import type {FreezeInfo, NodeFacts} from '../engine/state/saved-state.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 import {claimOf, markAllDirty} from '../engine/state/state.ts';
 import {isAlive} from '../engine/state/peer.ts';
 

@@ -1,11 +1,11 @@
 /** A service of class `data` starts only when the watchdog is armed, or is known to have failed. */
 
-import type {Cause} from '../kernel/words.ts';
+import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../engine/state/state.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import {cause} from '../engine/state/emit.ts';
-import {proofNeeded, proofRank} from '../kernel/proof.ts';
+import {proofNeeded, proofRank} from '../base/common/proof.ts';
 
 /**
  * Returns the reason why the start of the service must wait for the watchdog, or null if it need

@@ -2,7 +2,7 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 import {createRegistry} from '../drivers/registry.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {askReplica, type Subject} from './replicas.ts';
 import {contextOf, verdict, type Trial, type Verdict} from './trial.ts';
 

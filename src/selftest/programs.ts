@@ -4,13 +4,13 @@ import type {IscsiShare} from '../config/resources/share-iscsi.ts';
 import {membersCommand, parseMembers} from '../drivers/disk/md-text.ts';
 import {parseReport, reportCommand} from '../drivers/disk/volume-group.ts';
 import {parseHastList} from '../drivers/hast/hastctl-text.ts';
-import {parseCarpLines} from '../drivers/host/carp/ifconfig-text.ts';
+import {parseCarpLines} from '../base/host/carp/ifconfig-text.ts';
 import {servers} from '../drivers/share/servers.ts';
 import {statusCommand} from '../drivers/zfs/look-pool.ts';
 import {parsePoolDisks, poolDisksCommand} from '../drivers/zfs/pool-disks.ts';
 import {parseStatus, saysAbsent} from '../drivers/zfs/pool-text.ts';
-import type {SystemName} from '../os/port.ts';
-import {systemOf} from '../os/system.ts';
+import type {SystemName} from '../base/os/port.ts';
+import {systemOf} from '../base/os/system.ts';
 import {treeCommand, treeReader} from '../zfs/read-tree.ts';
 import {ask, output, verdict, type Trial, type Verdict} from './trial.ts';
 

@@ -16,7 +16,7 @@ import {lookAt} from '../drivers/drbd/drbdadm.ts';
 import {describeDrbd, isConnected} from '../drivers/drbd/judge.ts';
 import {look as lookAtClones} from '../drivers/sync/symclone.ts';
 import {look as lookAtPairs} from '../drivers/sync/symsrdfs.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {contextOf, verdict, type Called, type Verdict} from './trial.ts';
 
 export interface Subject<Resource = ResourceConfig> {

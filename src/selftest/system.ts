@@ -7,15 +7,15 @@ import {createServer, type AddressInfo} from 'node:net';
 import {networkInterfaces, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {readMounts} from '../drivers/fs/read-mounts.ts';
-import {readBootId} from '../drivers/host/boot-id.ts';
-import {loadSocketCalls} from '../os/libc-socket.ts';
-import {holdObstacle} from '../drivers/host/packet-filter.ts';
-import {readProcesses} from '../drivers/host/process-table.ts';
+import {readBootId} from '../base/host/boot-id.ts';
+import {loadSocketCalls} from '../base/os/libc-socket.ts';
+import {holdObstacle} from '../base/host/packet-filter.ts';
+import {readProcesses} from '../base/host/process-table.ts';
 import {readInterfaces} from '../drivers/ip/read-interfaces.ts';
-import {ownPort} from '../kernel/connection.ts';
-import {system} from '../os/system.ts';
+import {ownPort} from '../base/common/connection.ts';
+import {system} from '../base/os/system.ts';
 import {verdict, type Trial} from './trial.ts';
-import {findTracking} from '../drivers/host/cgroup-place.ts';
+import {findTracking} from '../base/host/cgroup-place.ts';
 
 async function inFolder<Value>(work: (folder: string) => Promise<Value>): Promise<Value> {
   const folder = await mkdtemp(join(tmpdir(), 'ha-report-'));

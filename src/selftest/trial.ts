@@ -2,12 +2,12 @@
 
 import {existsSync} from 'node:fs';
 import type {ServiceConfig} from '../config/types.ts';
-import {checkProgram} from '../drivers/host/check-program.ts';
-import {orLate} from '../drivers/host/in-time.ts';
-import {overseeRuns, run, type RunOptions, type RunResult} from '../drivers/host/run.ts';
+import {checkProgram} from '../base/host/check-program.ts';
+import {orLate} from '../base/host/in-time.ts';
+import {overseeRuns, run, type RunOptions, type RunResult} from '../base/host/run.ts';
 import type {DriverContext} from '../failover/types.ts';
-import {listBytesMax} from '../kernel/limits.ts';
-import {commandLine} from '../kernel/shell-word.ts';
+import {listBytesMax} from '../base/common/limits.ts';
+import {commandLine} from '../base/common/shell-word.ts';
 import {deviceOf, isPrivate, onlyReads} from './reading.ts';
 
 export type Result = 'as-expected' | 'differs' | 'not-installed' | 'not-tried';

@@ -17,10 +17,10 @@ import type {
   Read,
 } from '../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../config/types.ts';
-import {assert} from '../kernel/assert.ts';
-import type {Chance} from '../kernel/chance.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import {assert} from '../base/common/assert.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 /** `lossy`: half of the requests and half of the answers are lost. */
 export const arbiterModes = ['ok', 'slow', 'lossy', 'hang'] as const;

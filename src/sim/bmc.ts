@@ -4,9 +4,9 @@
  * node. Once a request is sent, it is executed even if the sender then crashes.
  */
 
-import type {Chance} from '../kernel/chance.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 /**
  * How a simulated fence device can misbehave:

@@ -3,7 +3,7 @@
  * and copies of the shared disks. It is on the same switches, and runs a real engine.
  */
 
-import type {LinkId, NodeName} from '../kernel/ids.ts';
+import type {LinkId, NodeName} from '../base/common/ids.ts';
 import {SharedDisk} from './disk.ts';
 import type {Sender} from './network.ts';
 import {SimNode} from './node.ts';

@@ -2,7 +2,7 @@
 
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
 import type {Command, Scope} from '../engine/state/types.ts';
-import {nodeName, serviceName} from '../kernel/ids.ts';
+import {nodeName, serviceName} from '../base/common/ids.ts';
 
 const freeze: FreezeInfo = {
   by: 'operator',

@@ -11,7 +11,7 @@ import type {Command, Effect, Input} from '../engine/state/types.ts';
 import {isPlacedByLoad} from '../config/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {GuardReport} from '../guard/types.ts';
-import type {LinkId, ServiceName} from '../kernel/ids.ts';
+import type {LinkId, ServiceName} from '../base/common/ids.ts';
 import {SimKeeper} from './guard/keeper.ts';
 import {SimLeftovers} from './leftovers.ts';
 import type {DaemonPorts} from './daemon-ports.ts';

@@ -5,9 +5,9 @@
  */
 
 import type {DiskConfig} from '../config/types.ts';
-import type {Chance} from '../kernel/chance.ts';
-import type {NodeName} from '../kernel/ids.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
 export type PathMode = (typeof pathModes)[number];

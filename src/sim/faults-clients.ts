@@ -3,7 +3,7 @@
  * that editing it does not change the runs that have no such faults.
  */
 
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import {during, someTime} from './faults.ts';
 import type {Draw, FaultKind} from './faults.ts';
 import type {TimedAction} from './schedule.ts';

@@ -4,7 +4,7 @@
  * generators, so that the rest of a seed does not depend on it.
  */
 
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import type {Action} from './actions.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';

@@ -3,7 +3,7 @@
  * change the runs that have no rare faults.
  */
 
-import type {Chance} from '../kernel/chance.ts';
+import type {Chance} from '../base/common/chance.ts';
 import {during, serviceOf, someTime} from './faults.ts';
 import type {Draw, FaultKind} from './faults.ts';
 import {skewKinds} from './skew.ts';

@@ -4,7 +4,7 @@
  * editing it does not change other runs.
  */
 
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';
 

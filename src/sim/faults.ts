@@ -3,7 +3,7 @@
  * fault and those that repair it.
  */
 
-import type {Chance} from '../kernel/chance.ts';
+import type {Chance} from '../base/common/chance.ts';
 import {forgeryKinds} from './actions.ts';
 import type {Action} from './actions.ts';
 import type {TimedAction} from './schedule.ts';

@@ -6,14 +6,14 @@
  */
 
 import {SeenOn} from '../config/fence-seen.ts';
-import {powerPollMs} from '../kernel/fence-agent.ts';
+import {powerPollMs} from '../base/common/fence-agent.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {BmcAction, BmcAnswer, SimBmc} from './bmc.ts';
 import type {Life} from './life.ts';
-import {drive, wait, type Work} from '../kernel/work.ts';
+import {drive, wait, type Work} from '../base/common/work.ts';
 
 export interface FencerPorts {
   readonly life: Life;

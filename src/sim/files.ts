@@ -2,8 +2,8 @@
 
 import {serviceClasses} from '../config/types.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.ts';
-import {digestText} from '../kernel/hash.ts';
-import {serviceName} from '../kernel/ids.ts';
+import {digestText} from '../base/common/hash.ts';
+import {serviceName} from '../base/common/ids.ts';
 import {withTimesScaled} from './skew.ts';
 import type {OwnLink} from '../config/own-link.ts';
 

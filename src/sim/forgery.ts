@@ -3,7 +3,7 @@
 import {peekHeader} from '../heartbeat/decode-frame.ts';
 import {keyedChecksum} from '../heartbeat/keyed-checksum.ts';
 import {tagBytes} from '../heartbeat/layout.ts';
-import type {Chance} from '../kernel/chance.ts';
+import type {Chance} from '../base/common/chance.ts';
 import type {ForgeryKind} from './actions.ts';
 import {simClusterName} from './shape.ts';
 

@@ -7,9 +7,9 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 import type {Input} from '../engine/state/types.ts';
-import {killGraceMs, unkillableMs} from '../kernel/ending.ts';
-import {resourceId, serviceName, type ServiceName} from '../kernel/ids.ts';
-import {wait, type Work} from '../kernel/work.ts';
+import {killGraceMs, unkillableMs} from '../base/common/ending.ts';
+import {resourceId, serviceName, type ServiceName} from '../base/common/ids.ts';
+import {wait, type Work} from '../base/common/work.ts';
 import type {Machine} from './machine.ts';
 import type {Resource} from './resource.ts';
 import type {Life} from './life.ts';

@@ -1,6 +1,6 @@
 /** What the code of a simulated daemon needs from its process: a clock, timers and events. */
 
-import type {Runtime} from '../kernel/work.ts';
+import type {Runtime} from '../base/common/work.ts';
 
 /** Timers are delayed while the process is paused, and never fire after it has exited. */
 export interface Life extends Runtime {

@@ -1,6 +1,6 @@
 /** Actions that change the clock, the date, the load or the state directory of a machine. */
 
-import {nodeLoad} from '../kernel/node-load.ts';
+import {nodeLoad} from '../base/common/node-load.ts';
 import type {Action} from './actions.ts';
 import type {Machine} from './machine.ts';
 

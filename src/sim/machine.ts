@@ -4,10 +4,10 @@
  */
 
 import type {ClusterConfig} from '../config/types.ts';
-import type {Chance} from '../kernel/chance.ts';
-import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
-import {nodeLoad} from '../kernel/node-load.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
+import {nodeLoad} from '../base/common/node-load.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import {Resource} from './resource.ts';
 import type {Behaviour} from './resource.ts';
 import {StateDirectory} from './storage.ts';

@@ -4,9 +4,9 @@
  * replay them.
  */
 
-import type {Chance} from '../kernel/chance.ts';
-import type {LinkId, NodeName} from '../kernel/ids.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {LinkId, NodeName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 export interface PathState {
   cut: boolean;

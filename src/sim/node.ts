@@ -6,10 +6,10 @@
 import type {ClusterConfig} from '../config/types.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
 import type {Answer} from '../engine/state/types.ts';
-import type {Chance} from '../kernel/chance.ts';
-import type {LinkId, NodeName, ServiceName} from '../kernel/ids.ts';
-import {plansParallelMax} from '../kernel/limits.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {LinkId, NodeName, ServiceName} from '../base/common/ids.ts';
+import {plansParallelMax} from '../base/common/limits.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import type {SimEtcd} from './arbiter.ts';
 import {SimBmc} from './bmc.ts';
 import {Daemon, wallOffsetMs} from './daemon.ts';

@@ -4,7 +4,7 @@ import type {Command, Effect, Input} from '../engine/state/types.ts';
 import type {Engine} from '../engine/index.ts';
 import type {ActionPlan, FenceReport} from '../failover/types.ts';
 import type {GuardNews} from '../guard/types.ts';
-import type {NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Action} from './actions.ts';
 import type {Sender} from './network.ts';
 import type {DurableEffect} from './storage.ts';

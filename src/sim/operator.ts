@@ -4,12 +4,12 @@
  */
 
 import {view} from '../engine/index.ts';
-import {exitCodes} from '../kernel/exit-codes.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Daemon} from './daemon.ts';
 import type {Answer, Command} from '../engine/state/types.ts';
-import {assert} from '../kernel/assert.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import {assert} from '../base/common/assert.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import {forAll, parseCommand} from './command-line.ts';
 import type {Observer} from './observer.ts';
 

@@ -19,7 +19,7 @@ import {
   tagBytes,
 } from '../heartbeat/layout.ts';
 import type {Authenticator, Frame} from '../heartbeat/types.ts';
-import {frameBytesMax} from '../kernel/limits.ts';
+import {frameBytesMax} from '../base/common/limits.ts';
 
 /** `unreadable`: a format that this version can not read, as after a skipped release. */
 export const versions = ['older', 'same', 'newer', 'unreadable'] as const;

@@ -5,7 +5,7 @@
 
 import {nextDueMs} from '../engine/index.ts';
 import type {Input} from '../engine/state/types.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {Turn} from './observer.ts';
 
 export interface PaceLimits {

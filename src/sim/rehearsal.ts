@@ -6,7 +6,7 @@
  */
 
 import type {ClusterConfig} from '../config/types.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {createChecks} from './checks/index.ts';
 import type {Violation} from './checks/index.ts';
 import {guarded} from './explore.ts';

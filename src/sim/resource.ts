@@ -4,7 +4,7 @@
  * keep running when the daemon is killed or paused.
  */
 
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 /**
  * How a start or stop script behaves. The less obvious modes:

@@ -4,7 +4,7 @@
  */
 
 import type {Input} from '../engine/state/types.ts';
-import type {Chance} from '../kernel/chance.ts';
+import type {Chance} from '../base/common/chance.ts';
 
 /**
  * The types of engine input that the simulator delays at random, which changes their order. They

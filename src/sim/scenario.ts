@@ -4,9 +4,9 @@
  * printed as a scenario, which can be saved.
  */
 
-import {parseDuration} from '../kernel/duration.ts';
-import {err, ok} from '../kernel/result.ts';
-import type {Result} from '../kernel/result.ts';
+import {parseDuration} from '../base/common/duration.ts';
+import {err, ok} from '../base/common/result.ts';
+import type {Result} from '../base/common/result.ts';
 import {createChecks} from './checks/index.ts';
 import {guarded} from './explore.ts';
 import {parseAction} from './parse-action.ts';

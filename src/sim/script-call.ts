@@ -1,7 +1,7 @@
 /** One call of a simulated script, with its time limit and its result. */
 
 import type {StepOutcome} from '../failover/types.ts';
-import {actionMsMax} from '../kernel/ending.ts';
+import {actionMsMax} from '../base/common/ending.ts';
 import type {Exit, Resource} from './resource.ts';
 import type {Life} from './life.ts';
 

@@ -6,9 +6,9 @@
 import type {ResourceConfig} from '../config/types.ts';
 import type {WorkDriver} from '../failover/run/act.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome, TriggerCall} from '../failover/types.ts';
-import type {ResourceId, ServiceName} from '../kernel/ids.ts';
-import type {Readiness} from '../kernel/readiness.ts';
-import {sleep, wait, type Work} from '../kernel/work.ts';
+import type {ResourceId, ServiceName} from '../base/common/ids.ts';
+import type {Readiness} from '../base/common/readiness.ts';
+import {sleep, wait, type Work} from '../base/common/work.ts';
 import type {Life} from './life.ts';
 import type {Resource} from './resource.ts';
 import {callScript, outcomeOf, refusal, type Ending} from './script-call.ts';

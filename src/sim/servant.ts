@@ -5,8 +5,8 @@
  */
 
 import type {Input} from '../engine/state/types.ts';
-import type {Chance} from '../kernel/chance.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {SharedDisk} from './disk.ts';
 import {frameOrder} from './frame-order.ts';
 import type {Life} from './life.ts';

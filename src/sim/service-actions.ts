@@ -3,7 +3,7 @@
  * without the daemon.
  */
 
-import {serviceName} from '../kernel/ids.ts';
+import {serviceName} from '../base/common/ids.ts';
 import type {Action} from './actions.ts';
 import type {Machine} from './machine.ts';
 

@@ -1,6 +1,6 @@
 /** Lets the services of some random clusters fail back. */
 
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import type {ClusterShape} from './shape.ts';
 
 /** Tests and planted defects rely on the runs of lower seeds, which stay as they are. */

@@ -3,8 +3,8 @@
 import {baseDefaults, type Trigger} from '../config/resources/base.ts';
 import type {Place} from '../config/place.ts';
 import type {ScriptResource} from '../config/resources/script.ts';
-import {Chance} from '../kernel/chance.ts';
-import {resourceId} from '../kernel/ids.ts';
+import {Chance} from '../base/common/chance.ts';
+import {resourceId} from '../base/common/ids.ts';
 import type {Nature} from './resource.ts';
 
 /** Resources are named by their numbers, counted from 1. A list is absent if it would be empty. */

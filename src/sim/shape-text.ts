@@ -3,8 +3,8 @@
  * simulated cluster. Default values are not written.
  */
 
-import {formatDuration, parseDuration} from '../kernel/duration.ts';
-import {plansParallelMax} from '../kernel/limits.ts';
+import {formatDuration, parseDuration} from '../base/common/duration.ts';
+import {plansParallelMax} from '../base/common/limits.ts';
 import {placementPolicies} from '../config/placement.ts';
 import {serviceClasses} from '../config/types.ts';
 import {defaultService, defaultShape} from './shape.ts';

@@ -21,9 +21,9 @@ import type {
   ServiceConfig,
   Timing,
 } from '../config/types.ts';
-import {digestText} from '../kernel/hash.ts';
-import {diskId, linkId, nodeName, serviceName} from '../kernel/ids.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {digestText} from '../base/common/hash.ts';
+import {diskId, linkId, nodeName, serviceName} from '../base/common/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
 

@@ -1,7 +1,7 @@
 /** The writes of a simulated daemon to its state directory, as the executor asks for them. */
 
 import type {CommitOutcome, DurableEffect, ExecutorStorage} from '../engine/executor.ts';
-import type {HaError} from '../kernel/result.ts';
+import type {HaError} from '../base/common/result.ts';
 import type {Life} from './life.ts';
 import type {StateDirectory} from './storage.ts';
 

@@ -3,14 +3,14 @@
  * unfinished write is lost. The directory can be full or slow.
  */
 
-import type {Chance} from '../kernel/chance.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {Chance} from '../base/common/chance.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import type {DurableEffect} from '../engine/executor.ts';
 import {frozenFacts, traceServices} from '../engine/service/lost-facts.ts';
 import type {DurableFacts, NodeFacts, ServiceFacts} from '../engine/state/saved-state.ts';
 import type {RecordEntry} from '../engine/state/types.ts';
 import {nextIncarnation} from '../heartbeat/next-life.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import type {Files} from './files.ts';
 
 export type StorageMode = 'ok' | 'full' | 'slow';

@@ -6,7 +6,7 @@
  */
 
 import {serviceClasses} from '../config/types.ts';
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import {drawClientFaults, withClientNetworks} from './faults-clients.ts';
 import {withGuardTroubles} from './faults-guard.ts';
 import {drawRare} from './faults-rare.ts';

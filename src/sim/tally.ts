@@ -3,7 +3,7 @@
  * was down, and how long it ran on several nodes at once.
  */
 
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 export interface Tallied {
   readonly service: ServiceName;

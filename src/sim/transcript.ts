@@ -4,8 +4,8 @@
 
 import type {Effect, RecordEntry} from '../engine/state/types.ts';
 import type {GuardNews} from '../guard/types.ts';
-import {nodeName} from '../kernel/ids.ts';
-import type {NodeName} from '../kernel/ids.ts';
+import {nodeName} from '../base/common/ids.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';
 
 /** Returns the line for an effect of a turn, or null to leave the effect out. */

@@ -7,7 +7,7 @@
 
 import {gradeWatchdog} from '../arbitration/watchdog.ts';
 import type {WatchdogReport} from '../arbitration/watchdog.ts';
-import type {VirtualClock} from '../kernel/virtual-clock.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 export const watchdogKinds = ['magic-close', 'any-close', 'alarm'] as const;
 export type WatchdogKind = (typeof watchdogKinds)[number];

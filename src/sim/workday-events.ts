@@ -1,7 +1,7 @@
 /** The events of a workday: faults that last until they are repaired, and the operator's chores. */
 
 import {serviceClasses} from '../config/types.ts';
-import type {Chance} from '../kernel/chance.ts';
+import type {Chance} from '../base/common/chance.ts';
 import type {Action} from './actions.ts';
 import type {Edit} from './files.ts';
 import type {ClusterShape} from './shape.ts';

@@ -4,7 +4,7 @@
  * each run uses only a few kinds of events, so that long chains of the same few things are likely.
  */
 
-import {Chance} from '../kernel/chance.ts';
+import {Chance} from '../base/common/chance.ts';
 import type {Action} from './actions.ts';
 import {withGuardTroubles} from './faults-guard.ts';
 import {chores, notePresence, troubles} from './workday-events.ts';

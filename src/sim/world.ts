@@ -7,11 +7,11 @@
 import {step as engineStep} from '../engine/index.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import {keyedChecksum} from '../heartbeat/keyed-checksum.ts';
-import {assert} from '../kernel/assert.ts';
-import {Chance} from '../kernel/chance.ts';
-import {nodeName, serviceName} from '../kernel/ids.ts';
-import type {NodeName, ServiceName} from '../kernel/ids.ts';
-import {VirtualClock} from '../kernel/virtual-clock.ts';
+import {assert} from '../base/common/assert.ts';
+import {Chance} from '../base/common/chance.ts';
+import {nodeName, serviceName} from '../base/common/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import {VirtualClock} from '../base/common/virtual-clock.ts';
 import type {Action, Maintenance} from './actions.ts';
 import {SimEtcd} from './arbiter.ts';
 import type {SimBmc} from './bmc.ts';

@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumPeerView, MediumView, NodeState, NodeView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {guardlessNodes, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';

@@ -1,7 +1,7 @@
 /** The nodes that are not ready for a service, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Item} from './item.ts';
 import {isFailed, runningNodes} from './model.ts';
 import {checkText, remedyOn, unreadyNodes, unreadyText, type Unready} from './readiness.ts';

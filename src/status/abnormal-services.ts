@@ -7,8 +7,8 @@ import type {
   LocalInstanceView,
   ServiceView,
 } from '../engine/state/view.ts';
-import {reasons} from '../kernel/reasons.ts';
-import type {Cause} from '../kernel/words.ts';
+import {reasons} from '../base/common/reasons.ts';
+import type {Cause} from '../base/common/words.ts';
 import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';

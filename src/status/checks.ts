@@ -1,9 +1,9 @@
 /** The readiness checks of each node, for `ha status SVC` and `ha explain`. */
 
 import type {InstanceView, ReadinessView} from '../engine/state/view.ts';
-import {lackText} from '../kernel/copy-readiness.ts';
-import {formatAge} from '../kernel/duration.ts';
-import {weakestOf, type AgedCheck, type CopyOrigin} from '../kernel/readiness.ts';
+import {lackText} from '../base/common/copy-readiness.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {weakestOf, type AgedCheck, type CopyOrigin} from '../base/common/readiness.ts';
 import {blank, dim, pageWidth, paragraph, type Line, type Piece, type Tone} from './lines.ts';
 import {checkText} from './readiness.ts';
 import {table} from './table.ts';

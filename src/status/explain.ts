@@ -12,9 +12,9 @@ import type {
   ServiceView,
   VerdictView,
 } from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
-import {weakestOf} from '../kernel/readiness.ts';
-import {reasons} from '../kernel/reasons.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {weakestOf} from '../base/common/readiness.ts';
+import {reasons} from '../base/common/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {readinessTexts} from './checks.ts';
 import {conditionOf} from './condition.ts';

@@ -8,9 +8,9 @@ import type {
   NodeView,
   ServiceView,
 } from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
-import {plural} from '../kernel/plural.ts';
-import {reasons} from '../kernel/reasons.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {plural} from '../base/common/plural.ts';
+import {reasons} from '../base/common/reasons.ts';
 import {formatWait, isPresent} from './model.ts';
 
 // For the page, which may not import the engine.

@@ -6,8 +6,8 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
-import {reasons} from '../kernel/reasons.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {reasons} from '../base/common/reasons.ts';
 import {guardlessNodes} from './guard.ts';
 import {worstLevel, type Level} from './levels.ts';
 import {countLinks, formatWait, isFailed, isMoving, isPresent, runningNodes} from './model.ts';

@@ -1,6 +1,6 @@
 /** One abnormal condition, and how it is printed. */
 
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import {conditionOf} from './condition.ts';
 import type {Level} from './levels.ts';
 import type {Line, Tone} from './lines.ts';

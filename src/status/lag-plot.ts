@@ -3,8 +3,8 @@
  * maximum allowed age.
  */
 
-import {formatAge, formatDuration} from '../kernel/duration.ts';
-import {lagSteps, type LagStep, type LagTrace} from '../kernel/lag-trace.ts';
+import {formatAge, formatDuration} from '../base/common/duration.ts';
+import {lagSteps, type LagStep, type LagTrace} from '../base/common/lag-trace.ts';
 import {blank, dim, type Line, type Span} from './lines.ts';
 
 const rowCount = 5;

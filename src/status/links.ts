@@ -5,7 +5,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Direction, MediumPeerView, MediumView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {bad, blank, dim, strong, warn} from './lines.ts';
 import {formatSpan} from './model.ts';

@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, NodeState, NodeView, ServiceView} from '../engine/state/view.ts';
-import type {ServiceState} from '../kernel/words.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, strong} from './lines.ts';
 import {isDown, isMoving, runningNodes} from './model.ts';

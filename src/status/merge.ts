@@ -4,7 +4,7 @@
  * matter.
  */
 
-import {assert} from '../kernel/assert.ts';
+import {assert} from '../base/common/assert.ts';
 
 /**
  * The possible states of a resource or a group of resources. The last two are for standby

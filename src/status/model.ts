@@ -13,7 +13,7 @@ import type {
   NodeView,
   ServiceView,
 } from '../engine/state/view.ts';
-import {formatDuration} from '../kernel/duration.ts';
+import {formatDuration} from '../base/common/duration.ts';
 
 /** Information about a cached status view, which is shown when the daemon does not respond. */
 export interface Stale {

@@ -7,7 +7,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import {abnormalLines} from './abnormal.ts';
 import {arbiterText} from './arbiter.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import type {Line, Tone} from './lines.ts';
 import {guardText} from './guard.ts';
 import {headline, headlineText} from './headline.ts';

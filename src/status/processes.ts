@@ -1,7 +1,7 @@
 /** The processes of a service, for `ha status SVC`. */
 
-import {formatDuration} from '../kernel/duration.ts';
-import type {ProcessView, ServiceProcesses} from '../kernel/process-view.ts';
+import {formatDuration} from '../base/common/duration.ts';
+import type {ProcessView, ServiceProcesses} from '../base/common/process-view.ts';
 import {blank, dim, paragraph, type Line} from './lines.ts';
 import {table} from './table.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type {InstanceView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 
 /**
  * Returns for example `Step 2 of 4: start app#1, 12 s of at most 60 s for all steps.`, or null if

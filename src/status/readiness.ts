@@ -5,14 +5,14 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
-import {plural} from '../kernel/plural.ts';
+import {plural} from '../base/common/plural.ts';
 import {
   holdsMove,
   readyWords,
   weakestOf,
   type AgedCheck,
   type ReadyWord,
-} from '../kernel/readiness.ts';
+} from '../base/common/readiness.ts';
 import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
 import {clipMiddle} from './text.ts';
 

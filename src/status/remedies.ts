@@ -1,6 +1,6 @@
 /** The commands that the status suggests for each reason, ready to type. */
 
-import type {ReasonCode} from '../kernel/reasons.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 
 export interface RemedyContext {
   readonly service: string;

@@ -5,8 +5,8 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
-import type {ServiceProcesses} from '../kernel/process-view.ts';
+import {formatAge} from '../base/common/duration.ts';
+import type {ServiceProcesses} from '../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {alarmItem, serviceItems} from './abnormal-services.ts';
 import {checkLines} from './checks.ts';

@@ -6,7 +6,7 @@
 
 import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
 import type {LocalInstanceView, MediumView, ServiceView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
+import {formatAge} from '../base/common/duration.ts';
 import {mergeStates, overallState} from './merge.ts';
 import type {TreeState} from './merge.ts';
 import {isRunning, peerWorks} from './model.ts';

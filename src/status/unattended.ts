@@ -2,8 +2,8 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {GuardView, ServiceView} from '../engine/state/view.ts';
-import {formatAge} from '../kernel/duration.ts';
-import {reasons} from '../kernel/reasons.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {reasons} from '../base/common/reasons.ts';
 import {isPresent} from './model.ts';
 
 interface Note {

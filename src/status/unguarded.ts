@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView, TakeoverView} from '../engine/state/view.ts';
-import type {ServiceName} from '../kernel/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import {isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
 import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 

@@ -1,6 +1,6 @@
 /** Removes secrets from the text of a configuration file, so that the text can be shared. */
 
-import {hideSecretWords, isHiddenName, isPath} from '../kernel/secret-names.ts';
+import {hideSecretWords, isHiddenName, isPath} from '../base/common/secret-names.ts';
 import {printableLines} from './text.ts';
 
 export const leftOut = '(left out)';

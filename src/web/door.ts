@@ -1,7 +1,7 @@
 /** Limits the connections and invalid tokens on the HTTP port, per client address and overall. */
 
-import {limits} from '../kernel/limit-table.ts';
-import {RateLimit} from '../kernel/rate-limit.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {RateLimit} from '../base/common/rate-limit.ts';
 
 const connectionsMax = limits.running.webConnections.most;
 /**

@@ -5,8 +5,8 @@
  */
 
 import {z} from 'zod';
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
 import {order} from './orders.ts';
 
 const name = z.string().refine(isName, 'expected a name');

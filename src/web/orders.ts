@@ -4,9 +4,9 @@
  */
 
 import {z} from 'zod';
-import {parseDuration} from '../kernel/duration.ts';
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {parseDuration} from '../base/common/duration.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
 import type {Role} from './tokens.ts';
 
 interface Verb {

@@ -1,7 +1,7 @@
 /** Maps an HTTP request to its route. */
 
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
 import {fault, noService, word} from './answers.ts';
 import type {Answer, Question} from './messages.ts';
 import {verbs, type Order} from './orders.ts';

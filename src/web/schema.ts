@@ -18,12 +18,12 @@ import type {
   WatchdogView,
 } from '../engine/state/view.ts';
 import type {FreezeInfo} from '../engine/state/saved-state.ts';
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../kernel/ids.ts';
-import type {CopyView} from '../kernel/copy-view.ts';
-import type {LagTrace} from '../kernel/lag-trace.ts';
-import {proofClasses} from '../kernel/proof.ts';
-import {readyWords, type AgedCheck} from '../kernel/readiness.ts';
-import {serviceStates} from '../kernel/words.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
+import type {CopyView} from '../base/common/copy-view.ts';
+import type {LagTrace} from '../base/common/lag-trace.ts';
+import {proofClasses} from '../base/common/proof.ts';
+import {readyWords, type AgedCheck} from '../base/common/readiness.ts';
+import {serviceStates} from '../base/common/words.ts';
 import {levels} from '../status/headline.ts';
 import {treeStates} from '../status/merge.ts';
 

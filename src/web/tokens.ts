@@ -4,9 +4,9 @@
  * stored.
  */
 
-import {isName} from '../kernel/ids.ts';
-import {limits} from '../kernel/limit-table.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {isName} from '../base/common/ids.ts';
+import {limits} from '../base/common/limit-table.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 
 export const tokenFile = 'web-tokens';
 

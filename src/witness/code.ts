@@ -5,7 +5,7 @@
  */
 
 import {createHash} from 'node:crypto';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {isAddress, nameFault, type PemPair} from './record.ts';
 
 export interface Grant {

@@ -5,8 +5,8 @@
  */
 
 import {isIPv6} from 'node:net';
-import {isName} from '../kernel/ids.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {isName} from '../base/common/ids.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 
 /** A certificate and its private key, as PEM. */
 export interface PemPair {

@@ -9,7 +9,7 @@
 import {isDeepStrictEqual} from 'node:util';
 import {z} from 'zod';
 import {parsed, trialWriteBody} from '../arbitration/etcd-wire.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {prefixOf} from './record.ts';
 import {bytesOf, claimBytes, type Entry} from './share.ts';
 

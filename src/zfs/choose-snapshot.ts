@@ -1,8 +1,8 @@
 /** Finds the snapshot that an operator has specified by name, by part of a name, or by time. */
 
-import {parseDuration} from '../kernel/duration.ts';
-import {plural} from '../kernel/plural.ts';
-import {err, ok, type Result} from '../kernel/result.ts';
+import {parseDuration} from '../base/common/duration.ts';
+import {plural} from '../base/common/plural.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import type {Point} from './types.ts';
 
 /** Maximum number of snapshots that an error message lists. */

@@ -4,8 +4,8 @@
  * An operator or the configuration can override this by accepting the data loss.
  */
 
-import {formatAge} from '../kernel/duration.ts';
-import {formatBytes} from '../kernel/size.ts';
+import {formatAge} from '../base/common/duration.ts';
+import {formatBytes} from '../base/common/size.ts';
 
 export interface PromotionFacts {
   /** The service, and the node on which it would start. */

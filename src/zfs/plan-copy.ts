@@ -5,7 +5,7 @@
  * the conflict.
  */
 
-import {commandLine} from '../kernel/shell-word.ts';
+import {commandLine} from '../base/common/shell-word.ts';
 import type {Dataset, Point, Tree} from './types.ts';
 
 export type SendStep =

@@ -5,7 +5,7 @@
  * the same result.
  */
 
-import type {KeepRule, Period} from '../kernel/retention.ts';
+import type {KeepRule, Period} from '../base/common/retention.ts';
 import type {Point} from './types.ts';
 
 export interface Verdict {

@@ -4,7 +4,7 @@
  * in chunks, because parsing ten thousand snapshots at once would block the event loop.
  */
 
-import {err, ok, type Result} from '../kernel/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {markProperty} from './copy-names.ts';
 import type {Dataset, Point, Tree} from './types.ts';
 

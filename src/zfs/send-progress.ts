@@ -3,9 +3,9 @@
  * estimated total.
  */
 
-import {formatAge} from '../kernel/duration.ts';
-import type {Progress} from '../kernel/progress.ts';
-import {formatBytes} from '../kernel/size.ts';
+import {formatAge} from '../base/common/duration.ts';
+import type {Progress} from '../base/common/progress.ts';
+import {formatBytes} from '../base/common/size.ts';
 
 /**
  * `zfs send -v -P` first prints header lines (`full`, `incremental`, and `size` with the estimated

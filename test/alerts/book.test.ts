@@ -6,7 +6,7 @@ import {causesOf, type Cause} from '../../src/alerts/causes.ts';
 import {afterTry, dueNow, type What} from '../../src/alerts/due.ts';
 import {heed} from '../../src/alerts/heed.ts';
 import {linesOf, notesOf, reportIn} from '../../src/alerts/notes.ts';
-import type {AgedCheck} from '../../src/kernel/readiness.ts';
+import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
 import {healthy, own, service} from '../status/views.ts';
 import {alertOf, causeOf} from './support.ts';

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
 import {causesOf} from '../../src/alerts/causes.ts';
-import {nodeName, type NodeName} from '../../src/kernel/ids.ts';
+import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
 import {dualActive, healthy, jeopardy, takeoverWaiting} from '../status/views.ts';
 
 const keysOf = (view: Parameters<typeof causesOf>[0]): readonly string[] =>

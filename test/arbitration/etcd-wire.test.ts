@@ -11,7 +11,7 @@ import {
   txnBody,
 } from '../../src/arbitration/etcd-wire.ts';
 import type {WireContext} from '../../src/arbitration/etcd-wire.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 
 const node1 = nodeName('node1');

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest';
 import {judge} from '../../src/ownership/judge.ts';
 import {proofClasses, proofNeeded, proofRank} from '../../src/arbitration/types.ts';
 import {serviceClasses} from '../../src/config/types.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {ask, expiredDisk, freshLink, own, peer, silentLink, verdictOn} from './question.ts';
 import {rows} from './situations.ts';

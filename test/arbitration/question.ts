@@ -11,7 +11,7 @@ import type {
   QuorumEvidence,
   Verdict,
 } from '../../src/arbitration/types.ts';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 
 export const silentLink: LinkEvidence = {
   medium: 'hb#1',

@@ -9,7 +9,7 @@ import {decideCopy} from '../../src/arrays/decide-copy.ts';
 import type {CopyOrder, GroupSight} from '../../src/arrays/copy-types.ts';
 import {readGroups} from '../../src/arrays/read-groups.ts';
 import {createHp3parDriver} from '../../src/drivers/sync/hp3par.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {serviceOf} from '../drivers/scripts.ts';
 import {ArraysInProcess} from '../emulators/threepar/in-process.ts';
 import {row, samplesUs, spreadOf, type Row} from './measure.ts';

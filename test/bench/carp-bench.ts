@@ -4,7 +4,7 @@ import {createHmac} from 'node:crypto';
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {internetChecksum} from '../../src/kernel/internet-checksum.ts';
+import {internetChecksum} from '../../src/base/common/internet-checksum.ts';
 import {startCluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';

@@ -4,7 +4,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {CarpListener} from '../../src/drivers/host/carp/listener.ts';
+import {CarpListener} from '../../src/base/host/carp/listener.ts';
 
 const [device = '', password = '', groups = '0', seconds = '0'] = process.argv.slice(2);
 const lookMs = 200;

@@ -5,8 +5,8 @@ import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
 import type {Authenticator, Frame} from '../../src/heartbeat/types.ts';
-import {hashName} from '../../src/kernel/hash.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {hashName} from '../../src/base/common/hash.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
 import {medianOf, row, samplesUs, spreadOf, type Row} from './measure.ts';
 
 const counts = [1, 100, 1_000];

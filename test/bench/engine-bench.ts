@@ -8,8 +8,8 @@
 
 import {createHmac, randomBytes} from 'node:crypto';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
 import {buildConfig} from './build-config.ts';
 import {medianOf, row, samplesUs, spreadOf, type Row} from './measure.ts';
 import {Pair} from './pair.ts';

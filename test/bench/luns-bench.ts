@@ -9,7 +9,7 @@ import {mkdtempSync, rmSync, truncateSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {hideLuns, showLuns} from '../../src/drivers/share/trial-luns.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor} from '../drivers/scripts.ts';
 import {answers} from '../emulators/threepar/bench.ts';

@@ -7,9 +7,9 @@ import {createEngine, nextDueMs, step, view, type Engine} from '../../src/engine
 import type {Command, Effect, Input} from '../../src/engine/state/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import type {Authenticator} from '../../src/heartbeat/types.ts';
-import type {NodeName, ServiceName} from '../../src/kernel/ids.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
-import type {ProbeState} from '../../src/kernel/words.ts';
+import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import type {ProbeState} from '../../src/base/common/words.ts';
 
 type Sent = Extract<Effect, {readonly type: 'send' | 'write-slot'}>;
 

@@ -6,7 +6,7 @@
 import {execFileSync} from 'node:child_process';
 import {appResource, makeFolder, serviceOf} from '../drivers/scripts.ts';
 import {makeRig} from '../failover/io/rig.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {row, type Row} from './measure.ts';
 
 const subsets = 6;

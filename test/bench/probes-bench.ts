@@ -4,9 +4,9 @@
  */
 
 import {readdirSync, readFileSync} from 'node:fs';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {makeRig} from '../failover/io/rig.ts';
 import {row, type Row} from './measure.ts';

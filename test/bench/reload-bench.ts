@@ -6,8 +6,8 @@
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {resourcesMax} from '../../src/config/limits.ts';
-import {servicesMax} from '../../src/kernel/limits.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {servicesMax} from '../../src/base/common/limits.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {startMeasured, type Cost, type MeasuredCluster} from './growth/cluster.ts';
 import {row, spreadOf, type Row} from './measure.ts';
 

@@ -5,8 +5,8 @@
  */
 
 import {truncateSync} from 'node:fs';
-import {parseDuration} from '../../src/kernel/duration.ts';
-import {parseRetention} from '../../src/kernel/retention.ts';
+import {parseDuration} from '../../src/base/common/duration.ts';
+import {parseRetention} from '../../src/base/common/retention.ts';
 import {planCopy} from '../../src/zfs/plan-copy.ts';
 import {planRetention} from '../../src/zfs/plan-retention.ts';
 import {treeReader} from '../../src/zfs/read-tree.ts';

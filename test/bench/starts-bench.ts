@@ -6,7 +6,7 @@
 import {existsSync, mkdtempSync, readdirSync, rmSync, statSync} from 'node:fs';
 import {join} from 'node:path';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {appResource, makeFolder, serviceOf} from '../drivers/scripts.ts';
 import {makeRig} from '../failover/io/rig.ts';
 import {row, spreadOf, type Row} from './measure.ts';

@@ -5,7 +5,7 @@
 
 import {rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
 import {askView} from '../cluster/kit/status.ts';
 import type {Writes} from './writes/writes.ts';

@@ -9,7 +9,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {parseArgs} from 'node:util';
 import {waitMarginMs} from '../../src/config/inequalities.ts';
-import {Chance} from '../../src/kernel/chance.ts';
+import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';

@@ -1,7 +1,7 @@
 /** What befalls a cluster, one thing at a time: each begins, lasts, and ends. */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import type {Chance} from '../../src/kernel/chance.ts';
+import type {Chance} from '../../src/base/common/chance.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Trouble as ScriptTrouble} from '../cluster/harness/witnessed-service.ts';
 import {serviceName, type Pair} from '../cluster/kit/pair.ts';

@@ -9,7 +9,7 @@ import {SMTPServer} from 'smtp-server';
 import {describe, expect, onTestFinished, test} from 'vitest';
 import {untold, type Entry} from '../../src/alerts/book.ts';
 import {bookPath, writeBook} from '../../src/alerts/io/book-file.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {causeOf} from '../alerts/support.ts';
 import {naming} from '../naming.ts';
 import {nowMs, Place} from './cli.ts';

@@ -4,8 +4,8 @@ import {appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync} from 
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import type {ArrayConfig} from '../../src/config/array.ts';
-import {fingerprintOf} from '../../src/drivers/host/ssh.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {fingerprintOf} from '../../src/base/host/ssh.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Bench} from '../emulators/threepar/bench.ts';
 import {makeCertificate, Proxy} from '../emulators/threepar/proxy.ts';
 import {naming} from '../naming.ts';

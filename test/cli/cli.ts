@@ -17,7 +17,7 @@ import {controlSocketPath} from '../../src/control/paths.ts';
 import type {Request} from '../../src/control/types.ts';
 import {narrowView} from '../../src/control/view-parts.ts';
 import type {Machine} from '../../src/forecast/guard-known.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 
 export const nowMs = Date.parse('2026-11-20T22:15:29.120Z');
 

@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import {dirname, join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {healthy} from '../status/views.ts';
 import {naming} from '../naming.ts';
 import {Place, serve, type Outcome} from './cli.ts';

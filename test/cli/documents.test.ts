@@ -6,15 +6,15 @@
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {unreachable} from '../../src/kernel/assert.ts';
+import {unreachable} from '../../src/base/common/assert.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {Request} from '../../src/control/types.ts';
 import {writePage} from '../docs/made.ts';
 import {healthy, node, other, own, peerNode, service, takeoverWaiting} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
 import {writeVerdicts} from './journal.ts';
-import type {TaskView} from '../../src/kernel/schedule/types.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import type {TaskView} from '../../src/base/common/schedule/types.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 
 const updating = process.env['UPDATE'] === '1';
 const pathOf = (name: string): URL => new URL(`../../docs/${name}`, import.meta.url);

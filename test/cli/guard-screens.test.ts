@@ -6,7 +6,7 @@ import {replaceHung} from '../../src/cli/ask-daemon/unreachable.ts';
 import type {Paths} from '../../src/cli/terminal/paths.ts';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import type {ServiceForecast} from '../../src/forecast/types.ts';
-import {reasons} from '../../src/kernel/reasons.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
 import {processLines} from '../../src/status/processes.ts';
 import {naming} from '../naming.ts';
 import {healthy, holding, local, node, other, own, peerNode, service} from '../status/views.ts';

@@ -5,7 +5,7 @@ import {mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {localDate} from '../../src/cli/openha/hb.ts';
-import {diskId, linkId} from '../../src/kernel/ids.ts';
+import {diskId, linkId} from '../../src/base/common/ids.ts';
 import {disk, healthy, multicast, other, own, peerLink, service} from '../status/views.ts';
 import {answerDone, orders, Place, serve} from './cli.ts';
 import {naming} from '../naming.ts';

@@ -1,9 +1,9 @@
 /** What `ha patch` sends, prints and exits with. */
 
 import {describe, expect, test} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
-import type {Patch} from '../../src/kernel/patch.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import type {Patch} from '../../src/base/common/patch.ts';
 import {healthy} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
 

@@ -9,10 +9,10 @@ import {commandHelp, overviewHelp, suggestion, usage} from '../../src/cli/comman
 import {options} from '../../src/cli/command-line/options.ts';
 import type {OptionName} from '../../src/cli/command-line/options.ts';
 import {commandIndex, parseLine} from '../../src/cli/command-line/parse.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import {reasons} from '../../src/kernel/reasons.ts';
-import type {ReasonCode} from '../../src/kernel/reasons.ts';
-import {serviceStates} from '../../src/kernel/words.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
+import type {ReasonCode} from '../../src/base/common/reasons.ts';
+import {serviceStates} from '../../src/base/common/words.ts';
 import {treeStates} from '../../src/status/merge.ts';
 import {remediesFor} from '../../src/status/remedies.ts';
 import {Place} from './cli.ts';

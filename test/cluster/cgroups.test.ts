@@ -1,7 +1,7 @@
 /** Daemons on nodes with each kind of cgroups, and with none. */
 
 import {describe, expect} from 'vitest';
-import type {ServiceProcesses} from '../../src/kernel/process-view.ts';
+import type {ServiceProcesses} from '../../src/base/common/process-view.ts';
 import type {NodeCgroups} from './harness/node-cgroups.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';

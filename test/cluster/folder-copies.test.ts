@@ -3,7 +3,7 @@
 import {existsSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {eventually} from '../eventually.ts';
 import type {ClusterNode} from './harness/node.ts';
 import {bmcFences} from './kit/bmc-fences.ts';

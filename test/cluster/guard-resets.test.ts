@@ -90,7 +90,7 @@ describe('a reset', () => {
     if (existsSync(trigger)) expect(statfsSync(trigger).type).not.toBe(statfsSync('/proc').type);
 
     const written = openSync(node.path('/run/sysrq-trigger'), 'r');
-    const module = JSON.stringify(join(projectRoot, 'src/drivers/host/reset.ts'));
+    const module = JSON.stringify(join(projectRoot, 'src/base/host/reset.ts'));
     await node.exec(['node', '-e', `import(${module}).then((one) => one.resetMachine())`]);
     await node.untilOff();
     expect(readFileSync(written, 'utf8')).toBe('');

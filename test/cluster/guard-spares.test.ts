@@ -4,7 +4,7 @@ import {cpSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
-import {lastStepsMs} from '../../src/kernel/ending.ts';
+import {lastStepsMs} from '../../src/base/common/ending.ts';
 import {projectRoot} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {addressResource, expectTakeover, guardDeeds, guardsOf, hasAddress} from './kit/guarded.ts';

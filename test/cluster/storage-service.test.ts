@@ -7,7 +7,7 @@
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {naming} from '../naming.ts';
 import type {Cluster} from './harness/cluster.ts';
 import {must} from './harness/command.ts';

@@ -1,6 +1,6 @@
 /** Texts that produce each finding about the arbiter. */
 
-import {openToAll} from '../../src/kernel/foreign-writer.ts';
+import {openToAll} from '../../src/base/common/foreign-writer.ts';
 import {withDisk, type Texts} from './support.ts';
 
 const three = 'https://192.0.2.1:2379 https://192.0.2.2:2379 https://192.0.2.3:2379';

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {addNode, addToServices, removeNode, replaceNode} from '../../src/config/edit-nodes.ts';
-import type {Result} from '../../src/kernel/result.ts';
+import type {Result} from '../../src/base/common/result.ts';
 import {naming} from '../naming.ts';
 import {accept} from './support.ts';
 

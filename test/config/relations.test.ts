@@ -3,7 +3,7 @@
 import {expect, test} from 'vitest';
 import {silent} from '../../src/config/findings.ts';
 import {placeServices} from '../../src/config/relations.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from './support.ts';
 
 const conf = '[DEFAULT]\nnodes = node1 node2\n[fs#1]\ntype = flag\n';

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
-import {formatDuration} from '../../src/kernel/duration.ts';
+import {formatDuration} from '../../src/base/common/duration.ts';
 import {accept, type Texts} from './support.ts';
 
 const quiet = {numRuns: 150};

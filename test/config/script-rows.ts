@@ -2,7 +2,7 @@
 
 import type {HostFacts} from '../../src/config/host-facts.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
-import {launchKey} from '../../src/kernel/run-as.ts';
+import {launchKey} from '../../src/base/common/run-as.ts';
 import {webService, withDisk} from './support.ts';
 
 const withService = (text: string): Readonly<Record<string, string>> => ({

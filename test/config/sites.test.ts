@@ -2,8 +2,8 @@
 
 import {describe, expect, it} from 'vitest';
 import {mainNodes, siteNodes} from '../../src/config/sites.ts';
-import {copyReceivers} from '../../src/kernel/copy-receivers.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {copyReceivers} from '../../src/base/common/copy-receivers.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks, webService} from './support.ts';
 
 const [node1, node2, dr1] = ['node1', 'node2', 'dr1'].map(nodeName) as [never, never, never];

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {inequalities} from '../../src/config/rules.ts';
 import type {ClusterConfig, WatchdogConfig} from '../../src/config/types.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {accept, withDisk} from './support.ts';
 

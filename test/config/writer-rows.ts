@@ -1,7 +1,7 @@
 /** Texts and hosts that produce each finding about somebody else who can change a file. */
 
 import type {HostFacts} from '../../src/config/host-facts.ts';
-import {openToAll} from '../../src/kernel/foreign-writer.ts';
+import {openToAll} from '../../src/base/common/foreign-writer.ts';
 import {webService, withDisk} from './support.ts';
 
 const texts = {'cluster.conf': withDisk, 'web.conf': webService};

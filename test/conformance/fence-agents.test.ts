@@ -11,10 +11,15 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {mapBounded} from '../../src/config/io/bounded.ts';
-import {fenceMetadata} from '../../src/drivers/host/fence-metadata.ts';
-import {run} from '../../src/drivers/host/run.ts';
-import {offMsMax, whyNoPower, whyUnfit, type FenceMetadata} from '../../src/kernel/fence-agent.ts';
-import type {Result} from '../../src/kernel/result.ts';
+import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';
+import {run} from '../../src/base/host/run.ts';
+import {
+  offMsMax,
+  whyNoPower,
+  whyUnfit,
+  type FenceMetadata,
+} from '../../src/base/common/fence-agent.ts';
+import type {Result} from '../../src/base/common/result.ts';
 import {eventually} from '../eventually.ts';
 import {freePort} from '../free-port.ts';
 

@@ -9,7 +9,7 @@ import {mkdtemp, rm} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, beforeEach, describe, expect, test} from 'vitest';
-import {run} from '../../src/drivers/host/run.ts';
+import {run} from '../../src/base/host/run.ts';
 import {hasLibvirt, startLibvirt} from '../emulators/hypervisors/libvirt.ts';
 import {Proxmox, type Datacenter} from '../emulators/hypervisors/proxmox.ts';
 import {freePort} from '../free-port.ts';

@@ -6,7 +6,7 @@
 import {existsSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {createScriptDriver} from '../../src/drivers/script.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';
 

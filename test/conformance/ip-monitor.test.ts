@@ -5,7 +5,7 @@
 import {spawn, spawnSync} from 'node:child_process';
 import {createInterface} from 'node:readline';
 import {expect, it, onTestFinished} from 'vitest';
-import {hintOfIp} from '../../src/os/linux/events.ts';
+import {hintOfIp} from '../../src/base/os/linux/events.ts';
 import {noForwarding} from '../no-forwarding.ts';
 
 const can = process.getuid?.() === 0 && spawnSync('ip', ['-V']).status === 0;

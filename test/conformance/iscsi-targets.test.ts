@@ -15,7 +15,7 @@ import {ctld} from '../../src/drivers/share/ctld.ts';
 import {createIscsiShareDriver} from '../../src/drivers/share/iscsi.ts';
 import {iscsitgt} from '../../src/drivers/share/iscsitgt.ts';
 import type {Look} from '../../src/drivers/share/server-types.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../drivers/scripts.ts';
 import {compileInitiator} from '../emulators/scsi.ts';
 import {answers} from '../emulators/threepar/bench.ts';

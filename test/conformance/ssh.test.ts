@@ -1,7 +1,7 @@
 /** What we rely on of ssh, asked of Debian's own (OpenSSH 9.2) with a server on loopback. */
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {remoteOptions} from '../../src/kernel/remote-shell.ts';
+import {remoteOptions} from '../../src/base/common/remote-shell.ts';
 import {freePort} from '../free-port.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {canMount, inNamespace} from './in-namespace.ts';

@@ -7,7 +7,7 @@ import {spawnSync} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {expect, it} from 'vitest';
 import {createUcarp} from '../../src/drivers/carp/ucarp.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {carpResource} from '../drivers/carp/resource.ts';
 
 it.skipIf(!existsSync('/usr/sbin/ucarp'))('ucarp knows each option that it is given', () => {

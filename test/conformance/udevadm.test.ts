@@ -4,7 +4,7 @@ import {spawn} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {createInterface} from 'node:readline';
 import {expect, it, onTestFinished} from 'vitest';
-import {hintOfUdev} from '../../src/os/linux/events.ts';
+import {hintOfUdev} from '../../src/base/os/linux/events.ts';
 import {makeFolder} from '../drivers/scripts.ts';
 import {canMount, inNamespace} from './in-namespace.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import {deepEqual, rejects} from 'node:assert/strict';
-import type {WatchdogKernel} from '../../src/os/linux/watchdog-device.ts';
+import type {WatchdogKernel} from '../../src/base/os/linux/watchdog-device.ts';
 
 export interface WatchdogRow {
   readonly says: string;

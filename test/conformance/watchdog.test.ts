@@ -5,7 +5,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {gradeWatchdog} from '../../src/arbitration/watchdog.ts';
-import {openDriver} from '../../src/os/linux/watchdog-device.ts';
+import {openDriver} from '../../src/base/os/linux/watchdog-device.ts';
 import {EmulatedWatchdog, type DriverOptions} from '../emulators/watchdog.ts';
 import {watchdogRows} from './watchdog-rows.ts';
 import {naming} from '../naming.ts';

@@ -6,7 +6,7 @@
 import {truncateSync} from 'node:fs';
 import {mkdir} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {lastUser, newestUser} from '../../src/drivers/host/pool-label.ts';
+import {lastUser, newestUser} from '../../src/base/host/pool-label.ts';
 import {importFault, saysAbsent} from '../../src/drivers/zfs/pool-text.ts';
 import {faultOfTransfer} from '../../src/zfs/transfer-faults.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';

@@ -13,9 +13,9 @@ import {
   type ArrayPorts,
 } from '../../src/daemon/sync/array-copies.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
-import {parseSchedule} from '../../src/kernel/schedule/parse.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
+import {parseSchedule} from '../../src/base/common/schedule/parse.ts';
 import {appResource, serviceOf} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';
 

@@ -10,7 +10,7 @@ import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import {controlSocketPath} from '../../src/control/paths.ts';
-import {Chance} from '../../src/kernel/chance.ts';
+import {Chance} from '../../src/base/common/chance.ts';
 import {forge} from '../../src/sim/forgery.ts';
 import {eventually, until} from '../eventually.ts';
 import {patient, Site, type TestDaemon} from './harness.ts';

@@ -7,7 +7,7 @@ import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import type {PeerClient} from '../../src/control/io/peer-client.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
 import type {AlarmView} from '../../src/engine/state/view.ts';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';

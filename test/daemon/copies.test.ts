@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
-import type {SyncVerb} from '../../src/kernel/sync-verbs.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
+import type {SyncVerb} from '../../src/base/common/sync-verbs.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';
 import {patient, Site} from './harness.ts';

@@ -6,12 +6,12 @@
 import {execSync, spawnSync} from 'node:child_process';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {withHolds} from '../../src/daemon/process/held-clients.ts';
-import {filter} from '../../src/drivers/host/packet-filter.ts';
+import {filter} from '../../src/base/host/packet-filter.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import {buildPlan} from '../../src/failover/plan.ts';
 import type {Driver, PlanOutcome} from '../../src/failover/types.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
-import {holds} from '../../src/os/linux/holds.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
+import {holds} from '../../src/base/os/linux/holds.ts';
 import {serviceOf} from '../cluster/kit/carry-out.ts';
 import {layCable} from './held-clients-cable.ts';
 

@@ -6,7 +6,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {Tasks} from '../../src/daemon/tasks/tasks.ts';
 import {createTaskDriver} from '../../src/drivers/task.ts';
 import type {ServiceProbe} from '../../src/failover/types.ts';
-import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {eventually} from '../eventually.ts';

@@ -1,7 +1,7 @@
 /** The three steps of docs/operations.md, "Change the key", on two daemons that run. */
 
 import {afterAll, beforeAll, expect, test} from 'vitest';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {eventually} from '../eventually.ts';
 import {patient, secret, Site, type TestDaemon} from './harness.ts';
 

@@ -3,7 +3,7 @@
 import {chmodSync, cpSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site, type TestDaemon} from './harness.ts';
 import {naming} from '../naming.ts';

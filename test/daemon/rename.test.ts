@@ -3,7 +3,7 @@
 import {existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {resourceId, serviceName} from '../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';
 

@@ -3,8 +3,8 @@
 import {existsSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
-import type {SyncVerb} from '../../src/kernel/sync-verbs.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
+import type {SyncVerb} from '../../src/base/common/sync-verbs.ts';
 import {Bench} from '../emulators/threepar/bench.ts';
 import {setLinks} from '../emulators/threepar/state.ts';
 import {eventually} from '../eventually.ts';

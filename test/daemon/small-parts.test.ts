@@ -5,7 +5,7 @@ import {statSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {readBootId} from '../../src/drivers/host/boot-id.ts';
+import {readBootId} from '../../src/base/host/boot-id.ts';
 import {dateFreeze} from '../../src/daemon/requests/date-freeze.ts';
 import {claimDirectory} from '../../src/daemon/start/directories.ts';
 import {findingLine} from '../../src/daemon/log/findings-text.ts';
@@ -13,7 +13,7 @@ import {failure} from '../../src/daemon/process/start-failure.ts';
 import {lockState, pidFilePath, removePid, writePid} from '../../src/daemon/start/instance-lock.ts';
 import {watchdogMs} from '../../src/daemon/start/service-manager.ts';
 import type {Command} from '../../src/engine/state/types.ts';
-import {parseBootTime} from '../../src/os/freebsd/machine.ts';
+import {parseBootTime} from '../../src/base/os/freebsd/machine.ts';
 
 let directory = '';
 beforeEach(() => {

@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import {dirname, join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import {Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';

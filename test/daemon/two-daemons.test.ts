@@ -2,7 +2,7 @@
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import type {FreezeInfo} from '../../src/engine/state/saved-state.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {LogRecord} from '../../src/status/log-line.ts';

@@ -8,14 +8,14 @@ import {posix} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {Stage} from '../sim/stage.ts';
 import {isTypeScript, readFiles} from '../tidy/files.ts';
-import {importsOf} from '../tidy/imports.ts';
+import {importsOf, roomOf} from '../tidy/imports.ts';
 import {expectPart} from './made.ts';
 import {page} from './pages.ts';
 
 const path = 'docs/architecture.md';
 const {text} = page(path);
 const sources = readFiles('src').filter(isTypeScript);
-const moduleOf = (file: string): string => file.split('/')[1] ?? '';
+const moduleOf = (file: string): string => roomOf(file).split('/')[0] ?? '';
 /** `src/engine/turn/peers.ts` -> `turn`; empty outside of the engine and for its own files. */
 const engineFolderOf = (file: string): string =>
   /^src\/engine\/([^/]+)\/[^/]+$/.exec(file)?.[1] ?? '';
@@ -31,7 +31,7 @@ function edgesBetween(folderOf: (file: string) => string): Graph {
   for (const file of sources) {
     for (const {specifier, typeOnly} of importsOf(file.text)) {
       const target = posix.join(posix.dirname(file.path), specifier);
-      const isShared = /^src\/(?:kernel|os|drivers\/host)\//.test(target);
+      const isShared = target.startsWith('src/base/');
       if (typeOnly || isShared || !specifier.startsWith('.')) continue;
       const edge = `${folderOf(file.path)} ${folderOf(target)}`;
       counts.set(edge, (counts.get(edge) ?? 0) + 1);

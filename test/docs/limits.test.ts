@@ -1,7 +1,7 @@
 /** docs/limits.md is the table of limits, and other pages name no other numbers. */
 
 import {expect, test} from 'vitest';
-import {limits} from '../../src/kernel/limit-table.ts';
+import {limits} from '../../src/base/common/limit-table.ts';
 import {expectTable} from './made.ts';
 import {page} from './pages.ts';
 

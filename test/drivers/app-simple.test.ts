@@ -7,8 +7,8 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SimpleAppResource} from '../../src/config/resources/app-simple.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app-simple.ts';
-import {findProcesses} from '../../src/drivers/host/find-processes.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {findProcesses} from '../../src/base/host/find-processes.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
 

@@ -6,7 +6,7 @@ import {createAppDriver} from '../../src/drivers/app.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {AppResource} from '../../src/config/resources/app.ts';
 import type {ProbeOutcome, StepOutcome} from '../../src/failover/types.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {
   appResource,
   contextFor,

@@ -6,7 +6,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {FlagResource} from '../../src/config/resources/fs-flag.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {makeRig, type Rig} from '../failover/io/rig.ts';
 import {naming} from '../naming.ts';
 import {makeFolder, serviceOf, type Folder} from './scripts.ts';

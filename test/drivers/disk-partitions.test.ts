@@ -3,7 +3,7 @@
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import type {VgResource} from '../../src/config/resources/disk-vg.ts';
 import {createVgDriver} from '../../src/drivers/disk/vg.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {contextFor, fsResource, makeFolder, type Folder} from './scripts.ts';
 
 // The uuid of a partition is that of kpartx/devmapper.c in multipath-tools.

@@ -7,9 +7,9 @@ import type {IpResource} from '../../src/config/resources/ip.ts';
 import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
 import {call} from '../../src/drivers/call.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {emptyGrip, noGrip} from '../../src/kernel/grip.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
-import {parseAddress} from '../../src/kernel/ip-address.ts';
+import {emptyGrip, noGrip} from '../../src/base/common/grip.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
+import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {seize} from '../cluster/kit/seize.ts';
 import {contextFor} from './scripts.ts';
 

@@ -2,10 +2,10 @@
 
 import {afterEach, describe, expect, test} from 'vitest';
 import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
-import {onFault} from '../../src/drivers/host/faults.ts';
+import {onFault} from '../../src/base/host/faults.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {scriptResource, serviceOf} from './scripts.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});

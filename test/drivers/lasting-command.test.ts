@@ -4,8 +4,8 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {LastingCommand} from '../../src/drivers/host/lasting-command.ts';
-import {groupMembers} from '../../src/drivers/host/process-group.ts';
+import {LastingCommand} from '../../src/base/host/lasting-command.ts';
+import {groupMembers} from '../../src/base/host/process-group.ts';
 import {eventually} from '../eventually.ts';
 
 const patienceMs = 60_000;

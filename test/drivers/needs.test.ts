@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {needsOf} from '../../src/config/resources/table.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, filesOf, twoLinks} from '../config/support.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});

@@ -8,7 +8,7 @@ import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 import {makeRig, type Rig} from '../failover/io/rig.ts';

@@ -5,7 +5,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {OcfResource} from '../../src/config/resources/ocf.ts';
 import {createOcfDriver} from '../../src/drivers/ocf.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, makeFolder, serviceOf, type Folder} from './scripts.ts';
 

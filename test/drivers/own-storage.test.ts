@@ -5,8 +5,8 @@ import type {DriverHost} from '../../src/drivers/call.ts';
 import {OwnStorage, storageIdsOf} from '../../src/drivers/own-storage.ts';
 import {answer} from '../../src/drivers/verdict.ts';
 import type {Driver} from '../../src/failover/types.ts';
-import type {StorageIds} from '../../src/kernel/disk-source.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import type {StorageIds} from '../../src/base/common/disk-source.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accepted} from '../config/opensvc/read.ts';
 import {contextFor, makeFolder, until, type Folder} from './scripts.ts';
 

@@ -2,7 +2,7 @@ import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {RcResource} from '../../src/config/resources/rc.ts';
 import {createRcDriver} from '../../src/drivers/rc.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {askReady, contextFor, makeFolder, type Folder} from './scripts.ts';
 
 let folder: Folder;

@@ -9,15 +9,15 @@ import {leasedResources} from '../../src/config/guard.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TaskResource} from '../../src/config/resources/task.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
-import {BootFolder} from '../../src/drivers/host/boot-folder.ts';
-import {findBase, findTracking} from '../../src/drivers/host/cgroup-place.ts';
-import {killAll, membersOf} from '../../src/drivers/host/process-set.ts';
+import {BootFolder} from '../../src/base/host/boot-folder.ts';
+import {findBase, findTracking} from '../../src/base/host/cgroup-place.ts';
+import {killAll, membersOf} from '../../src/base/host/process-set.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {keyOf} from '../../src/drivers/resource-groups.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
-import type {Grip} from '../../src/kernel/grip.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import type {Grip} from '../../src/base/common/grip.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
 import type {Folder} from './scripts.ts';
@@ -199,7 +199,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   });
 
   test('does not end a daemon that it has started', async () => {
-    const module = new URL('../../src/drivers/host/cgroups.ts', import.meta.url).href;
+    const module = new URL('../../src/base/host/cgroups.ts', import.meta.url).href;
     const places = {node, run: environment().HA_RUN, state: folder.path};
     await folder.file(
       'daemon.mjs',

@@ -13,9 +13,9 @@ import type {ScsiReservation} from '../../src/config/resources/scsi-reservation.
 import type {ScriptResource} from '../../src/config/resources/script.ts';
 import type {ResourceConfig, ServiceConfig} from '../../src/config/types.ts';
 import type {Driver, DriverContext, ReadyContext} from '../../src/failover/types.ts';
-import type {LastRun} from '../../src/kernel/copy-readiness.ts';
-import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
-import type {Readiness} from '../../src/kernel/readiness.ts';
+import type {LastRun} from '../../src/base/common/copy-readiness.ts';
+import {nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
+import type {Readiness} from '../../src/base/common/readiness.ts';
 
 export interface Folder {
   readonly path: string;

@@ -6,7 +6,7 @@ import {
   type LunSeen,
   type Self,
 } from '../../src/drivers/scsi-reservation-rule.ts';
-import {derivedKey, keyOf, type KeyScheme} from '../../src/kernel/reservation-key.ts';
+import {derivedKey, keyOf, type KeyScheme} from '../../src/base/common/reservation-key.ts';
 
 const scheme: KeyScheme = {cluster: 'ha', nodes: ['node1', 'node2', 'node3'], fixed: new Map()};
 const self: Self = {scheme, node: 'node2', epoch: 8};

@@ -6,8 +6,8 @@ import {afterAll, beforeAll, beforeEach, describe, expect, test} from 'vitest';
 import {findLun, hostTree, type HostTree} from '../../src/drivers/scsi-paths.ts';
 import {createScsiReservationDriver} from '../../src/drivers/scsi-reservation.ts';
 import {wordsOf} from '../../src/drivers/scsi-reservation-tool.ts';
-import {keyOf} from '../../src/kernel/reservation-key.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {keyOf} from '../../src/base/common/reservation-key.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {askReady, contextFor, makeFolder, reservationResource, type Folder} from './scripts.ts';
 

@@ -7,9 +7,13 @@ import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test, vi} from 'vitest';
 import type {NfsShare} from '../../src/config/resources/share-nfs.ts';
 import {createMountdDriver} from '../../src/drivers/share/mountd.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
-import {exportLines} from '../../src/kernel/mountd-exports.ts';
-import {isExportedByKernel, parseExportList, readDaemons} from '../../src/os/freebsd/mountd.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import {exportLines} from '../../src/base/common/mountd-exports.ts';
+import {
+  isExportedByKernel,
+  parseExportList,
+  readDaemons,
+} from '../../src/base/os/freebsd/mountd.ts';
 import {storagePrograms} from '../emulators/freebsd/storage/install.ts';
 import {naming} from '../naming.ts';
 import {asking, contextFor, fsResource, makeFolder, type Folder} from './scripts.ts';

@@ -5,7 +5,7 @@ import {dirname} from 'node:path';
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest';
 import {parseConfig} from '../../src/config/parse.ts';
 import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {filesOf, render, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';

@@ -5,7 +5,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SystemdResource} from '../../src/config/resources/systemd.ts';
 import type {DriverHost} from '../../src/drivers/call.ts';
 import {shownProperties} from '../../src/drivers/systemd-unit.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder} from './scripts.ts';
 
 afterEach(() => vi.unstubAllEnvs());

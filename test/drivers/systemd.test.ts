@@ -3,7 +3,7 @@ import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SystemdResource} from '../../src/config/resources/systemd.ts';
 import {createSystemdDriver} from '../../src/drivers/systemd.ts';
 import {readUnit, unitVerdict} from '../../src/drivers/systemd-unit.ts';
-import {nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, makeFolder, until, type Folder} from './scripts.ts';
 import {hasNspawn, startMachine, type Machine} from './systemd-machine.ts';

@@ -4,7 +4,7 @@ import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import type {ContainerTaskResource} from '../../src/config/resources/task.ts';
 import {createTaskDriver} from '../../src/drivers/task.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';

@@ -7,7 +7,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {TaskResource} from '../../src/config/resources/task.ts';
 import {createTaskDriver} from '../../src/drivers/task.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {parse, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 

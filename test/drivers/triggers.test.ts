@@ -1,7 +1,7 @@
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Trigger} from '../../src/config/resources/base.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
 import {contextFor, fsResource, makeFolder, scriptResource, type Folder} from './scripts.ts';
 import {naming} from '../naming.ts';

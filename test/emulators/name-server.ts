@@ -5,7 +5,7 @@
 
 import {createSocket, type Socket} from 'node:dgram';
 import {once} from 'node:events';
-import {parseAddress} from '../../src/kernel/ip-address.ts';
+import {parseAddress} from '../../src/base/common/ip-address.ts';
 
 /** Addresses of a name, or what is wrong with it. What is not in the table is no name. */
 export interface NameRow {

@@ -5,7 +5,7 @@
  * test/conformance/watchdog-rows.ts hold it to what a real kernel does.
  */
 
-import type {WatchdogKernel} from '../../src/os/linux/watchdog-device.ts';
+import type {WatchdogKernel} from '../../src/base/os/linux/watchdog-device.ts';
 
 export interface DriverOptions {
   readonly identity: string;

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {plainPlacement} from '../../src/config/placement.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, startedHere, web} from './rig.ts';
 

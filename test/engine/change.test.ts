@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import type {ClusterConfig} from '../../src/config/types.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {Stage} from '../sim/stage.ts';
 
 const node3 = nodeName('node3');

@@ -1,7 +1,7 @@
 /** What `ha clear` forgets, and when. */
 
 import {expect, test} from 'vitest';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, web} from './rig.ts';
 

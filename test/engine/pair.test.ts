@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest';
 import type {ServiceClass, ServiceConfig} from '../../src/config/types.ts';
 import {nextDueMs, view} from '../../src/engine/index.ts';
 import type {Command, ServiceFacts} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {
   clusterConfig,
   Desk,

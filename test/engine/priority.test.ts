@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import type {Effect} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {clusterConfig, Desk, node1, serviceConfig} from './rig.ts';
 
 /** Services alone on their node, all held back until the state directory can be written again. */

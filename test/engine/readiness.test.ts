@@ -4,8 +4,8 @@ import {describe, expect, it} from 'vitest';
 import {plainPlacement, type Placement} from '../../src/config/placement.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {rehearse, view, type Command} from '../../src/engine/index.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import {serviceName, type NodeName} from '../../src/kernel/ids.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {serviceName, type NodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, serviceConfig, web} from './rig.ts';
 

@@ -8,7 +8,7 @@ import {plainPlacement, type Placement} from '../../src/config/placement.ts';
 import {placementOrder} from '../../src/engine/placement/placement.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
 import {cross, Desk, clusterConfig, node1, node2, web} from './rig.ts';
 
 /** The policy by which `node` is first of two able nodes. */

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ResourceProbe, ServiceProbe} from '../../src/failover/types.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {clusterConfig, Desk, freeze, startedHere, web} from './rig.ts';
 
 function probeOf(change: Partial<ResourceProbe>): ServiceProbe {

@@ -19,9 +19,9 @@ import type {FenceFact} from '../../src/engine/state/saved-state.ts';
 import type {PlanOutcome, ProbeOutcome} from '../../src/failover/types.ts';
 import type {GuardReport} from '../../src/guard/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
-import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
-import type {NodeName, ServiceName} from '../../src/kernel/ids.ts';
-import type {Readiness} from '../../src/kernel/readiness.ts';
+import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
+import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';
+import type {Readiness} from '../../src/base/common/readiness.ts';
 
 /** What an operator's freeze says. */
 export const freeze = {

@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import {hasStalled, servingNow} from '../../src/engine/serving.ts';
-import type {Serving} from '../../src/kernel/serving.ts';
+import type {Serving} from '../../src/base/common/serving.ts';
 import {clusterConfig, Desk, disk, node2, run, startedHere, web} from './rig.ts';
 
 const leased = clusterConfig({serviceClass: 'exclusive', disk: true});

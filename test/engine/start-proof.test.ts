@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ActionPlan} from '../../src/failover/types.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from './rig.ts';
 
 function plansOf(desk: Desk): readonly ActionPlan[] {

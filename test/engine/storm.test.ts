@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {Effect} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from './rig.ts';
 
 const isFrame = (effect: Effect): boolean => effect.type === 'send';

@@ -1,8 +1,8 @@
 import {describe, expect, it} from 'vitest';
 import type {ArbiterConfig} from '../../src/config/types.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
-import {plansParallelMax} from '../../src/kernel/limits.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
+import {plansParallelMax} from '../../src/base/common/limits.ts';
 import {
   clusterConfig,
   Desk,

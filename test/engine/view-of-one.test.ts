@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {runningNode, view} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
 import {buildConfig} from '../bench/build-config.ts';
 import {Pair} from '../bench/pair.ts';

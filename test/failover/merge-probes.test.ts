@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest';
 import {mergeProbes} from '../../src/failover/merge-probes.ts';
 import type {ResourceProbe} from '../../src/failover/types.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {appResource, reservationResource} from '../drivers/scripts.ts';
 
 /**

@@ -10,8 +10,8 @@ import {
   type PlanIntent,
 } from '../../src/failover/plan.ts';
 import type {ActionPlan} from '../../src/failover/types.ts';
-import {actionMsMax, killGraceMs} from '../../src/kernel/ending.ts';
-import {resourceId, serviceName} from '../../src/kernel/ids.ts';
+import {actionMsMax, killGraceMs} from '../../src/base/common/ending.ts';
+import {resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {appResource, scriptResource, serviceOf} from '../drivers/scripts.ts';
 
 function planOf(service: ServiceConfig, intent: PlanIntent): ActionPlan {

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
 import type {ResourceConfig, ServiceConfig} from '../../src/config/types.ts';
 import {buildPlan} from '../../src/failover/plan.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
-import type {Selection} from '../../src/kernel/selection.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
+import type {Selection} from '../../src/base/common/selection.ts';
 import {appResource, reservationResource, scriptResource, serviceOf} from '../drivers/scripts.ts';
 
 const whole: Selection = {rid: null, tags: null, subset: null, upto: null, downto: null};

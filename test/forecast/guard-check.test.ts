@@ -5,7 +5,7 @@ import {checkGuard} from '../../src/forecast/guard-check.ts';
 import type {Machine} from '../../src/forecast/guard-known.ts';
 import {longestStops} from '../../src/forecast/measured-stops.ts';
 import {forecastService} from '../../src/forecast/play.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, render, twoLinks, webService, withDisk} from '../config/support.ts';
 import {naming} from '../naming.ts';
 

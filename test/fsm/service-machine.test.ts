@@ -4,8 +4,8 @@ import {getShortestPaths} from 'xstate/graph';
 import {serviceMachine, stateOf} from '../../src/fsm/service-machine.ts';
 import type {ServiceInput, ServiceSnapshot} from '../../src/fsm/service-machine.ts';
 import type {Proposal, Rule, ServiceEvent} from '../../src/fsm/types.ts';
-import {serviceStates} from '../../src/kernel/words.ts';
-import type {Cause, ServiceState} from '../../src/kernel/words.ts';
+import {serviceStates} from '../../src/base/common/words.ts';
+import type {Cause, ServiceState} from '../../src/base/common/words.ts';
 
 const why: Cause = {reason: 'operator-order', detail: 'a test'};
 

@@ -10,10 +10,10 @@ import type {ClusterConfig, ServiceConfig} from '../../src/config/types.ts';
 import {reloadBarrier} from '../../src/engine/index.ts';
 import type {Command, Effect, Input, Scope} from '../../src/engine/state/types.ts';
 import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
-import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
+import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {clusterConfig, Desk, freeze, link, node1, node2, serviceConfig} from '../engine/rig.ts';
 import {play} from './play.ts';
-import {readyWords} from '../../src/kernel/readiness.ts';
+import {readyWords} from '../../src/base/common/readiness.ts';
 
 const [web, db] = [serviceName('web'), serviceName('db')];
 const services = [web, db, serviceName('gone')];

@@ -1,7 +1,7 @@
 /** Real samples as they arrive on a bad way, or from somebody who means harm. */
 
 import fc from 'fast-check';
-import {keepOutput} from '../../src/drivers/host/output.ts';
+import {keepOutput} from '../../src/base/host/output.ts';
 
 /** What programs that read texts have stumbled over. */
 const odd = [

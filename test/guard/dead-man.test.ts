@@ -11,7 +11,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, it, onTestFinished} from 'vitest';
 import {lineOf, machineMs} from '../../src/guard/io/wire.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 
 const main = fileURLToPath(new URL('../../src/guard/io/main.ts', import.meta.url));
 const service = serviceName('web');

@@ -3,9 +3,9 @@
 import {describe, expect, it} from 'vitest';
 import {Guard} from '../../src/guard/guard.ts';
 import type {Grips, GuardOrder, Term} from '../../src/guard/types.ts';
-import {checkMs} from '../../src/kernel/ending.ts';
-import {noGrip, type Grip} from '../../src/kernel/grip.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {checkMs} from '../../src/base/common/ending.ts';
+import {noGrip, type Grip} from '../../src/base/common/grip.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 
 const web = serviceName('web');
 const address: Grip = {addresses: [{address: '192.0.2.1'}], isWhole: true};

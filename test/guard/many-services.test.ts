@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
 import {Guard} from '../../src/guard/guard.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 
 test('the guard kills all services that are due before it checks the first', () => {
   const steps: string[] = [];

@@ -6,9 +6,9 @@ import {frameBytesMin, tagBytes} from '../../src/heartbeat/layout.ts';
 import type {MediumSpec} from '../../src/heartbeat/link-track.ts';
 import {PeerView} from '../../src/heartbeat/peer-view.ts';
 import type {Authenticator, Frame, Heard, ServiceClaim} from '../../src/heartbeat/types.ts';
-import {hashName} from '../../src/kernel/hash.ts';
-import {diskId, linkId, nodeName} from '../../src/kernel/ids.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
+import {hashName} from '../../src/base/common/hash.ts';
+import {diskId, linkId, nodeName} from '../../src/base/common/ids.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
 
 export const node1 = nodeName('node1');
 export const node2 = nodeName('node2');

@@ -3,7 +3,7 @@ import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import type {PeerView} from '../../src/heartbeat/peer-view.ts';
 import type {Received} from '../../src/heartbeat/received.ts';
 import type {Frame} from '../../src/heartbeat/types.ts';
-import {hashName} from '../../src/kernel/hash.ts';
+import {hashName} from '../../src/base/common/hash.ts';
 import * as given from './cluster-of-frames.ts';
 
 /** What was dropped, without the reasons that never occurred. */

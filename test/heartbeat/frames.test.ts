@@ -5,9 +5,9 @@ import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {at, flagBit, headerBytes, recordBytes} from '../../src/heartbeat/layout.ts';
 import type {Frame, Heard} from '../../src/heartbeat/types.ts';
-import {frameBytesMax, mediaMax, nodesMax} from '../../src/kernel/limits.ts';
-import {reachWords} from '../../src/kernel/reach.ts';
-import {serviceStates} from '../../src/kernel/words.ts';
+import {frameBytesMax, mediaMax, nodesMax} from '../../src/base/common/limits.ts';
+import {reachWords} from '../../src/base/common/reach.ts';
+import {serviceStates} from '../../src/base/common/words.ts';
 import * as given from './cluster-of-frames.ts';
 
 const wire = {budgetBytes: frameBytesMax, auth: given.auth};

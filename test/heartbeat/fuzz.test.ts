@@ -2,9 +2,9 @@ import {describe, expect, test} from 'vitest';
 import {at, headerBytes, recordBytes, tagBytes} from '../../src/heartbeat/layout.ts';
 import type {PeerView} from '../../src/heartbeat/peer-view.ts';
 import {encodeSlot} from '../../src/heartbeat/slot.ts';
-import {Chance} from '../../src/kernel/chance.ts';
-import {hashName} from '../../src/kernel/hash.ts';
-import {mediaMax, nodesMax} from '../../src/kernel/limits.ts';
+import {Chance} from '../../src/base/common/chance.ts';
+import {hashName} from '../../src/base/common/hash.ts';
+import {mediaMax, nodesMax} from '../../src/base/common/limits.ts';
 import * as given from './cluster-of-frames.ts';
 
 const seed = 20_261_120;

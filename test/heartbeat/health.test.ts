@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
 import type {LinkHealth, LinkState} from '../../src/heartbeat/link-track.ts';
 import {PeerView} from '../../src/heartbeat/peer-view.ts';
-import {hashName} from '../../src/kernel/hash.ts';
-import type {LinkId} from '../../src/kernel/ids.ts';
+import {hashName} from '../../src/base/common/hash.ts';
+import type {LinkId} from '../../src/base/common/ids.ts';
 import * as given from './cluster-of-frames.ts';
 
 /** node1's view, and a node2 that hears everything unless it is told not to. */

@@ -6,8 +6,8 @@ import type {PeerView} from '../../src/heartbeat/peer-view.ts';
 import type {ReceivedSlot} from '../../src/heartbeat/received.ts';
 import {encodeSlot} from '../../src/heartbeat/slot.ts';
 import type {Authenticator, Frame} from '../../src/heartbeat/types.ts';
-import {hashName} from '../../src/kernel/hash.ts';
-import {diskId} from '../../src/kernel/ids.ts';
+import {hashName} from '../../src/base/common/hash.ts';
+import {diskId} from '../../src/base/common/ids.ts';
 import * as given from './cluster-of-frames.ts';
 
 const where = {disk: given.disk, node: given.node2};

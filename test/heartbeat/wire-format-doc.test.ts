@@ -3,8 +3,8 @@ import {describe, expect, test} from 'vitest';
 import {generateKey, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {dropReasons} from '../../src/heartbeat/types.ts';
-import {frameBytesMax} from '../../src/kernel/limits.ts';
-import {serviceStates} from '../../src/kernel/words.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
+import {serviceStates} from '../../src/base/common/words.ts';
 import * as given from './cluster-of-frames.ts';
 
 const document = readFileSync(new URL('../../docs/wire-format.md', import.meta.url), 'utf8');

@@ -8,7 +8,7 @@ import type {ClusterConfig} from '../../src/config/types.ts';
 import type {SourceOptions} from '../../src/import/io/source.ts';
 import {textOfBundle} from '../../src/import/plan.ts';
 import type {Imported} from '../../src/import/types.ts';
-import type {Result} from '../../src/kernel/result.ts';
+import type {Result} from '../../src/base/common/result.ts';
 import {accept} from '../config/support.ts';
 
 export type Files = Readonly<Record<string, string | Buffer>>;

@@ -1,6 +1,6 @@
 /** A trial for every row of the table of limits: one that is missing does not compile. */
 
-import type {limits} from '../../src/kernel/limit-table.ts';
+import type {limits} from '../../src/base/common/limit-table.ts';
 import type {Edge} from './edge.ts';
 import {clusterEdges} from './edges/cluster.ts';
 import {fileEdges} from './edges/files.ts';

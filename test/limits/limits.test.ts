@@ -6,7 +6,7 @@
 import {once} from 'node:events';
 import {Worker} from 'node:worker_threads';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {limits} from '../../src/kernel/limit-table.ts';
+import {limits} from '../../src/base/common/limit-table.ts';
 import {edges} from './edges.ts';
 import type {Trial} from './trial.ts';
 

@@ -7,7 +7,7 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {Chance} from '../../src/kernel/chance.ts';
+import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster} from '../cluster/harness/cluster.ts';
 import type {ClusterNode} from '../cluster/harness/node.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';

@@ -2,7 +2,7 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {takePrecedence} from '../../src/os/linux/cpu-priority.ts';
+import {takePrecedence} from '../../src/base/os/linux/cpu-priority.ts';
 
 let directory = '';
 beforeEach(() => {

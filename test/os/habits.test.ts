@@ -3,7 +3,7 @@ import {mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync}
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
-import {habitsOf} from '../../src/os/habits.ts';
+import {habitsOf} from '../../src/base/os/habits.ts';
 
 test('each system has its own command for a service', () => {
   expect(habitsOf('linux').enable).toBe('systemctl enable --now ha');

@@ -4,10 +4,10 @@ import {mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {carrierIn} from '../../src/drivers/host/interface-state.ts';
-import {idAt} from '../../src/os/illumos/machine.ts';
-import {systemOf} from '../../src/os/system.ts';
-import {arm} from '../../src/os/freebsd/watchdog.ts';
+import {carrierIn} from '../../src/base/host/interface-state.ts';
+import {idAt} from '../../src/base/os/illumos/machine.ts';
+import {systemOf} from '../../src/base/os/system.ts';
+import {arm} from '../../src/base/os/freebsd/watchdog.ts';
 import {gradeWatchdog} from '../../src/arbitration/watchdog.ts';
 
 const [freebsd, illumos] = [systemOf('freebsd'), systemOf('sunos')];

@@ -1,11 +1,11 @@
 import {spawn, spawnSync} from 'node:child_process';
 import {expect, test} from 'vitest';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
-import {selectMarked} from '../../src/drivers/host/process-facts.ts';
-import {ok} from '../../src/kernel/result.ts';
-import type {RunAs} from '../../src/kernel/run-as.ts';
-import {parsePs} from '../../src/os/ps-table.ts';
-import {systemOf} from '../../src/os/system.ts';
+import {selectMarked} from '../../src/base/host/process-facts.ts';
+import {ok} from '../../src/base/common/result.ts';
+import type {RunAs} from '../../src/base/common/run-as.ts';
+import {parsePs} from '../../src/base/os/ps-table.ts';
+import {systemOf} from '../../src/base/os/system.ts';
 import {naming} from '../naming.ts';
 
 test('a mark with a blank is found by the ps commands of illumos, which Linux knows', async () => {

@@ -1,7 +1,7 @@
 /** `ha confirm-dead`: what it starts, how long it lasts, and what contradicts it. */
 
 import {describe, expect, it} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {running, stateOn, stopsOn} from './running.ts';
 
 const confirm = 'confirm-dead node1';

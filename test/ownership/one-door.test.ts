@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {buildPlan} from '../../src/failover/plan.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Reading} from '../../src/ownership/evidence.ts';
 import {issuePermit} from '../../src/ownership/permit.ts';
 import {Petition} from '../../src/ownership/petition.ts';

@@ -5,7 +5,7 @@
 
 import type {ServiceClass} from '../../src/config/types.ts';
 import type {Effect, NodeFacts} from '../../src/engine/index.ts';
-import {nodeName, type NodeName} from '../../src/kernel/ids.ts';
+import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
 import {clusterConfig, Desk} from '../engine/rig.ts';
 
 type Disk = Map<NodeName, Uint8Array>;

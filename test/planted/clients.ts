@@ -43,7 +43,7 @@ export const clients: readonly Defect[] = [
   },
   {
     name: 'a bridge has a way out while any port of it has carrier',
-    file: 'os/linux/uplink.ts',
+    file: 'base/os/linux/uplink.ts',
     find: "const isOut = seen.length > 0 && seen.every((fault) => typeof fault === 'string');",
     replace: 'const isOut = seen.length > Infinity;',
     by: {test: 'test/drivers/ip/uplink.test.ts'},

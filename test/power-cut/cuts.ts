@@ -3,7 +3,7 @@
 import {chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {Chance} from '../../src/kernel/chance.ts';
+import {Chance} from '../../src/base/common/chance.ts';
 import {endRecording, startRecording} from './recorded-files.ts';
 import {imageOf, lucks} from './shadow.ts';
 import type {Image} from './shadow.ts';

@@ -7,7 +7,7 @@ import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {noNodeFacts} from '../../src/daemon/saved-state/facts-format.ts';
 import {FactsStore, readFacts} from '../../src/daemon/saved-state/facts-store.ts';
 import type {ServiceFacts} from '../../src/engine/state/saved-state.ts';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {afterCut, cutsOf} from './cuts.ts';
 
 vi.mock('node:fs/promises', async (original) => {

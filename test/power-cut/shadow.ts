@@ -6,7 +6,7 @@
 
 import {lstatSync, readdirSync, readFileSync, readlinkSync} from 'node:fs';
 import {join} from 'node:path';
-import type {Chance} from '../../src/kernel/chance.ts';
+import type {Chance} from '../../src/base/common/chance.ts';
 
 export type Entry = ShadowFile | ShadowFolder | ShadowLink;
 

@@ -3,8 +3,8 @@
 import {configCodes} from '../../src/config/codes.ts';
 import {monitorActionWords, serviceClasses} from '../../src/config/types.ts';
 import {dropReasons} from '../../src/heartbeat/types.ts';
-import {reasons} from '../../src/kernel/reasons.ts';
-import {serviceStates} from '../../src/kernel/words.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
+import {serviceStates} from '../../src/base/common/words.ts';
 import {readFiles} from '../tidy/files.ts';
 import {keepPromises} from './promised.ts';
 

@@ -4,8 +4,8 @@ import {commands} from '../../src/cli/command-table/commands.ts';
 import type {CommandSpec} from '../../src/cli/command-line/command-spec.ts';
 import {opensvcVerbs} from '../../src/cli/other-names/opensvc-verbs.ts';
 import {options} from '../../src/cli/command-line/options.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
-import {syncVerbs} from '../../src/kernel/sync-verbs.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {syncVerbs} from '../../src/base/common/sync-verbs.ts';
 
 /** As it may be typed: with its value in both ways, and by its letter. */
 function forms(name: keyof typeof options): readonly string[] {

@@ -1,7 +1,7 @@
 /** Lines that people and scripts type are typed again, where no daemon runs. */
 
 import {describe, expect, test} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Place} from '../cli/cli.ts';
 import {calls, codeNames, pages} from './command-lines.ts';
 import {broken, keepPromises} from './promised.ts';

@@ -6,7 +6,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
-import type {Result} from '../../src/kernel/result.ts';
+import type {Result} from '../../src/base/common/result.ts';
 import {derivedAuthority, ownIdentity} from '../../src/web/io/own-certificate.ts';
 import {sumOf} from '../../src/web/io/token-list.ts';
 import {readTokens} from '../../src/web/tokens.ts';

@@ -6,9 +6,9 @@
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {daemonView} from '../../src/daemon/requests/daemon-view.ts';
 import {view, type Engine, type EngineView, type RecordEntry} from '../../src/engine/index.ts';
-import type {CopyView} from '../../src/kernel/copy-view.ts';
-import type {NodeName} from '../../src/kernel/ids.ts';
-import type {TaskView} from '../../src/kernel/schedule/types.ts';
+import type {CopyView} from '../../src/base/common/copy-view.ts';
+import type {NodeName} from '../../src/base/common/ids.ts';
+import type {TaskView} from '../../src/base/common/schedule/types.ts';
 import {parseScenario} from '../../src/sim/scenario.ts';
 import {World} from '../../src/sim/world.ts';
 

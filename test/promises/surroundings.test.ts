@@ -4,7 +4,7 @@ import {existsSync, readdirSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect} from 'vitest';
 import {parseOptions} from '../../src/daemon/process/options.ts';
-import {nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {eventually} from '../eventually.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {keepPromises} from './promised.ts';

@@ -10,7 +10,7 @@ import {ownChecks} from '../../src/engine/index.ts';
 import {onPeerChecks} from '../../src/engine/readiness/tell.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Place, serve, type Circumstances, type Outcome} from '../cli/cli.ts';
 import type {Stage} from '../sim/stage.ts';
 

@@ -6,7 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {shareable} from '../../src/cli/verbs/report-platform.ts';
 import type {ArrayConfig} from '../../src/config/array.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {configuredTrials} from '../../src/selftest/configured.ts';
 import {thisHost, tryOne, type Host, type Tried} from '../../src/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';

@@ -5,7 +5,7 @@ import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {shareable} from '../../src/cli/verbs/report-platform.ts';
-import {system} from '../../src/os/system.ts';
+import {system} from '../../src/base/os/system.ts';
 import {programTrials} from '../../src/selftest/programs.ts';
 import {systemTrials} from '../../src/selftest/system.ts';
 import {ask, tryOne, verdict, type Host, type Trial} from '../../src/selftest/trial.ts';

@@ -6,7 +6,7 @@
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {Engine} from '../../src/engine/index.ts';
-import {Chance} from '../../src/kernel/chance.ts';
+import {Chance} from '../../src/base/common/chance.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import {etcdFaultKinds} from '../../src/sim/faults.ts';

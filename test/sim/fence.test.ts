@@ -7,9 +7,9 @@
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {Effect, Engine} from '../../src/engine/index.ts';
-import {Chance} from '../../src/kernel/chance.ts';
-import type {NodeName} from '../../src/kernel/ids.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {Chance} from '../../src/base/common/chance.ts';
+import type {NodeName} from '../../src/base/common/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {createChecks} from '../../src/sim/checks/index.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';

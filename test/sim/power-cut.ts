@@ -6,8 +6,8 @@
 
 import {view} from '../../src/engine/index.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {Chance} from '../../src/kernel/chance.ts';
-import type {NodeName} from '../../src/kernel/ids.ts';
+import {Chance} from '../../src/base/common/chance.ts';
+import type {NodeName} from '../../src/base/common/ids.ts';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {headline} from '../../src/status/headline.ts';
 import {unguarded} from '../../src/status/unguarded.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {reloadBarrier} from '../../src/engine/index.ts';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {Stage} from './stage.ts';
 
 const [web, shop] = [serviceName('web'), serviceName('shop')];

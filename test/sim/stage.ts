@@ -12,8 +12,8 @@ import type {
   RecordEntry,
 } from '../../src/engine/index.ts';
 import {view} from '../../src/engine/index.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
-import type {ServiceName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import type {ServiceName} from '../../src/base/common/ids.ts';
 import {createChecks} from '../../src/sim/checks/index.ts';
 import type {Checks} from '../../src/sim/checks/index.ts';
 import {parseCommand} from '../../src/sim/command-line.ts';

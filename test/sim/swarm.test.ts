@@ -6,8 +6,8 @@
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {Effect} from '../../src/engine/index.ts';
-import {assert} from '../../src/kernel/assert.ts';
-import {nodeName, serviceName} from '../../src/kernel/ids.ts';
+import {assert} from '../../src/base/common/assert.ts';
+import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {isSameDefect} from '../../src/sim/checks/index.ts';
 import type {Violation} from '../../src/sim/checks/index.ts';
 import {runSchedule, shrink} from '../../src/sim/explore.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {view} from '../../src/engine/index.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import type {Action} from '../../src/sim/actions.ts';
 import {checkLiveness} from '../../src/sim/checks/liveness.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';

@@ -5,8 +5,8 @@ import {conditionOf} from '../../src/status/condition.ts';
 import {itemLines} from '../../src/status/item.ts';
 import {toText} from '../../src/status/lines.ts';
 import {remediesFor} from '../../src/status/remedies.ts';
-import {reasons} from '../../src/kernel/reasons.ts';
-import type {ReasonCode} from '../../src/kernel/reasons.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
+import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {projectRoot} from '../tidy/files.ts';
 
 /** Words of a command by which a person vouches for something, or gives something up. */

@@ -3,8 +3,8 @@ import {describe, expect, test} from 'vitest';
 import {explain} from '../../src/status/explain.ts';
 import type {Explanation} from '../../src/status/explain.ts';
 import {toText} from '../../src/status/lines.ts';
-import {reasons} from '../../src/kernel/reasons.ts';
-import type {ReasonCode} from '../../src/kernel/reasons.ts';
+import {reasons} from '../../src/base/common/reasons.ts';
+import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {remediesFor} from '../../src/status/remedies.ts';
 import {
   cause,

@@ -1,7 +1,7 @@
 /** The picture of how old a copy was: on a terminal, and as SVG. */
 
 import {expect, test} from 'vitest';
-import type {LagTrace} from '../../src/kernel/lag-trace.ts';
+import type {LagTrace} from '../../src/base/common/lag-trace.ts';
 import {lagPlot, lagSvg} from '../../src/status/lag-plot.ts';
 import {toText} from '../../src/status/lines.ts';
 

@@ -1,7 +1,7 @@
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
 import {abnormal, itemsPerKindMax} from '../../src/status/abnormal.ts';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {toText} from '../../src/status/lines.ts';
 import {servicesShownMax} from '../../src/status/matrix.ts';
 import {overview} from '../../src/status/overview.ts';

@@ -3,8 +3,8 @@
 import {describe, expect, test} from 'vitest';
 import type {DaemonView} from '../../src/control/daemon-view.ts';
 import type {InstanceView, NodeView, ServiceView} from '../../src/engine/state/view.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
-import type {AgedCheck} from '../../src/kernel/readiness.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {abnormal, abnormalLines} from '../../src/status/abnormal.ts';
 import {explain} from '../../src/status/explain.ts';
 import {headline, type Level} from '../../src/status/headline.ts';

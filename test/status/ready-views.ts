@@ -1,7 +1,7 @@
 /** Hand-made checks of a passive node. */
 
 import type {InstanceView} from '../../src/engine/state/view.ts';
-import {weakestOf, type AgedCheck} from '../../src/kernel/readiness.ts';
+import {weakestOf, type AgedCheck} from '../../src/base/common/readiness.ts';
 import {node1, other} from './views.ts';
 
 export const passed: AgedCheck = {

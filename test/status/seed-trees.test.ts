@@ -8,7 +8,7 @@ import type {ResourceLabel} from '../../src/control/daemon-view.ts';
 import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {MediumView} from '../../src/engine/state/view.ts';
-import {linkId, nodeName, resourceId} from '../../src/kernel/ids.ts';
+import {linkId, nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {toText} from '../../src/status/lines.ts';
 import {treeJson} from '../../src/status/tree-model.ts';
 import {tree} from '../../src/status/tree.ts';

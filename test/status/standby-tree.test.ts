@@ -1,12 +1,12 @@
 /** What is standby, and what a person stopped, in the tree and the overview. */
 
 import {expect, test} from 'vitest';
-import {resourceId} from '../../src/kernel/ids.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
 import {toText} from '../../src/status/lines.ts';
 import {servicePage} from '../../src/status/service-page.ts';
 import {tree} from '../../src/status/tree.ts';
 import {treeJson} from '../../src/status/tree-model.ts';
-import type {ResourceState} from '../../src/kernel/words.ts';
+import type {ResourceState} from '../../src/base/common/words.ts';
 import {healthy, local, other, own, service} from './views.ts';
 
 const plain = {optional: false, disabled: false, monitored: false};

@@ -1,7 +1,7 @@
 import type {ResourceLabel} from '../../src/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {resourceId} from '../../src/kernel/ids.ts';
-import type {ResourceState} from '../../src/kernel/words.ts';
+import {resourceId} from '../../src/base/common/ids.ts';
+import type {ResourceState} from '../../src/base/common/words.ts';
 import {toText} from '../../src/status/lines.ts';
 import {servicePage} from '../../src/status/service-page.ts';
 import {tree} from '../../src/status/tree.ts';

@@ -10,9 +10,9 @@ import type {
   ServiceView,
 } from '../../src/engine/state/view.ts';
 import type {PlanProgress} from '../../src/failover/types.ts';
-import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/kernel/ids.ts';
-import type {ReasonCode} from '../../src/kernel/reasons.ts';
-import type {Cause, ServiceState} from '../../src/kernel/words.ts';
+import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
+import type {ReasonCode} from '../../src/base/common/reasons.ts';
+import type {Cause, ServiceState} from '../../src/base/common/words.ts';
 import type {Stale} from '../../src/status/model.ts';
 
 export const node1 = nodeName('node1');

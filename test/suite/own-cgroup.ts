@@ -5,8 +5,8 @@
 
 import {chmodSync, existsSync, mkdtempSync, readdirSync, rmdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {findTracking} from '../../src/drivers/host/cgroup-place.ts';
-import {pidsInGroup} from '../../src/drivers/host/process-set.ts';
+import {findTracking} from '../../src/base/host/cgroup-place.ts';
+import {pidsInGroup} from '../../src/base/host/process-set.ts';
 
 const prefix = 'ha-tests-';
 

@@ -43,7 +43,7 @@ test('each pattern of the slow files names one', () => {
 });
 
 test.each([
-  ['pure', 'test/kernel/duration.test.ts'],
+  ['pure', 'test/common/duration.test.ts'],
   ['processes', 'test/sim/seeds.test.ts'], // by what it imports
   ['processes', 'test/power-cut/facts.test.ts'], // it replaces node:fs
   ['root', 'test/conformance/lvm.test.ts'],

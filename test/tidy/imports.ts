@@ -33,19 +33,22 @@ export function importsOf(text: string): readonly Import[] {
   return found.sort((left, right) => left.line - right.line);
 }
 
-/** `src/heartbeat/io/socket.ts` -> `heartbeat/io`; `src/drivers/host/x.ts` -> `drivers/host`. */
+/** `src/base/host/run.ts` -> `host`, `run.ts`. A group only sorts modules, and has no rules. */
+const partsOf = (path: string): readonly string[] =>
+  path.replace(/^src\/(?:base\/|operator\/)?/, '').split('/');
+
+/** `src/heartbeat/io/socket.ts` -> `heartbeat/io`. */
 export function roomOf(path: string): string {
-  const [, room = '', below = ''] = path.split('/');
+  const [room = '', below = ''] = partsOf(path);
   if (below === 'io') return `${room}/io`;
-  if (room === 'web' && below === 'page') return 'web/page';
-  return room === 'drivers' && below === 'host' ? 'drivers/host' : room;
+  return room === 'web' && below === 'page' ? 'web/page' : room;
 }
 
 const pureCore = ['config', 'heartbeat', 'fsm', 'arbitration', 'failover', 'journal', 'guard'];
 
 /** Rooms without clock, chance, environment or operating system. */
 export const pureRooms: readonly string[] = [
-  'kernel',
+  'common',
   ...pureCore,
   'arrays',
   'zfs',
@@ -61,37 +64,37 @@ export const pureRooms: readonly string[] = [
 
 /** Room -> rooms it may import. `X:types` allows `import type` alone. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
-  'kernel': [],
-  'config': ['kernel'],
-  'heartbeat': ['kernel', 'config:types'],
-  'fsm': ['kernel', 'config:types'],
-  'arbitration': ['kernel', 'config:types'],
-  'failover': ['kernel', 'config:types'],
-  'journal': ['kernel', 'config:types'],
-  'guard': ['kernel'],
-  'arrays': ['kernel', 'config:types'],
-  'zfs': ['kernel'],
+  'common': [],
+  'config': ['common'],
+  'heartbeat': ['common', 'config:types'],
+  'fsm': ['common', 'config:types'],
+  'arbitration': ['common', 'config:types'],
+  'failover': ['common', 'config:types'],
+  'journal': ['common', 'config:types'],
+  'guard': ['common'],
+  'arrays': ['common', 'config:types'],
+  'zfs': ['common'],
   // What would happen: the formulas of config and the judge, over a configuration alone.
-  'forecast': ['kernel', 'config', 'arbitration', 'ownership'],
+  'forecast': ['common', 'config', 'arbitration', 'ownership'],
   // It also reads the engine's state, and nothing else of the engine: see readsState.
-  'ownership': ['kernel', 'config', 'arbitration', 'fsm', 'heartbeat:types', 'failover:types'],
-  'engine': ['kernel', ...pureCore, 'ownership'],
-  'status': ['kernel', 'engine:types', 'control:types'],
-  'control': ['kernel', 'engine:types'],
-  'sim': ['kernel', ...pureCore, 'ownership', 'engine', 'status', 'alerts', 'control:types'],
+  'ownership': ['common', 'config', 'arbitration', 'fsm', 'heartbeat:types', 'failover:types'],
+  'engine': ['common', ...pureCore, 'ownership'],
+  'status': ['common', 'engine:types', 'control:types'],
+  'control': ['common', 'engine:types'],
+  'sim': ['common', ...pureCore, 'ownership', 'engine', 'status', 'alerts', 'control:types'],
   'drivers': [
-    'kernel',
+    'common',
     'failover:types',
     'config:types',
-    'drivers/host',
+    'host',
     'arrays',
     'arrays/io',
     'zfs',
   ],
-  'drivers/host': ['kernel'],
-  'os': ['kernel'],
+  'host': ['common'],
+  'os': ['common'],
   'web': [
-    'kernel',
+    'common',
     'control',
     'control/io',
     'status',
@@ -100,28 +103,28 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'engine:types',
     'heartbeat/io',
   ],
-  'alerts': ['kernel', 'control', 'control/io', 'status', 'config:types', 'engine:types'],
+  'alerts': ['common', 'control', 'control/io', 'status', 'config:types', 'engine:types'],
   // The files of other cluster managers become ours. `io` reads and writes them.
-  'import': ['kernel', 'config', 'config/io'],
+  'import': ['common', 'config', 'config/io'],
   // Another machine joins the cluster.
-  'join': ['kernel'],
+  'join': ['common'],
   // A third machine with an etcd for clusters without a shared disk.
-  'witness': ['kernel', 'arbitration', 'arbitration/io'],
+  'witness': ['common', 'arbitration', 'arbitration/io'],
   // It runs in browsers.
-  'web/page': ['kernel', 'status'],
+  'web/page': ['common', 'status'],
   // `ha report --platform` calls the reading side of the drivers without a daemon.
   'selftest': [
-    'kernel',
+    'common',
     'config:types',
     'failover:types',
     'drivers',
-    'drivers/host',
+    'host',
     'arrays',
     'arrays/io',
     'zfs',
   ],
   'cli': [
-    'kernel',
+    'common',
     'selftest',
     'import',
     'import/io',
@@ -148,7 +151,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     // Orders and the view are the engine's types; the protocol of the control room carries them.
     'engine:types',
     // The demonstration starts two daemons, and nothing else may start a process.
-    'drivers/host',
+    'host',
     'forecast',
     // Only by what is loaded when asked for: see checkHotPath.
     'sim',
@@ -232,7 +235,7 @@ const tops = ['cli', 'web', 'sim', 'alerts'];
 function allowance(from: string, to: string): readonly string[] {
   if (from === to) return ['all'];
   const grants = grantsOf(from);
-  if (to === 'os' && (from === 'drivers/host' || grants.includes('drivers/host'))) return ['all'];
+  if (to === 'os' && (from === 'host' || grants.includes('host'))) return ['all'];
   return grants
     .filter((grant) => grant === to || grant.startsWith(`${to}:`))
     .map((grant) => grant.split(':')[1] ?? 'all');
@@ -241,7 +244,7 @@ function allowance(from: string, to: string): readonly string[] {
 function grantsOf(room: string): readonly string[] {
   if (room.endsWith('/io')) {
     const own = room.slice(0, -'/io'.length);
-    return [own, 'drivers/host', ...(mayImport[own] ?? [])];
+    return [own, 'host', ...(mayImport[own] ?? [])];
   }
   return mayImport[room] ?? [];
 }
@@ -267,16 +270,16 @@ const isIo = (room: string): boolean => room.endsWith('/io');
 const packageRooms: Readonly<Record<string, (room: string) => boolean>> = {
   'xstate': (room) => room === 'fsm' || room === 'engine',
   'pino': (room) => room === 'daemon' || isIo(room),
-  'koffi': (room) => room === 'drivers/host' || room === 'os',
+  'koffi': (room) => room === 'host' || room === 'os',
   'zod': (room) => room === 'web' || room === 'witness',
   'preact': (room) => room === 'web/page',
   'nodemailer': (room) => room === 'alerts/io',
-  '@peculiar/asn1-schema': (room) => room === 'drivers/host',
-  '@peculiar/asn1-x509': (room) => room === 'drivers/host',
-  'ssh2': (room) => room === 'drivers/host',
-  'raw-socket': (room) => room === 'drivers/host',
+  '@peculiar/asn1-schema': (room) => room === 'host',
+  '@peculiar/asn1-x509': (room) => room === 'host',
+  'ssh2': (room) => room === 'host',
+  'raw-socket': (room) => room === 'host',
   'node:dgram': (room) => room === 'heartbeat/io',
-  'node:child_process': (room) => room === 'drivers/host' || room === 'os',
+  'node:child_process': (room) => room === 'host' || room === 'os',
 };
 
 function packageAllowed(room: string, name: string): boolean {

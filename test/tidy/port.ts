@@ -1,4 +1,4 @@
-/** What only one system has stays in `src/os`. Comments may name it. */
+/** What only one system has stays in `src/base/os`. Comments may name it. */
 
 import {withoutComments} from './code-only.ts';
 import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
@@ -43,13 +43,13 @@ function named({path, text}: TextFile): readonly string[] {
   if (find(asTyped(text)).length === 0) return [];
   return find(asTyped(withoutComments(text))).map(
     ({0: words, index}) =>
-      `${path}:${lineAt(text, index)}: "${words.replaceAll(/\s+/g, ' ')}" belongs in src/os`,
+      `${path}:${lineAt(text, index)}: "${words.replaceAll(/\s+/g, ' ')}" belongs in src/base/os`,
   );
 }
 
 /** A driver for what only one system has, its check and its self-test may use that folder. */
 function imported({path, text}: TextFile): readonly string[] {
-  if (/^src\/(?:drivers|config\/io|selftest)\//.test(path)) return [];
+  if (/^src\/(?:drivers|base\/host|config\/io|selftest)\//.test(path)) return [];
   return importsOf(text)
     .filter(({specifier}) => /\/os\/(?:linux|freebsd|illumos)\//.test(specifier))
     .map(({specifier, line}) => `${path}:${line}: ask the port instead of ${specifier}`);
@@ -57,5 +57,5 @@ function imported({path, text}: TextFile): readonly string[] {
 
 export const checkPort: Check = (files) =>
   files
-    .filter((file) => isTypeScript(file) && /^src\/(?!os\/)/.test(file.path))
+    .filter((file) => isTypeScript(file) && /^src\/(?!base\/os\/)/.test(file.path))
     .flatMap((file) => [...named(file), ...imported(file)]);

@@ -57,7 +57,7 @@ export const checkPlurals: Check = (files) =>
     .filter(({path}) => path.startsWith('src/'))
     .flatMap(({path, text}) =>
       [...text.matchAll(ownPlural)].map(
-        (match) => `${path}:${lineAt(text, match.index)}: use plural() of kernel/plural.ts`,
+        (match) => `${path}:${lineAt(text, match.index)}: use plural() of base/common/plural.ts`,
       ),
     );
 

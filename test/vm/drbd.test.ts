@@ -8,7 +8,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {expect, test} from 'vitest';
 import type {Grounds} from '../../src/failover/grounds.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import type {Answer} from '../cluster/kit/drive.ts';
 import {naming} from '../naming.ts';
 import {cable, type Name} from './harness/between.ts';

@@ -6,7 +6,7 @@
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest';
 import {accountFaults, type Ask} from '../../src/cli/disaster-recovery/account-faults.ts';
 import {copyUser, receiverScript} from '../../src/cli/disaster-recovery/copy-account.ts';
-import {nodeName} from '../../src/kernel/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import type {Name} from './harness/between.ts';
 import {bootZfsPair, buildMs, commonDisk, createPool, type ZfsPair} from './harness/zfs-pair.ts';
 

@@ -4,7 +4,7 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, expect, test} from 'vitest';
-import {exitCodes} from '../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Answerer} from '../../src/web/io/answerer.ts';
 import {sumOf} from '../../src/web/io/token-list.ts';
 import {tokensText} from '../../src/web/tokens.ts';

@@ -1,7 +1,7 @@
 /** What load balancers hear of a service. */
 
 import {expect, test} from 'vitest';
-import type {NodeName} from '../../src/kernel/ids.ts';
+import type {NodeName} from '../../src/base/common/ids.ts';
 import {serviceAnswer} from '../../src/web/answers.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
 import * as views from '../status/views.ts';

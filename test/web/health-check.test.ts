@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
 import {leftServing, writeServing} from '../../src/control/io/serving-file.ts';
-import type {ServingList} from '../../src/kernel/serving.ts';
+import type {ServingList} from '../../src/base/common/serving.ts';
 import {word} from '../../src/web/answers.ts';
 import {checkService} from '../../src/web/io/health-check.ts';
 

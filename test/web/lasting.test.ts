@@ -7,7 +7,7 @@ import {createServer} from 'node:net';
 import {text} from 'node:stream/consumers';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import {patient, Site, type TestDaemon} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 import {freePorts} from '../free-port.ts';

@@ -1,7 +1,7 @@
 /** The HTTP port that a real daemon starts. */
 
 import {afterAll, beforeAll, expect, test} from 'vitest';
-import {serviceName} from '../../src/kernel/ids.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
 import * as schema from '../../src/web/schema.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';

@@ -8,7 +8,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {afterAll, beforeAll, describe, expect, test, vi} from 'vitest';
-import {issue, type Certified} from '../../src/drivers/host/certificates.ts';
+import {issue, type Certified} from '../../src/base/host/certificates.ts';
 import {
   derivedAuthority,
   extended,

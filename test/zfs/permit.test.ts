@@ -1,7 +1,7 @@
 /** What a key of another node opens: the commands of a copy on its datasets, and nothing else. */
 
 import {describe, expect, test} from 'vitest';
-import {commandLine} from '../../src/kernel/shell-word.ts';
+import {commandLine} from '../../src/base/common/shell-word.ts';
 import {receiveCommand} from '../../src/zfs/commands.ts';
 import {parseWords, refusalOf, takesAllProperties} from '../../src/zfs/permit.ts';
 import {treeCommand} from '../../src/zfs/read-tree.ts';

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {parseRetention, type KeepRule} from '../../src/kernel/retention.ts';
+import {parseRetention, type KeepRule} from '../../src/base/common/retention.ts';
 import {planRetention} from '../../src/zfs/plan-retention.ts';
 import type {Point} from '../../src/zfs/types.ts';
 

@@ -1,7 +1,7 @@
 /** What `zfs send -v -P` says while it sends, and that nothing of it is taken for a complaint. */
 
 import {expect, test} from 'vitest';
-import {formatBytes} from '../../src/kernel/size.ts';
+import {formatBytes} from '../../src/base/common/size.ts';
 import {complaintsOf, sendProgress} from '../../src/zfs/send-progress.ts';
 
 const begin =

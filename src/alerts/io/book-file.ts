@@ -3,8 +3,8 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {replaceDurably} from '../../drivers/host/durable-file.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {replaceDurably} from '../../base/host/durable-file.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {Entry} from '../book.ts';
 
 export const bookPath = (state: string): string => `${state}/alerts.json`;

@@ -6,7 +6,7 @@
 import {call, type CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {protocolVersion, type Request} from '../../control/types.ts';
-import {nodeName} from '../../kernel/ids.ts';
+import {nodeName} from '../../base/common/ids.ts';
 import {eventLine, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {toText} from '../../status/lines.ts';
 

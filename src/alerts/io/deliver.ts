@@ -1,10 +1,10 @@
 /** Sends one alert by email, webhook or command, within a time limit. Never rejects. */
 
 import type {AlertConfig, CommandWay} from '../../config/alert.ts';
-import {orLate} from '../../drivers/host/in-time.ts';
-import {quotedOutput} from '../../drivers/host/output.ts';
-import {wordsBefore} from '../../drivers/host/run-as.ts';
-import {run} from '../../drivers/host/run.ts';
+import {orLate} from '../../base/host/in-time.ts';
+import {quotedOutput} from '../../base/host/output.ts';
+import {wordsBefore} from '../../base/host/run-as.ts';
+import {run} from '../../base/host/run.ts';
 import type {Answer} from '../answer.ts';
 import {agentVariables} from '../agent-variables.ts';
 import type {Message} from '../message.ts';

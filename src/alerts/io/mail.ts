@@ -4,7 +4,7 @@ import {readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {createTransport} from 'nodemailer';
 import type {AlertConfig, MailWay} from '../../config/alert.ts';
-import {run} from '../../drivers/host/run.ts';
+import {run} from '../../base/host/run.ts';
 import type {Answer} from '../answer.ts';
 import {atHost, fullName} from '../mail-names.ts';
 import {textOf, titleOf, type Message} from '../message.ts';

@@ -2,7 +2,7 @@
 
 import {readFile} from 'node:fs/promises';
 import type {AlertConfig, WebhookWay} from '../../config/alert.ts';
-import {readSecret} from '../../drivers/host/secret-file.ts';
+import {readSecret} from '../../base/host/secret-file.ts';
 import type {Answer} from '../answer.ts';
 import {bodyOf, filled} from '../forms.ts';
 import {refusalOf} from '../http-refusal.ts';

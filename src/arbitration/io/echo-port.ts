@@ -1,12 +1,12 @@
 /** Two ways to ping a target: a raw socket, or ping(8) if there is no raw socket. */
 
 import {randomBytes} from 'node:crypto';
-import {run} from '../../drivers/host/run.ts';
-import {familyOf} from '../../kernel/ip-address.ts';
+import {run} from '../../base/host/run.ts';
+import {familyOf} from '../../base/common/ip-address.ts';
 import {decodeReply, decodeReply6, echoTokenBytes, encodeEcho, encodeEcho6} from '../icmp-echo.ts';
 import type {Echo} from '../icmp-echo.ts';
-import {system} from '../../os/system.ts';
-import type {IcmpSocket} from '../../os/parts/sockets.ts';
+import {system} from '../../base/os/system.ts';
+import type {IcmpSocket} from '../../base/os/parts/sockets.ts';
 
 export interface Answer {
   readonly target: string;

@@ -7,7 +7,7 @@ import {readFile} from 'node:fs/promises';
 import type {Agent as PlainAgent, ClientRequest} from 'node:http';
 import type {Agent as TlsAgent} from 'node:https';
 import type {ArbiterFiles} from '../../config/types.ts';
-import {readForeignSecret, type Secret} from '../../drivers/host/secret-file.ts';
+import {readForeignSecret, type Secret} from '../../base/host/secret-file.ts';
 import type {ArbiterFault} from '../arbiter.ts';
 import {textIn} from '../etcd-wire.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import type {ArbiterFiles} from '../../config/types.ts';
-import type {Secret} from '../../drivers/host/secret-file.ts';
+import type {Secret} from '../../base/host/secret-file.ts';
 import {witnessTopics, type ArbiterFault, type WitnessWarnings} from '../arbiter.ts';
 import {judgeAnswer, type Judged} from '../etcd-answer.ts';
 import {field, textIn, trialWriteBody} from '../etcd-wire.ts';

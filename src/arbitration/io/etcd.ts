@@ -4,7 +4,7 @@
  */
 
 import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
 import {isFull} from '../etcd-answer.ts';
 import {

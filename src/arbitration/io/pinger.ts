@@ -5,7 +5,7 @@
  */
 
 import type {PingConfig} from '../../config/types.ts';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import {openEcho, programPort, type EchoPort} from './echo-port.ts';
 
 export interface PingRound {

@@ -5,9 +5,9 @@
  * can not be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
-import {ask} from '../../drivers/host/query.ts';
-import type {WatchdogDevice} from '../../os/parts/watchdog.ts';
-import {system} from '../../os/system.ts';
+import {ask} from '../../base/host/query.ts';
+import type {WatchdogDevice} from '../../base/os/parts/watchdog.ts';
+import {system} from '../../base/os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';
 import {gradeWatchdog} from '../watchdog.ts';
 import type {WatchdogNature, WatchdogReport} from '../watchdog.ts';

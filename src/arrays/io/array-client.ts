@@ -8,10 +8,10 @@
 import {homedir} from 'node:os';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ArrayConfig} from '../../config/array.ts';
-import {run} from '../../drivers/host/run.ts';
-import {SshSession} from '../../drivers/host/ssh.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {Places} from '../../kernel/places.ts';
+import {run} from '../../base/host/run.ts';
+import {SshSession} from '../../base/host/ssh.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {Places} from '../../base/common/places.ts';
 import type {ArrayReply, ArrayBounds, Attempt, Send, Way} from './attempt.ts';
 import {byProxy} from './proxy-client.ts';
 

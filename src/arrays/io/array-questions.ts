@@ -4,7 +4,7 @@
  * always queries the array again.
  */
 
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {CopyGroup} from '../remote-copy.ts';
 import {readGroups} from '../read-groups.ts';
 import {readLinks, type CopyLink} from '../read-links.ts';

@@ -2,10 +2,10 @@
 
 import {dirname} from 'node:path';
 import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
-import {launchFault, wordsBefore} from '../../drivers/host/run-as.ts';
-import {run} from '../../drivers/host/run.ts';
-import {datesFault, identityOf} from '../../drivers/host/tls-identity.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {launchFault, wordsBefore} from '../../base/host/run-as.ts';
+import {run} from '../../base/host/run.ts';
+import {datesFault, identityOf} from '../../base/host/tls-identity.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {groupsFor} from './proxy-process.ts';
 
 export interface ProxyCheck {

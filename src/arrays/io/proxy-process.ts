@@ -5,12 +5,12 @@
  */
 
 import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
-import {becomeUser, groupsOf, numberOf} from '../../drivers/host/become-user.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
-import {shellWord} from '../../kernel/shell-word.ts';
+import {becomeUser, groupsOf, numberOf} from '../../base/host/become-user.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {shellWord} from '../../base/common/shell-word.ts';
 import {LogFile} from './log-file.ts';
-import {datesFault, identityOf} from '../../drivers/host/tls-identity.ts';
+import {datesFault, identityOf} from '../../base/host/tls-identity.ts';
 import {ProxyServer} from './proxy-server.ts';
 
 export interface ProxyProcess {

@@ -13,10 +13,10 @@ import type {TLSSocket} from 'node:tls';
 import type {ProxyConfig} from '../../config/proxy/proxy-file.ts';
 import {allowList, type AllowList} from '../allow-list.ts';
 import {formBytesMax, proxyPath, readForm, replyText, type ProxyRequest} from '../proxy-wire.ts';
-import {RateLimit} from '../../kernel/rate-limit.ts';
+import {RateLimit} from '../../base/common/rate-limit.ts';
 import {createArrayClient, type ArrayAccessor} from './array-client.ts';
 import type {LogFile} from './log-file.ts';
-import type {Identity} from '../../drivers/host/tls-identity.ts';
+import type {Identity} from '../../base/host/tls-identity.ts';
 
 export interface ProxyLogs {
   readonly access: Pick<LogFile, 'write'>;

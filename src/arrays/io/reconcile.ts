@@ -5,7 +5,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {Result} from '../../kernel/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import type {CopyCommand, CopyCommandKind} from '../copy-commands.ts';
 import type {CopyDecision, CopyOrder, CopySight, GroupAt, GroupSight} from '../copy-types.ts';
 import {decideCopy} from '../decide-copy.ts';

@@ -6,7 +6,7 @@
 import {randomBytes} from 'node:crypto';
 import {pieceCharsMax, whatCharsMax} from '../../control/apply-types.ts';
 import type {ApplyReport, Edits, WrittenFile} from '../../control/apply-types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import {ask, explainFailure, type Question} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

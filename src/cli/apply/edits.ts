@@ -3,7 +3,7 @@
 import type {Refusal} from '../../config/edit-services.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {Finding} from '../../config/place.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isPresent} from '../../status/model.ts';
 import {printable} from '../../status/text.ts';
 import {ask, askView, viewOf} from '../ask-daemon/ask.ts';

@@ -1,7 +1,7 @@
 /** `ha config history`, `ha config diff [N [M]]` and `ha config rollback [N]`. */
 
 import type {Comparison, GenerationView} from '../../control/apply-types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {printJson} from '../terminal/print.ts';

@@ -5,7 +5,7 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../status/model.ts';
 
 /**

@@ -4,9 +4,9 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
-import {formatAge} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isPresent} from '../../status/model.ts';
 import {printableLines} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -4,7 +4,7 @@
  * accident.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 
 export interface Danger {

@@ -3,10 +3,10 @@
  */
 
 import type {FreezeInfo} from '../../engine/state/saved-state.ts';
-import {parseDuration} from '../../kernel/duration.ts';
+import {parseDuration} from '../../base/common/duration.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 /** Maximum length of the reason for a freeze. */
 const whyCharsMax = limits.running.whyChars.most;

@@ -5,8 +5,8 @@
 
 import type {CallEnd} from '../../control/io/client.ts';
 import {partsOfView} from '../../control/view-parts.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Result} from '../../kernel/result.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Result} from '../../base/common/result.ts';
 import {viewOf} from './ask.ts';
 import type {SeenView, ViewMemory, ViewQuestion} from '../terminal/seen-view.ts';
 

@@ -4,7 +4,7 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {open} from 'node:fs/promises';
 import {answerCharsMax} from '../../control/types.ts';
 import {readNotes} from '../../guard/io/notes.ts';
-import type {HaError} from '../../kernel/result.ts';
+import type {HaError} from '../../base/common/result.ts';
 import {unattendedSentences} from '../../status/unattended.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';

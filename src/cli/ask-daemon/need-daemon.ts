@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -5,8 +5,8 @@
  */
 
 import type {Command} from '../../engine/state/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import {ask, explainFailure} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

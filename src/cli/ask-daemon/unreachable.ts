@@ -3,13 +3,13 @@
 import {statSync} from 'node:fs';
 import {controlSocketPath} from '../../control/paths.ts';
 import {importCommand} from '../../import/io/places.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {HaError} from '../../kernel/result.ts';
-import {shellWord} from '../../kernel/shell-word.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {HaError} from '../../base/common/result.ts';
+import {shellWord} from '../../base/common/shell-word.ts';
 import {printable} from '../../status/text.ts';
 import type {Paths} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 export interface Unreachable {
   readonly paths: Paths;

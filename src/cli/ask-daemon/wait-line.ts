@@ -6,7 +6,7 @@
  * - Without a terminal, if called by an OpenSVC name such as `svcmgr`: the action's log.
  */
 
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {toText} from '../../status/lines.ts';
 import {isLogRecord, logLine} from '../../status/log-line.ts';
 import {clipMiddle, printable} from '../../status/text.ts';

@@ -3,8 +3,8 @@
  * stops waiting, it exits with code 75, and the daemon continues with the command.
  */
 
-import {parseDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {parseDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printableLines} from '../../status/text.ts';
 import {ask, explainFailure, type Question} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

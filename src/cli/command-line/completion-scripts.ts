@@ -4,10 +4,10 @@
  * compares them.
  */
 
-import {hintSources} from '../../kernel/hint.ts';
-import {patchActions} from '../../kernel/patch.ts';
-import {singleQuoted as quoted} from '../../kernel/shell-word.ts';
-import {syncVerbs} from '../../kernel/sync-verbs.ts';
+import {hintSources} from '../../base/common/hint.ts';
+import {patchActions} from '../../base/common/patch.ts';
+import {singleQuoted as quoted} from '../../base/common/shell-word.ts';
+import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import type {CommandSpec, Operand} from './command-spec.ts';
 import {options} from './options.ts';
 import type {OptionName} from './options.ts';

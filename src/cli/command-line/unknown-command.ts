@@ -1,6 +1,6 @@
 /** Handles a command name that `ha` does not know. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import type {CommandSpec} from './command-spec.ts';
 import {suggestion} from './help.ts';

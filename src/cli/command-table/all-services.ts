@@ -5,7 +5,7 @@
  * one service, it still runs for the others.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {printable} from '../../status/text.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';

@@ -1,6 +1,6 @@
 /** Parses the arguments of a command, and runs the command. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {CommandSpec, Program} from '../command-line/command-spec.ts';
 import {commands, findCommand} from './commands.ts';
 import type {ParsedLine} from '../command-line/parse.ts';

@@ -3,7 +3,7 @@
 import type {Finding} from '../../config/place.ts';
 import type {Line, Tone} from '../../status/lines.ts';
 import {dim, paragraph, strong} from '../../status/lines.ts';
-import {plural} from '../../kernel/plural.ts';
+import {plural} from '../../base/common/plural.ts';
 
 const severityTones: Readonly<Record<Finding['severity'], Tone>> = {
   error: 'bad',

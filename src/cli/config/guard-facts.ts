@@ -5,7 +5,7 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {caveatsOf, type GuardFacts, type Reported} from '../../forecast/guard-known.ts';
 import {longestStops, stopRecordKinds} from '../../forecast/measured-stops.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {guardlessNodes} from '../../status/guard.ts';
 import {printable} from '../../status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';

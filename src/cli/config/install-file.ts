@@ -6,7 +6,7 @@
 
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors, newFindings} from '../../config/service-values.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -7,9 +7,9 @@
 import type {TrackConfig} from '../../config/track.ts';
 import type {AlertConfig} from '../../config/alert.ts';
 import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../../config/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {hideSecretWords, isHiddenName, isPath} from '../../kernel/secret-names.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {hideSecretWords, isHiddenName, isPath} from '../../base/common/secret-names.ts';
 import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';

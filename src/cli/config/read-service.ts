@@ -14,7 +14,7 @@ import {
   readers,
   type EvaluatedSection,
 } from '../../config/service-values.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {findingLines} from './config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';

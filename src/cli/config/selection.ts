@@ -3,7 +3,7 @@
  * `--downto`.
  */
 
-import {selectionKeys, type Selection} from '../../kernel/selection.ts';
+import {selectionKeys, type Selection} from '../../base/common/selection.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 
 /** Returns the selected part of the service. Null if none of these options is given. */

@@ -2,7 +2,7 @@
 
 import type {LoadedConfig} from '../../config/io/read-directory.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {findingLines} from './config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from './load-config.ts';

@@ -6,7 +6,7 @@
 
 import {readFile} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {Output} from '../terminal/process-context.ts';
 import {freePorts} from './free-ports.ts';

@@ -3,8 +3,8 @@
  * message of a failed step, each condition can also describe what was observed instead.
  */
 
-import {formatAge} from '../../kernel/duration.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import type {DemoNodeName} from './layout.ts';
 import {instanceOf, peerOf, webServersIn, type Sight} from './sight.ts';
 

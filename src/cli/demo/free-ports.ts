@@ -1,7 +1,7 @@
 /** Finds free ports, so that two demos, or a demo and a daemon, do not collide. */
 
 import {createServer, type Server} from 'node:net';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 const attemptsMax = 64;
 

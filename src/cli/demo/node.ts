@@ -4,9 +4,9 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {call} from '../../control/io/client.ts';
 import {controlSocketPath} from '../../control/paths.ts';
 import type {Command, RecordEntry} from '../../engine/state/types.ts';
-import {run} from '../../drivers/host/run.ts';
-import {startProgram} from '../../drivers/host/start-program.ts';
-import {serviceName} from '../../kernel/ids.ts';
+import {run} from '../../base/host/run.ts';
+import {startProgram} from '../../base/host/start-program.ts';
+import {serviceName} from '../../base/common/ids.ts';
 import type {DemoNodeName, NodePaths} from './layout.ts';
 import {demoService} from './sight.ts';
 

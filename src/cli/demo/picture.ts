@@ -1,7 +1,7 @@
 /** Draws the demo as lines of at most 80 characters. The result depends only on the given data. */
 
 import type {MediumPeerView} from '../../engine/state/view.ts';
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 import {instanceOf, peerOf, type NodeSight, type Sight} from './sight.ts';
 import type {Step} from './steps.ts';

@@ -3,7 +3,7 @@
  * expectations of the step are met. If this takes too long, the step has failed.
  */
 
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import type {Expectation} from './expect.ts';
 import {demoNodes} from './layout.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';

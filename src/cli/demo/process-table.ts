@@ -3,8 +3,8 @@
  * This shows where the service really runs, independently of what the daemons report.
  */
 
-import type {ProcessLine} from '../../os/parts/processes.ts';
-import {system} from '../../os/system.ts';
+import type {ProcessLine} from '../../base/os/parts/processes.ts';
+import {system} from '../../base/os/system.ts';
 
 /**
  * Returns the processes whose command line contains `text`. This leaves out zombies, because their

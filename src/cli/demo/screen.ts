@@ -1,6 +1,6 @@
 /** Shows the demo: as a live display on a terminal, otherwise as plain lines. */
 
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 import {picture, summary, wrap, type Scene} from './picture.ts';
 import type {Proof} from './player.ts';

@@ -2,8 +2,8 @@
  * The launcher script for the service of the demo, as an operator would write it for a real server.
  */
 
-import {singleQuoted as quoted} from '../../kernel/shell-word.ts';
-import {system} from '../../os/system.ts';
+import {singleQuoted as quoted} from '../../base/common/shell-word.ts';
+import {system} from '../../base/os/system.ts';
 
 export interface WebLauncher {
   /** Absolute path of the program that runs JavaScript. */

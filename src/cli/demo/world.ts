@@ -11,7 +11,7 @@ import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './lay
 import type {DemoNode} from './node.ts';
 import {processesNaming} from './process-table.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
-import type {ProcessLine} from '../../os/parts/processes.ts';
+import type {ProcessLine} from '../../base/os/parts/processes.ts';
 
 const readyMs = 15_000;
 const endMs = 10_000;

@@ -1,6 +1,6 @@
 /** Checks that this host's account for incoming ZFS replication has exactly the rights it needs. */
 
-import type {RunResult} from '../../drivers/host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {readGrants, rightsFault} from '../../zfs/rights.ts';
 import {solarisProfile} from './copy-account.ts';
 

@@ -5,7 +5,7 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {disksOfComstar} from './adopt-comstar.ts';
 import {disksOfCtl} from './adopt-ctl.ts';

@@ -5,7 +5,7 @@
  * run again.
  */
 
-import {shellWord} from '../../kernel/shell-word.ts';
+import {shellWord} from '../../base/common/shell-word.ts';
 import {copyRights, makerRights} from '../../zfs/rights.ts';
 import type {CopyPartner} from './copy-partners.ts';
 

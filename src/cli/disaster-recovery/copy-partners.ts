@@ -4,8 +4,8 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {copyReceivers} from '../../kernel/copy-receivers.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {copyReceivers} from '../../base/common/copy-receivers.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import type {Paths} from '../terminal/paths.ts';
 

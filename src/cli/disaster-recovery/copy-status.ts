@@ -3,11 +3,11 @@
  * is the data that would be lost if the active node failed.
  */
 
-import {oldestOf, type CopyLag, type CopyView} from '../../kernel/copy-view.ts';
-import {formatAge, formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {serviceName} from '../../kernel/ids.ts';
-import type {LagTrace} from '../../kernel/lag-trace.ts';
+import {oldestOf, type CopyLag, type CopyView} from '../../base/common/copy-view.ts';
+import {formatAge, formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {serviceName} from '../../base/common/ids.ts';
+import type {LagTrace} from '../../base/common/lag-trace.ts';
 import {lagPlot, lagSvg} from '../../status/lag-plot.ts';
 import {bad, dim, good, type Line, type Piece} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';

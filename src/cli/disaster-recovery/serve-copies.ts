@@ -6,9 +6,9 @@
  */
 
 import {userInfo} from 'node:os';
-import {checkProgram} from '../../drivers/host/check-program.ts';
-import {run} from '../../drivers/host/run.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
+import {run} from '../../base/host/run.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {marksAsPlain, parseWords, refusalOf, takesAllProperties} from '../../zfs/permit.ts';
 import {accountFaults, checkLine, type Ask} from './account-faults.ts';

@@ -6,10 +6,10 @@
 
 import {hostname} from 'node:os';
 import type {SshKeys} from '../../control/types.ts';
-import {run} from '../../drivers/host/run.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {nodeName, type NodeName} from '../../kernel/ids.ts';
-import {remoteOptions} from '../../kernel/remote-shell.ts';
+import {run} from '../../base/host/run.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {remoteOptions} from '../../base/common/remote-shell.ts';
 import {bad, dim, good, type Line, type Piece} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';
 import {faultOfTransfer} from '../../zfs/transfer-faults.ts';

@@ -3,9 +3,9 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Tallied} from '../../sim/tally.ts';
 import {printable} from '../../status/text.ts';
 import {ask, explainFailure, viewOf} from '../ask-daemon/ask.ts';

@@ -1,7 +1,7 @@
 /** Prints the result of a drill, and writes it to a file. */
 
 import {writeFile} from 'node:fs/promises';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
 import type {Tallied} from '../../sim/tally.ts';
 import {printable} from '../../status/text.ts';

@@ -5,10 +5,10 @@
 
 import {nearest} from '../../config/nearest.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {formatDuration, parseDuration} from '../../kernel/duration.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
+import {formatDuration, parseDuration} from '../../base/common/duration.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import type {Action} from '../../sim/actions.ts';
 import type {TimedAction} from '../../sim/schedule.ts';
 import type {Flags} from '../command-line/parse.ts';

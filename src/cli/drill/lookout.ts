@@ -6,7 +6,7 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {Tally, type Tallied} from '../../sim/tally.ts';
 
 export interface LookoutPorts {

@@ -1,9 +1,9 @@
 /** Translates the fault that the user has typed into requests to the nodes. */
 
-import {drillMsMax, type DrillOrder} from '../../kernel/drill.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {drillMsMax, type DrillOrder} from '../../base/common/drill.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {Fault} from './fault-options.ts';
 
 export interface DrillPlan {

@@ -1,7 +1,7 @@
 /** Prints the report of a series of drills, and saves it as text and as HTML. */
 
 import {writeFile} from 'node:fs/promises';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';

@@ -1,7 +1,7 @@
 /** The report of `ha drill --all`, as text and as one HTML file without scripts. */
 
-import {formatDuration} from '../../kernel/duration.ts';
-import {plural} from '../../kernel/plural.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {plural} from '../../base/common/plural.ts';
 
 export interface Entry {
   /** A description of the fault for the reader. */

@@ -1,7 +1,7 @@
 /** The state of the cluster before the drill. The forecast begins with this state. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Standing, StandingOrder} from '../../sim/rehearsal.ts';
 import {isFrozenInstance} from '../../status/model.ts';
 

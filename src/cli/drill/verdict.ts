@@ -1,7 +1,7 @@
 /** Compares the result of a drill with the forecast, for each service. */
 
-import {formatDuration} from '../../kernel/duration.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {Rehearsal, ServiceOutcome} from '../../sim/rehearsal.ts';
 import type {Tallied} from '../../sim/tally.ts';
 

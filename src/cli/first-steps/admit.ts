@@ -13,7 +13,7 @@ import {partsOf} from '../../daemon/apply/marks.ts';
 import {listTree} from '../../daemon/apply/tree.ts';
 import type {Admission} from '../../join/io/sessions.ts';
 import {whyTooMuch, type Introduction, type JoinEntry, type JoinFile} from '../../join/messages.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {applyChange} from '../apply/apply-change.ts';
 import {reachesAll, writesOf} from '../apply/edits.ts';

@@ -4,8 +4,8 @@
  */
 
 import type {InitialChoice} from '../../config/initial.ts';
-import {isName} from '../../kernel/ids.ts';
-import {nodesMax} from '../../kernel/limits.ts';
+import {isName} from '../../base/common/ids.ts';
+import {nodesMax} from '../../base/common/limits.ts';
 import {printable} from '../../status/text.ts';
 import type {Flags} from '../command-line/parse.ts';
 import type {World} from '../terminal/process-context.ts';

@@ -5,11 +5,11 @@
 
 import {readFile} from 'node:fs/promises';
 import type {InitialChoice} from '../../config/initial.ts';
-import {ownAddresses} from '../../drivers/host/own-addresses.ts';
-import {isName} from '../../kernel/ids.ts';
-import {familyOf, isLinkLocal} from '../../kernel/ip-address.ts';
+import {ownAddresses} from '../../base/host/own-addresses.ts';
+import {isName} from '../../base/common/ids.ts';
+import {familyOf, isLinkLocal} from '../../base/common/ip-address.ts';
 import {emptyDisks} from './empty-disk.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 export interface Sight {
   readonly interfaces: readonly {readonly name: string; readonly address: string}[];

@@ -6,9 +6,9 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CallEnd} from '../../control/io/client.ts';
-import {run, type RunResult} from '../../drivers/host/run.ts';
-import {copyFates, hostCharsMax, isCopyFate} from '../../kernel/copy-fate.ts';
-import type {Result} from '../../kernel/result.ts';
+import {run, type RunResult} from '../../base/host/run.ts';
+import {copyFates, hostCharsMax, isCopyFate} from '../../base/common/copy-fate.ts';
+import type {Result} from '../../base/common/result.ts';
 import {printable} from '../../status/text.ts';
 import {ask, type Question} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

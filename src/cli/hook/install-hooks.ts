@@ -3,7 +3,7 @@
  * written by somebody else, nothing is installed.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {hookFiles, InstalledHook} from './hook-files.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -2,7 +2,7 @@
 
 import {unknownHost} from '../../config/host-facts.ts';
 import {parseConfig} from '../../config/parse.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {openhaLinks} from '../../status/openha.ts';
 import {printable} from '../../status/text.ts';
 import {askPart, explainFailure, viewOf} from '../ask-daemon/ask.ts';

@@ -1,6 +1,6 @@
 /** `openha ps` lists the daemon and its disk heartbeat processes. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {toText} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';
 import {askView} from '../ask-daemon/ask.ts';

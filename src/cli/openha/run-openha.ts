@@ -3,7 +3,7 @@
  * OpenHA. As in OpenHA, the programs act on this node only.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {pathsOf} from '../terminal/paths.ts';
 import {globalOptions} from '../command-line/options.ts';
 import type {Flags} from '../command-line/parse.ts';

@@ -2,8 +2,8 @@
 
 import type {FreezeInfo} from '../../engine/state/saved-state.ts';
 import type {Command} from '../../engine/state/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {openhaColumns, openhaInfo, openhaServices} from '../../status/openha.ts';
 import {printable} from '../../status/text.ts';
 import {ask, askView, explainFailure} from '../ask-daemon/ask.ts';

@@ -1,13 +1,13 @@
 /** OpenSVC's `om`, `nodemgr` and `svcmon`, and OpenHA's `ezha.init`. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {program} from '../command-table/run-command.ts';
 import {pathsOf} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
 import {svcmon} from './svcmon.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 /** For an action that ha lacks: prints what to type. */
 function instead(world: World, advice: string): number {

@@ -5,7 +5,7 @@
  * cluster manager.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {toText} from '../../status/lines.ts';
 import {logLine} from '../../status/log-line.ts';
 import {printable} from '../../status/text.ts';

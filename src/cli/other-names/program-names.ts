@@ -3,7 +3,7 @@
  * OpenHA's programs, OpenSVC's `svcmgr`, or a service, as in `p26.opensvc.com print status`.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {findCommand} from '../command-table/commands.ts';
 import {opensvcVerbs, ownLine} from './opensvc-verbs.ts';

@@ -4,7 +4,7 @@
  * be running the service. With any other code, the caller must not start the service.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {EngineView, InstanceView, NodeView} from '../../engine/state/view.ts';
 import {isMoving, isRunning} from '../../status/model.ts';
 import {printable} from '../../status/text.ts';

@@ -1,6 +1,6 @@
 /** OpenSVC's `svcmon`: the tables of threads, nodes and services, with a column for each node. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {toText} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';
 import {askView} from '../ask-daemon/ask.ts';

@@ -1,6 +1,6 @@
 /** OpenSVC's spellings of `ha sync VERB SVC`: `syncnodes`, `sync_nodes`. */
 
-import {gluedSyncVerb} from '../../kernel/sync-verbs.ts';
+import {gluedSyncVerb} from '../../base/common/sync-verbs.ts';
 import type {CommandSpec} from '../command-line/command-spec.ts';
 import {findCommand} from '../command-table/commands.ts';
 

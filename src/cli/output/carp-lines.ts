@@ -1,8 +1,8 @@
 /** The output of `ha carp watch`: one line for each change, and not for each packet. */
 
-import type {Advertiser} from '../../drivers/host/carp/advertisers.ts';
-import type {CarpListener} from '../../drivers/host/carp/listener.ts';
-import {carpFaults, type CarpFault} from '../../drivers/host/carp/packet.ts';
+import type {Advertiser} from '../../base/host/carp/advertisers.ts';
+import type {CarpListener} from '../../base/host/carp/listener.ts';
+import {carpFaults, type CarpFault} from '../../base/host/carp/packet.ts';
 
 /**
  * A host counts as silent after this number of advertisement intervals without a packet. A CARP

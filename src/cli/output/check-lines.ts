@@ -9,7 +9,7 @@ import type {ServiceGrade, Timeline} from '../../config/timeline.ts';
 import type {Guarded} from '../../forecast/guard-check.ts';
 import type {Scenario} from '../../forecast/scenarios.ts';
 import type {WeakWatchdog} from '../../forecast/weak-watchdogs.ts';
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import type {Line, Piece, Tone} from '../../status/lines.ts';
 import {blank, dim, paragraph, strong} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';

@@ -1,8 +1,8 @@
 /** Collects the events for `ha monitor` and `ha history` from all reachable nodes. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {byTime, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {isPresent} from '../../status/model.ts';
 import {ask, type AskOptions} from '../ask-daemon/ask.ts';

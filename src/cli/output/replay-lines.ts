@@ -5,8 +5,8 @@
 
 import type {Decided, Replayed} from '../../forecast/replay.ts';
 import type {JournalRecord} from '../../journal/types.ts';
-import {formatAge} from '../../kernel/duration.ts';
-import {plural} from '../../kernel/plural.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {plural} from '../../base/common/plural.ts';
 import {servicesText} from '../../status/events.ts';
 import type {Line, Piece} from '../../status/lines.ts';
 import {bad, blank, dim, good, paragraph, strong, warn} from '../../status/lines.ts';

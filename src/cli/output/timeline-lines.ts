@@ -6,7 +6,7 @@
 import type {Takeover} from '../../config/takeover.ts';
 import type {ServiceGrade} from '../../config/timeline.ts';
 import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../forecast/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import type {Line, Piece, Tone} from '../../status/lines.ts';
 import {blank, dim, paragraph, strong, textOf} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {World} from './process-context.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 export interface Paths {
   /** Configuration: cluster.conf, secret.key, OpenHA's three files, service files. */

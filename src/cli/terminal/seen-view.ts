@@ -5,8 +5,8 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {CallEnd} from '../../control/io/client.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Result} from '../../kernel/result.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Result} from '../../base/common/result.ts';
 import type {Stale} from '../../status/model.ts';
 
 export interface SeenView {

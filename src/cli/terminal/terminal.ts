@@ -5,7 +5,7 @@
 
 import {userInfo} from 'node:os';
 import {createInterface} from 'node:readline';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 export function askLine(question: string): Promise<string | null> {
   const lines = createInterface({input: process.stdin, output: process.stderr});

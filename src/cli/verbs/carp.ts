@@ -5,12 +5,12 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {parseCarpLines} from '../../drivers/host/carp/ifconfig-text.ts';
-import {CarpListener} from '../../drivers/host/carp/listener.ts';
-import {run} from '../../drivers/host/run.ts';
-import {readSecret} from '../../drivers/host/secret-file.ts';
-import {parseDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {parseCarpLines} from '../../base/host/carp/ifconfig-text.ts';
+import {CarpListener} from '../../base/host/carp/listener.ts';
+import {run} from '../../base/host/run.ts';
+import {readSecret} from '../../base/host/secret-file.ts';
+import {parseDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {CarpReport} from '../output/carp-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -2,8 +2,8 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Selection} from '../../kernel/selection.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent} from '../../status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

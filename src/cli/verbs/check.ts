@@ -13,8 +13,8 @@ import {scenariosOf, type Scenario} from '../../forecast/scenarios.ts';
 import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {importCommand} from '../../import/io/places.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {blank, paragraph, type Line} from '../../status/lines.ts';
 import {
   gradeLines,

@@ -3,7 +3,7 @@
  * `ha completion nodes` to get the names.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {bashScript, fishScript, zshScript} from '../command-line/completion-scripts.ts';

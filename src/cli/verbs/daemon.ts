@@ -3,8 +3,8 @@
  * request to the running daemon.
  */
 
-import {formatDuration, parseDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {formatDuration, parseDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printableLines} from '../../status/text.ts';
 import {ask, explainFailure, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

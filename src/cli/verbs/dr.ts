@@ -3,8 +3,8 @@
  * moves services to another site and back.
  */
 
-import {serviceName} from '../../kernel/ids.ts';
-import type {TrialOrder} from '../../kernel/trial.ts';
+import {serviceName} from '../../base/common/ids.ts';
+import type {TrialOrder} from '../../base/common/trial.ts';
 import {nodeFlag} from '../ask-daemon/ask.ts';
 import {drStatus} from '../disaster-recovery/copy-status.ts';
 import type {Invocation} from '../command-line/invocation.ts';

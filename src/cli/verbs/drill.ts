@@ -6,7 +6,7 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {asKnown} from '../../forecast/guard-known.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
 import {printable} from '../../status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';

@@ -3,9 +3,9 @@
  * journal.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {byTime, eventLine, isEventRecord} from '../../status/events.ts';
 import type {EventRecord} from '../../status/events.ts';
 import {presentOf} from '../../status/history/lanes.ts';

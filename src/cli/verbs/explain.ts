@@ -4,8 +4,8 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {explain as explanation} from '../../status/explain.ts';
 import {statusJson} from '../../status/json.ts';

@@ -5,8 +5,8 @@
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {FreezeInfo} from '../../engine/state/saved-state.ts';
 import type {Command, Scope} from '../../engine/state/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {findService} from '../config/find-service.ts';

@@ -3,7 +3,7 @@
  * name, which is in ../openha/hb.ts.)
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {blank, faded} from '../../status/lines.ts';
 import {links} from '../../status/links.ts';
 import {aged} from '../../status/model.ts';

@@ -1,6 +1,6 @@
 /** `ha help [COMMAND]`. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {commandNamed, type Program} from '../command-line/command-spec.ts';
 import {commandHelp, overviewHelp, suggestion} from '../command-line/help.ts';

@@ -4,8 +4,8 @@
  * daemon is down, nothing is lost, because the daemon checks all resources when it starts.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {hintCharsMax, hintSources} from '../../kernel/hint.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {hintCharsMax, hintSources} from '../../base/common/hint.ts';
 import {nearest} from '../../config/nearest.ts';
 import {printable} from '../../status/text.ts';
 import {ask, explainFailure} from '../ask-daemon/ask.ts';

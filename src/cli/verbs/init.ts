@@ -11,7 +11,7 @@ import {silent} from '../../config/findings.ts';
 import {initialClusterConf, type InitialChoice} from '../../config/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {readNodes} from '../../config/openha-lines.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';

@@ -4,20 +4,20 @@
  */
 
 import {hostname} from 'node:os';
-import {run} from '../../drivers/host/run.ts';
+import {run} from '../../base/host/run.ts';
 import {Channel} from '../../join/io/channel.ts';
 import {welcome, type Joined} from '../../join/io/sessions.ts';
 import {joinPort, newCode, openInvitation} from '../../join/io/tls.ts';
 import {joinProtocol} from '../../join/messages.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {plural} from '../../kernel/plural.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {plural} from '../../base/common/plural.ts';
 import {printable, printableLines} from '../../status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {admit, guestLine, whyNoCluster, type Admitted, type Guest} from '../first-steps/admit.ts';
 import {ownVersion} from './version.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 const lifeMs = 600_000;
 const loggerMs = 2_000;

@@ -3,20 +3,20 @@
 import {existsSync} from 'node:fs';
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
-import {talk} from '../../drivers/host/talk.ts';
+import {talk} from '../../base/host/talk.ts';
 import {Channel} from '../../join/io/channel.ts';
 import {stageFiles} from '../../join/io/place-files.ts';
 import {accept} from '../../join/io/sessions.ts';
 import {joinPort, knock, type Line} from '../../join/io/tls.ts';
 import {readCode} from '../../join/code.ts';
 import {joinProtocol, type Introduction} from '../../join/messages.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {ownVersion} from './version.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 /** How long to wait for the operator of the other node: ten minutes. */
 const patienceMs = 600_000;

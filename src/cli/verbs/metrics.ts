@@ -4,7 +4,7 @@
  * command prints an error and no metrics.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {metricsText} from '../../status/metrics.ts';
 import {askPart, explainFailure, nodeFlag, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

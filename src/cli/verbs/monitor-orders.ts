@@ -3,8 +3,8 @@
  * result of `--dry-run`, and confirms.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {isName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {isName} from '../../base/common/ids.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 
 interface KeyOrder {

@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {fold} from '../../status/fold.ts';
 import {laneLines, presentOf} from '../../status/history/lanes.ts';
 import {stretchesOf, usefulHours} from '../../status/history/stretches.ts';

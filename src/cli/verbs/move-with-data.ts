@@ -9,8 +9,8 @@
 
 import type {DaemonView} from '../../control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isPresent} from '../../status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

@@ -1,8 +1,8 @@
 /** `ha start` of a service that runs already also calls the launchers that were added since. */
 
-import {CalledLaunchers} from '../../drivers/host/called-launchers.ts';
-import {inTime} from '../../drivers/host/in-time.ts';
-import {readLaunchers} from '../../drivers/host/launchers.ts';
+import {CalledLaunchers} from '../../base/host/called-launchers.ts';
+import {inTime} from '../../base/host/in-time.ts';
+import {readLaunchers} from '../../base/host/launchers.ts';
 
 const deadlineMs = 5_000;
 

@@ -1,8 +1,8 @@
 /** The commands for nodes: drain, undrain, fence and confirm-dead. */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isPresent} from '../../status/model.ts';
 import {printable} from '../../status/text.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';

@@ -6,11 +6,17 @@
 import {statSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {PatchRequest} from '../../control/parse-patch.ts';
-import {formatDuration, parseDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {commandCharsMax, holderOf, isOpen, patchActions, patchMsMax} from '../../kernel/patch.ts';
-import {patchText, stateOf} from '../../kernel/patch.ts';
-import type {Patch, PatchOrder, PatchReport} from '../../kernel/patch.ts';
+import {formatDuration, parseDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {
+  commandCharsMax,
+  holderOf,
+  isOpen,
+  patchActions,
+  patchMsMax,
+} from '../../base/common/patch.ts';
+import {patchText, stateOf} from '../../base/common/patch.ts';
+import type {Patch, PatchOrder, PatchReport} from '../../base/common/patch.ts';
 import {printableLines} from '../../status/text.ts';
 import {ask, explainFailure, nodeFlag} from '../ask-daemon/ask.ts';
 import {limitOf, patienceOf, type Patience} from '../ask-daemon/wait-options.ts';

@@ -4,9 +4,9 @@
  */
 
 import {asKnown} from '../../forecast/guard-known.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {rehearse} from '../../sim/rehearsal.ts';
 import type {Rehearsal, ServiceOutcome} from '../../sim/rehearsal.ts';
 import {printable, printableLines} from '../../status/text.ts';

@@ -5,7 +5,7 @@ import {readBundle} from '../../config/io/service-bundle.ts';
 import {rootNames} from '../../config/bundle.ts';
 import {removeService, renameService, type Refusal} from '../../config/edit-services.ts';
 import {nearest} from '../../config/nearest.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {applyChange, tryChange} from '../apply/apply-change.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';

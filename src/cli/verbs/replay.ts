@@ -8,7 +8,7 @@ import {stat} from 'node:fs/promises';
 import {replayVerdict} from '../../forecast/replay.ts';
 import {readJournal} from '../../journal/io/read-journal.ts';
 import {verifyJournal} from '../../journal/io/verify-journal.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import {replayLines, type ReplayRow} from '../output/replay-lines.ts';

@@ -1,9 +1,9 @@
 /** `ha report --platform` shows where this machine answers differently from what we expect. */
 
 import {hostname, release} from 'node:os';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {isSameHost} from '../../kernel/ids.ts';
-import {systemOf} from '../../os/system.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {isSameHost} from '../../base/common/ids.ts';
+import {systemOf} from '../../base/os/system.ts';
 import {configuredTrials} from '../../selftest/configured.ts';
 import {programTrials} from '../../selftest/programs.ts';
 import {systemTrials} from '../../selftest/system.ts';

@@ -4,9 +4,9 @@
  */
 
 import {hostname, release, uptime} from 'node:os';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {formatAge} from '../../kernel/duration.ts';
-import {hideSecretWords} from '../../kernel/secret-names.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {hideSecretWords} from '../../base/common/secret-names.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {HeardViews} from '../ask-daemon/heard-views.ts';
 import type {Program} from '../command-line/command-spec.ts';

@@ -4,9 +4,9 @@
  */
 
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {formatAge, formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {resourceId, serviceName} from '../../kernel/ids.ts';
+import {formatAge, formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {resourceId, serviceName} from '../../base/common/ids.ts';
 import {bad, blank, dim, good, warn, type Line, type Piece} from '../../status/lines.ts';
 import {table} from '../../status/table.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
@@ -14,7 +14,7 @@ import {findService} from '../config/find-service.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {carryOut} from '../ask-daemon/wait-options.ts';
 import {printJson, printLines} from '../terminal/print.ts';
-import type {TaskView} from '../../kernel/schedule/types.ts';
+import type {TaskView} from '../../base/common/schedule/types.ts';
 
 export async function schedule(invocation: Invocation): Promise<number> {
   const seen = await askView(invocation);

@@ -7,7 +7,7 @@
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
 import {formatSchedule} from '../../sim/schedule.ts';

@@ -1,6 +1,6 @@
 /** `ha status` is the most frequent command. So it only loads the modules that it needs. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** `ha sync VERB SVC` copies the data of a service, and its configuration files. */
 
 import {nearest} from '../../config/nearest.ts';
-import {serviceName} from '../../kernel/ids.ts';
-import {syncVerbs} from '../../kernel/sync-verbs.ts';
+import {serviceName} from '../../base/common/ids.ts';
+import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import {nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {carryOut} from '../ask-daemon/wait-options.ts';

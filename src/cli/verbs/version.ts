@@ -1,7 +1,7 @@
 /** `ha version` shows the version of the client, and that of the daemon if one answers. */
 
 import {readFileSync} from 'node:fs';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -1,8 +1,8 @@
 /** `ha web certificate` prints the authority of `tls = yes`, replaces it, or adds names to it. */
 
 import {defaultWeb} from '../../config/web.ts';
-import type {Certified} from '../../drivers/host/certificates.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {Certified} from '../../base/host/certificates.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {extended, newAuthority, uncovered} from '../../web/io/own-certificate.ts';
 import {authorityFile, readAuthority} from '../../web/io/tls-source.ts';

@@ -2,8 +2,8 @@
 
 import {randomBytes} from 'node:crypto';
 import {resolve} from 'node:path';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {isName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {isName} from '../../base/common/ids.ts';
 import {printable} from '../../status/text.ts';
 import {holdersIn, sumOf} from '../../web/io/token-list.ts';
 import {isRole, readTokens, roles, tokenFile, tokensText, type Holder} from '../../web/tokens.ts';

@@ -7,7 +7,7 @@
 import {hostname} from 'node:os';
 import {defaultWeb, type WebConfig} from '../../config/web.ts';
 import {controlSocketPath} from '../../control/paths.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../status/text.ts';
 import {Answerer, type Printed} from '../../web/io/answerer.ts';
 import {Gate, type GatePorts} from '../../web/io/gate.ts';

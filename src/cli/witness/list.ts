@@ -1,7 +1,7 @@
 /** `ha witness` on the witness: its clusters, and its troubles. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {plural} from '../../kernel/plural.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {plural} from '../../base/common/plural.ts';
 import {table} from '../../status/table.ts';
 import {printable} from '../../status/text.ts';
 import {askPort, type PortAnswer} from '../../witness/io/ask-port.ts';

@@ -3,8 +3,8 @@
 import {X509Certificate} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import {setTimeout as delay} from 'node:timers/promises';
-import {becomeUser, groupsOf} from '../../drivers/host/become-user.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {becomeUser, groupsOf} from '../../base/host/become-user.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {Gate} from '../../witness/io/gate.ts';
 import {listen} from '../../witness/io/port.ts';
 import {WitnessStore} from '../../witness/io/store.ts';

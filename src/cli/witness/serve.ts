@@ -2,9 +2,9 @@
 
 import {randomBytes} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {familyOf, isLinkLocal} from '../../kernel/ip-address.ts';
-import {plural} from '../../kernel/plural.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {familyOf, isLinkLocal} from '../../base/common/ip-address.ts';
+import {plural} from '../../base/common/plural.ts';
 import {printable} from '../../status/text.ts';
 import {codeOf} from '../../witness/code.ts';
 import {clusterIdentity, newAuthority} from '../../witness/io/certificates.ts';

@@ -1,11 +1,11 @@
 /** Checks whether an OCF agent can run on this host, and gets its metadata. */
 
-import {checkProgram} from '../../drivers/host/check-program.ts';
-import {lastLine} from '../../drivers/host/output.ts';
-import {run} from '../../drivers/host/run.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
+import {lastLine} from '../../base/host/output.ts';
+import {run} from '../../base/host/run.ts';
 import type {AgentFact} from '../host-facts.ts';
 import {readOcfMetadata} from '../ocf/metadata.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 /** Size limit for the output of an agent, bytes. */
 const outputBytesMax = 512 * 1_024;

@@ -1,9 +1,9 @@
 /** Checks whether fence agents can run on this host, and which parameters they accept. */
 
 import {stat} from 'node:fs/promises';
-import {checkProgram} from '../../drivers/host/check-program.ts';
-import {fenceMetadata} from '../../drivers/host/fence-metadata.ts';
-import {whyNoPower} from '../../kernel/fence-agent.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
+import {fenceMetadata} from '../../base/host/fence-metadata.ts';
+import {whyNoPower} from '../../base/common/fence-agent.ts';
 import type {FenceProgramFact} from '../host-facts.ts';
 import {isMissing} from './bounded.ts';
 

@@ -6,7 +6,7 @@
 
 import {createHash} from 'node:crypto';
 import {lstat, readlink} from 'node:fs/promises';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {isBackup} from '../bundle.ts';
 import {fileBytesMax} from '../limits.ts';
 import {readBounded, reasonOf} from './bounded.ts';

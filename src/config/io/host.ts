@@ -6,10 +6,10 @@
 import {constants} from 'node:fs';
 import {access, lstat, realpath, stat} from 'node:fs/promises';
 import {isKeyText, isSampleKey, keyFileBytesMax} from '../key-text.ts';
-import {executionFault} from '../../drivers/host/check-program.ts';
-import {ask, query} from '../../drivers/host/query.ts';
-import {mountAround} from '../../os/parts/storage.ts';
-import {system} from '../../os/system.ts';
+import {executionFault} from '../../base/host/check-program.ts';
+import {ask, query} from '../../base/host/query.ts';
+import {mountAround} from '../../base/os/parts/storage.ts';
+import {system} from '../../base/os/system.ts';
 import type {DeviceFact, HostFacts} from '../host-facts.ts';
 import {codeOf, isMissing, readBounded} from './bounded.ts';
 

@@ -1,7 +1,7 @@
 /** Splits long work into parts, so that the event loop can send heartbeats in between. */
 
 import {setImmediate} from 'node:timers/promises';
-import type {Steps} from '../../kernel/steps.ts';
+import type {Steps} from '../../base/common/steps.ts';
 
 /** The longest time without a return to the event loop, ms. */
 const sliceMsMax = 10;

@@ -14,7 +14,7 @@ import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {mapBounded, within} from './bounded.ts';
 import {deviceFact} from './host.ts';
-import {platform} from '../../os/platform.ts';
+import {platform} from '../../base/os/platform.ts';
 
 const deadlineMs = 5_000;
 const parallelMax = 8;

@@ -1,7 +1,7 @@
 /** Checks whether this host can start commands with their configured user, folder and limits. */
 
-import {launchRefusal} from '../../drivers/host/run-as.ts';
-import {launchKey} from '../../kernel/run-as.ts';
+import {launchRefusal} from '../../base/host/run-as.ts';
+import {launchKey} from '../../base/common/run-as.ts';
 import type {Launch} from '../resources/run-as.ts';
 import {mapBounded} from './bounded.ts';
 

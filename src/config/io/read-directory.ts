@@ -3,10 +3,10 @@
 import {readdir} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
-import {checkProgram, headFault} from '../../drivers/host/check-program.ts';
-import {holdObstacle} from '../../drivers/host/packet-filter.ts';
-import {isMeantAsLauncher} from '../../kernel/launcher-name.ts';
-import {openToAll, type ForeignWriter} from '../../kernel/foreign-writer.ts';
+import {checkProgram, headFault} from '../../base/host/check-program.ts';
+import {holdObstacle} from '../../base/host/packet-filter.ts';
+import {isMeantAsLauncher} from '../../base/common/launcher-name.ts';
+import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts';
 import {rootNames, type Bundle} from '../bundle.ts';
 import {clusterFile} from '../cluster-file.ts';
 import type {ConfigFiles} from '../config-files.ts';
@@ -39,10 +39,10 @@ import {launchFacts} from './launch-facts.ts';
 import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
 import {writerFacts} from './writer-facts.ts';
-import {system} from '../../os/system.ts';
-import {interfaceNames} from '../../drivers/host/interface-state.ts';
-import {ownAddresses} from '../../drivers/host/own-addresses.ts';
-import {platform} from '../../os/platform.ts';
+import {system} from '../../base/os/system.ts';
+import {interfaceNames} from '../../base/host/interface-state.ts';
+import {ownAddresses} from '../../base/host/own-addresses.ts';
+import {platform} from '../../base/os/platform.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */

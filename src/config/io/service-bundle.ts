@@ -14,7 +14,7 @@ import {
   type BundleEntry,
 } from '../bundle.ts';
 import {fileBytesMax} from '../limits.ts';
-import {err, ok, type HaError, type Result} from '../../kernel/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {isMissing, readBounded, reasonOf, within} from './bounded.ts';
 
 /** The read timeout in ms, so that a hung file system does not block a transfer. */

@@ -1,7 +1,7 @@
 /** Checks the files from which resources read environment variables. */
 
-import {readStoredFiles} from '../../drivers/host/stored-files.ts';
-import type {StoredValue} from '../../kernel/stored-values.ts';
+import {readStoredFiles} from '../../base/host/stored-files.ts';
+import type {StoredValue} from '../../base/common/stored-values.ts';
 import {storedKey} from '../check-stored.ts';
 import type {StoredFact} from '../host-facts.ts';
 import {mapBounded, within} from './bounded.ts';

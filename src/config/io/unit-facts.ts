@@ -1,6 +1,6 @@
 /** Asks systemd about the units that the configured resources use. */
 
-import {run} from '../../drivers/host/run.ts';
+import {run} from '../../base/host/run.ts';
 import type {UnitFact} from '../host-facts.ts';
 import {readUnitFacts, unitProperties} from '../units.ts';
 

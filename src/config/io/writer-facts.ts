@@ -2,8 +2,8 @@
 
 import type {Stats} from 'node:fs';
 import {lstat} from 'node:fs/promises';
-import {foreignWriter} from '../../drivers/host/foreign-writer.ts';
-import type {ForeignWriter} from '../../kernel/foreign-writer.ts';
+import {foreignWriter} from '../../base/host/foreign-writer.ts';
+import type {ForeignWriter} from '../../base/common/foreign-writer.ts';
 import {mapBounded, within} from './bounded.ts';
 
 /**

@@ -4,8 +4,8 @@
  * that of Python, as in OpenSVC. No part of an expression is run as a program.
  */
 
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {tokensOf, type Piece, type Token, type Value} from './tokens.ts';
 
 /**

@@ -5,8 +5,8 @@
  * of references. Results are cached, so a value is evaluated at most twice per section and node.
  */
 
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {ConfigCode} from '../codes.ts';
 import {quote} from '../findings.ts';
 import {unquote, type IniDocument, type IniEntry, type IniSection} from '../ini.ts';

@@ -2,7 +2,7 @@
  * Predefined names in braces, whose values come from outside the file: `{nodename}`, `{svcname}`.
  */
 
-import {digestText} from '../../kernel/hash.ts';
+import {digestText} from '../../base/common/hash.ts';
 import type {IniSection} from '../ini.ts';
 
 export interface Surroundings {

@@ -4,8 +4,8 @@
  * `source URI`.
  */
 
-import {isVariableName, readStoredWord} from '../../kernel/stored-values.ts';
-import type {Store, StoredWord} from '../../kernel/stored-values.ts';
+import {isVariableName, readStoredWord} from '../../base/common/stored-values.ts';
+import type {Store, StoredWord} from '../../base/common/stored-values.ts';
 
 export interface StoreReference extends StoredWord {
   readonly store: Store;

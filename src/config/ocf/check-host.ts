@@ -3,7 +3,7 @@
  * metadata of the agent.
  */
 
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import {quote, type Report} from '../findings.ts';
 import type {HostFacts, AgentFact} from '../host-facts.ts';
 import type {OcfResource} from '../resources/ocf.ts';

@@ -3,9 +3,9 @@
  * the recommended timeouts.
  */
 
-import {durationMsMax} from '../../kernel/duration.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
-import {readXml, type XmlElement} from '../../kernel/xml.ts';
+import {durationMsMax} from '../../base/common/duration.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {readXml, type XmlElement} from '../../base/common/xml.ts';
 
 export interface OcfParameter {
   /**

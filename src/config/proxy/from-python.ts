@@ -3,7 +3,7 @@
  * `ha proxy`.
  */
 
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {readProxyFile, type ProxyRule} from './proxy-file.ts';
 import {readPython, type PythonValue} from './python-data.ts';
 

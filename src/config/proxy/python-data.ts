@@ -4,7 +4,7 @@
  * executed.
  */
 
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 
 export type PythonValue = string | number | boolean | null | readonly PythonValue[] | PythonTable;
 

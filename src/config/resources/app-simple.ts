@@ -1,6 +1,6 @@
 /** `[app#N]` with `type = simple`: a program in the foreground that the daemon supervises. */
 
-import type {RunAs} from '../../kernel/run-as.ts';
+import type {RunAs} from '../../base/common/run-as.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {namesOf, readCommands, readRetcodes, type AppResource} from './app.ts';
 import type {ResourceBase} from './base.ts';

@@ -4,9 +4,9 @@
  * start, `K90web` for a stop, and `C10web` for a check.
  */
 
-import type {RunAs} from '../../kernel/run-as.ts';
-import {resourceId} from '../../kernel/ids.ts';
-import {launcherNameFault} from '../../kernel/launcher-name.ts';
+import type {RunAs} from '../../base/common/run-as.ts';
+import {resourceId} from '../../base/common/ids.ts';
+import {launcherNameFault} from '../../base/common/launcher-name.ts';
 import type {KeyTable, Verb} from '../key-spec.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {quote, type Report} from '../findings.ts';

@@ -1,6 +1,6 @@
 /** The properties that all types of resources have. */
 
-import {resourceId, type ResourceId} from '../../kernel/ids.ts';
+import {resourceId, type ResourceId} from '../../base/common/ids.ts';
 import {settleMsDefault, type Deadlines} from '../deadlines.ts';
 import {quote, type Report} from '../findings.ts';
 import type {Condition} from '../key-spec.ts';

@@ -1,6 +1,6 @@
 /** `[container#N]` with `type = docker` or `podman`: a container that is created from an image. */
 
-import {resourceId, type ResourceId} from '../../kernel/ids.ts';
+import {resourceId, type ResourceId} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings.ts';
 import {ownOnly, type KeyTable} from '../key-spec.ts';
 import {splitVariables} from '../language/variables.ts';

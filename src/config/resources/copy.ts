@@ -3,9 +3,9 @@
  * age of a replica.
  */
 
-import {parseRetention, type KeepRule} from '../../kernel/retention.ts';
-import {parseSchedule} from '../../kernel/schedule/parse.ts';
-import type {Schedule} from '../../kernel/schedule/types.ts';
+import {parseRetention, type KeepRule} from '../../base/common/retention.ts';
+import {parseSchedule} from '../../base/common/schedule/parse.ts';
+import type {Schedule} from '../../base/common/schedule/types.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {dayMs, hourMs} from '../spans.ts';

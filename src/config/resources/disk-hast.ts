@@ -5,7 +5,7 @@ import type {KeyTable} from '../key-spec.ts';
 import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export interface HastDisk extends ResourceBase {
   readonly type: 'disk.hast';

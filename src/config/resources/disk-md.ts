@@ -1,6 +1,6 @@
 /** `[disk#N]` with `type = md` (`[md#N]` in older files): a Linux software RAID array. */
 
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {deviceName} from '../language/exposed.ts';

@@ -10,7 +10,7 @@ import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import {reportMissing} from './missing-key.ts';
 import {reservedKeys, withReservation} from './scsi-reservation.ts';
 import type {Values} from './values.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export interface RawResource extends ResourceBase {
   readonly type: 'disk.raw';

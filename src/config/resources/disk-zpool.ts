@@ -7,7 +7,7 @@ import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import {reservedKeys, withReservation} from './scsi-reservation.ts';
 import type {Values} from './values.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export interface ZpoolResource extends ResourceBase {
   readonly type: 'disk.zpool';

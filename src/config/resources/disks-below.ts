@@ -6,7 +6,7 @@
  * the disks are looked up later, when the reservation is taken.
  */
 
-import {type DiskSource, isVolume, sourcesOf} from '../../kernel/disk-source.ts';
+import {type DiskSource, isVolume, sourcesOf} from '../../base/common/disk-source.ts';
 import type {ScsiReservation} from './scsi-reservation.ts';
 import type {ResourceConfig, ResourceOf} from './table.ts';
 

@@ -1,6 +1,6 @@
 /** Reads all resources of one service for one node, and sorts them by start order. */
 
-import {startRank} from '../../kernel/families.ts';
+import {startRank} from '../../base/common/families.ts';
 import {silent, type Report} from '../findings.ts';
 import {impliedLaunchers, type AppResource} from './app.ts';
 import {heedTags} from './base.ts';

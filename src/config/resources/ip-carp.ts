@@ -4,7 +4,7 @@
  * because the election does not prove that the other node has stopped the service.
  */
 
-import {parseAddress, prefixOfMask, type IpAddress} from '../../kernel/ip-address.ts';
+import {parseAddress, prefixOfMask, type IpAddress} from '../../base/common/ip-address.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import type {commonKeys, ResourceBase} from './base.ts';

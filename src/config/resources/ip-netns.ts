@@ -4,8 +4,8 @@
  * - `cni`: the container engine attaches the container to a network, and assigns the address.
  */
 
-import {resourceId, type ResourceId} from '../../kernel/ids.ts';
-import {parseAddress, prefixOfMask, type IpAddress} from '../../kernel/ip-address.ts';
+import {resourceId, type ResourceId} from '../../base/common/ids.ts';
+import {parseAddress, prefixOfMask, type IpAddress} from '../../base/common/ip-address.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import type {ResourceBase} from './base.ts';

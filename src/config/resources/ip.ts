@@ -1,13 +1,13 @@
 /** `[ip#N]`: a service IP address, which is added to an interface of the active node. */
 
-import {parseAddress, prefixOfMask, type IpAddress} from '../../kernel/ip-address.ts';
+import {parseAddress, prefixOfMask, type IpAddress} from '../../base/common/ip-address.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {instead} from '../language/generations.ts';
 import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export interface IpResource extends ResourceBase {
   readonly type: 'ip';

@@ -5,8 +5,8 @@
  */
 
 import type {Launch} from './run-as.ts';
-import {resourceId} from '../../kernel/ids.ts';
-import type {ResourceTypeName} from '../../kernel/families.ts';
+import {resourceId} from '../../base/common/ids.ts';
+import type {ResourceTypeName} from '../../base/common/families.ts';
 import type {Deadlines} from '../deadlines.ts';
 import type {Report} from '../findings.ts';
 import type {IniSection} from '../ini.ts';

@@ -6,9 +6,9 @@
 
 import {quote} from '../findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../ini.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {isSecretName} from '../../kernel/secret-names.ts';
-import {resourceId} from '../../kernel/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {isSecretName} from '../../base/common/secret-names.ts';
+import {resourceId} from '../../base/common/ids.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {isResourceKey, resourceKeyFate} from '../known-keys.ts';
 import {readSection, type SectionContext} from '../section.ts';

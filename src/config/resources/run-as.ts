@@ -3,8 +3,8 @@
  * `cwd`, `environment` and `limit_*`.
  */
 
-import type {RunAs} from '../../kernel/run-as.ts';
-import {reservedNames} from '../../kernel/stored-values.ts';
+import type {RunAs} from '../../base/common/run-as.ts';
+import {reservedNames} from '../../base/common/stored-values.ts';
 import {quote, type Report} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {splitVariables} from '../language/variables.ts';

@@ -5,13 +5,13 @@
  * disk.
  */
 
-import {compareNames, resourceId} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {keyTwins, parseKey, type KeyScheme} from '../../kernel/reservation-key.ts';
+import {compareNames, resourceId} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {keyTwins, parseKey, type KeyScheme} from '../../base/common/reservation-key.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {baseDefaults, type commonKeys, type ResourceBase} from './base.ts';
-import {sourcesOf, type DiskSource, type OnDisk} from '../../kernel/disk-source.ts';
+import {sourcesOf, type DiskSource, type OnDisk} from '../../base/common/disk-source.ts';
 import {defineKind, type AnyResource, type ReadOptions, type ResourceDraft} from './kind.ts';
 import type {Values} from './values.ts';
 

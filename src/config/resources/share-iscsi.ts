@@ -5,9 +5,9 @@
  * their configuration, and would lose the disk if a takeover changed them.
  */
 
-import {digestText} from '../../kernel/hash.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {targetPrograms} from '../../kernel/target-programs.ts';
+import {digestText} from '../../base/common/hash.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {targetPrograms} from '../../base/common/target-programs.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import type {commonKeys, ResourceBase} from './base.ts';

@@ -6,7 +6,7 @@ import type {commonKeys, ResourceBase} from './base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from './kind.ts';
 import {reportMissing} from './missing-key.ts';
 import type {Values} from './values.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 /** One client of an export, as in exports(5). */
 export interface NfsClient {

@@ -6,7 +6,7 @@
  * - The service needs at least one non-standby resource, to show which node is active.
  */
 
-import {isVolume} from '../../kernel/disk-source.ts';
+import {isVolume} from '../../base/common/disk-source.ts';
 import type {Report} from '../findings.ts';
 import {makes} from './disks-below.ts';
 import {kindOf, type ResourceConfig, type ResourceOf} from './table.ts';

@@ -3,8 +3,8 @@
  * `configs_environment` and `secrets_environment`, or with `NAME from ...` in `environment`.
  */
 
-import {nameFault, readStoredWord} from '../../kernel/stored-values.ts';
-import type {Store, StoredValue, StoredWord} from '../../kernel/stored-values.ts';
+import {nameFault, readStoredWord} from '../../base/common/stored-values.ts';
+import type {Store, StoredValue, StoredWord} from '../../base/common/stored-values.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {storedForms} from '../language/generations.ts';
 import {splitVariables} from '../language/variables.ts';

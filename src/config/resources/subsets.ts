@@ -5,7 +5,7 @@
  * `parallel`, the resources of one subset start and stop at the same time.
  */
 
-import {familyOf} from '../../kernel/families.ts';
+import {familyOf} from '../../base/common/families.ts';
 import type {IniSection} from '../ini.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {readSection, type SectionContext} from '../section.ts';

@@ -3,8 +3,8 @@
  * snapshots, while the service runs on this node.
  */
 
-import {resourceId} from '../../kernel/ids.ts';
-import type {KeepRule} from '../../kernel/retention.ts';
+import {resourceId} from '../../base/common/ids.ts';
+import type {KeepRule} from '../../base/common/retention.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {dayMs} from '../spans.ts';

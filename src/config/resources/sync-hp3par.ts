@@ -3,8 +3,8 @@
  * 3PAR arrays.
  */
 
-import {groupNamePattern} from '../../kernel/group-name.ts';
-import type {Schedule} from '../../kernel/schedule/types.ts';
+import {groupNamePattern} from '../../base/common/group-name.ts';
+import type {Schedule} from '../../base/common/schedule/types.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {hourMs, minuteMs} from '../spans.ts';

@@ -3,7 +3,7 @@
  * the service runs on this node. When the service stops, a running transfer is ended first.
  */
 
-import {resourceId} from '../../kernel/ids.ts';
+import {resourceId} from '../../base/common/ids.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {dayMs, hourMs} from '../spans.ts';
 import {splitWords} from '../words.ts';

@@ -3,7 +3,7 @@
  * service works on the clones, not on the source devices.
  */
 
-import type {Schedule} from '../../kernel/schedule/types.ts';
+import type {Schedule} from '../../base/common/schedule/types.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import {dayMs, hourMs} from '../spans.ts';

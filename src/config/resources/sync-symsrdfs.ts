@@ -1,7 +1,7 @@
 /** `[sync#N]` with `type = symsrdfs`: a device group that SRDF/S keeps identical on two arrays. */
 
-import {groupNamePattern} from '../../kernel/group-name.ts';
-import type {Schedule} from '../../kernel/schedule/types.ts';
+import {groupNamePattern} from '../../base/common/group-name.ts';
+import type {Schedule} from '../../base/common/schedule/types.ts';
 import {quote} from '../findings.ts';
 import type {KeyTable} from '../key-spec.ts';
 import type {commonKeys, ResourceBase} from './base.ts';

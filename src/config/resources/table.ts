@@ -1,10 +1,10 @@
 /**
  * All types of resources. A new type needs a row here and a driver in `drivers/registry.ts`. The
  * compiler reports a missing driver. Resources start in the order of their families
- * (kernel/families.ts).
+ * (base/common/families.ts).
  */
 
-import type {StoredValue} from '../../kernel/stored-values.ts';
+import type {StoredValue} from '../../base/common/stored-values.ts';
 import {triggerPrograms} from './base.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {appKind} from './app.ts';

@@ -3,8 +3,8 @@
  * service first ends the running command.
  */
 
-import type {RunAs} from '../../kernel/run-as.ts';
-import type {Schedule} from '../../kernel/schedule/types.ts';
+import type {RunAs} from '../../base/common/run-as.ts';
+import type {Schedule} from '../../base/common/schedule/types.ts';
 import {ownOnly, type KeyTable} from '../key-spec.ts';
 import {dayMs} from '../spans.ts';
 import type {commonKeys, ResourceBase} from './base.ts';

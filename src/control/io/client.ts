@@ -4,7 +4,7 @@
  */
 
 import {connect} from 'node:net';
-import type {Result} from '../../kernel/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {lineBytesMax} from '../types.ts';
 import type {ReplyLine, Request} from '../types.ts';

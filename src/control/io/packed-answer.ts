@@ -6,7 +6,7 @@
 
 import {Readable} from 'node:stream';
 import {pipeline} from 'node:stream/promises';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {inGroups} from '../json-pieces.ts';
 import {answerCharsMax, packedCharsMax, partCharsMax} from '../types.ts';
 

@@ -8,9 +8,9 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import {apart, attempt, settled} from '../../drivers/host/faults.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {apart, attempt, settled} from '../../base/host/faults.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {lineBytesMax} from '../types.ts';
 import type {ReplyLine, Request} from '../types.ts';

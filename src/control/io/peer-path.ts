@@ -6,7 +6,7 @@
 
 import {connect} from 'node:tls';
 import type {TLSSocket} from 'node:tls';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {protocolVersion} from '../types.ts';
 import type {Request} from '../types.ts';
 import {derivePeerKey, formatIdentity, tlsOptions} from './peer-tls.ts';

@@ -7,10 +7,10 @@
 import type {Socket} from 'node:net';
 import {createServer} from 'node:tls';
 import type {TLSSocket} from 'node:tls';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import {isLargePing, padding} from './peer-path.ts';
 import {derivePeerKey, parseIdentity, tlsOptions} from './peer-tls.ts';
 import type {PeerIdentity} from './peer-tls.ts';

@@ -9,7 +9,7 @@
 import {constants, fstatSync, openSync, readSync} from 'node:fs';
 import {readFile, rm, truncate, writeFile} from 'node:fs/promises';
 import {crc32} from 'node:zlib';
-import type {ServingList} from '../../kernel/serving.ts';
+import type {ServingList} from '../../base/common/serving.ts';
 
 type Stored = ServingList & {readonly bootId: string};
 

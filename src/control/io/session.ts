@@ -8,8 +8,8 @@
  */
 
 import type {Duplex} from 'node:stream';
-import {apart, settled} from '../../drivers/host/faults.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {apart, settled} from '../../base/host/faults.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {jsonPieces} from '../json-pieces.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {parseRequest} from '../parse-request.ts';

@@ -4,7 +4,7 @@
  * changes something, it asks the sending node to confirm that the request is still wanted.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Request} from '../types.ts';
 import {answering} from './session.ts';
 import type {Exchange, RequestHandler} from './session.ts';

@@ -1,12 +1,12 @@
 /** The door to `ha apply` and the generations for the rest of the daemon. */
 
 import type {ApplyRequest, Edits} from '../../control/apply-types.ts';
-import {apart, settled} from '../../drivers/host/faults.ts';
+import {apart, settled} from '../../base/host/faults.ts';
 import type {EngineView} from '../../engine/state/view.ts';
-import {unreachable} from '../../kernel/assert.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {unreachable} from '../../base/common/assert.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import type {End} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
 import {betweenGenerations, ofNodes} from './comparisons.ts';

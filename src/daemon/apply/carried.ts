@@ -11,7 +11,7 @@ import {mapBounded} from '../../config/io/bounded.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import {fileBytesMax} from '../../config/limits.ts';
 import {serviceOfFile} from '../../config/service-names.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {digestOf, foldersAbove, keyFile, markOf, type Contents, type Marks} from './marks.ts';
 import {contentOf, isTooLarge, parallelMax, type Content, type Tree} from './tree.ts';
 

@@ -3,7 +3,7 @@
  * that is ahead, and records a change that reloads on every node have completed.
  */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {filesOf, headOf, isLater, newId, withGeneration, type History} from './history.ts';
 import {changesBetween, pathsOf, somePaths} from './marks.ts';
 import type {Member} from './member.ts';

@@ -4,7 +4,7 @@ import {posix} from 'node:path';
 import {loadConfig, type Coming} from '../../config/io/read-directory.ts';
 import {renamesBetween} from '../../config/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../config-files/judge-files.ts';
 import {findingLine, warningLines} from '../log/findings-text.ts';
 import {foldersAbove, isFolder, partsOf} from './marks.ts';

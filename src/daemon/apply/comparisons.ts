@@ -1,7 +1,7 @@
 /** Answers `ha config diff`. */
 
 import type {Comparison} from '../../control/apply-types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';
 import {filesOf, headOf, type Generation, type History} from './history.ts';

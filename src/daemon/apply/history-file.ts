@@ -6,9 +6,9 @@
 import {rename, rm} from 'node:fs/promises';
 import {setImmediate} from 'node:timers/promises';
 import {isMissing, readBounded} from '../../config/io/bounded.ts';
-import {openNew, syncDirectory} from '../../drivers/host/durable-file.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {areGenerations, filesOf, headOf, noHistory, type History} from './history.ts';
 import {digestOf, sumOf, sumsIn} from './marks.ts';
 

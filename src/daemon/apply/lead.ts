@@ -7,9 +7,9 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ApplyReport, ApplyRequest, Edits, NodeOutcome} from '../../control/apply-types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {adopt, nodeAhead, record, withLoaded, type Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';
 import {lastCommon, withFork} from './forks.ts';

@@ -4,7 +4,7 @@
  */
 
 import {createHash} from 'node:crypto';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export type Kind = 'file' | 'folder' | 'link';
 export type Mark = string;

@@ -6,11 +6,11 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import type {ServiceChange} from '../../control/apply-types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {End} from '../sync/ports.ts';
 import {readMarks} from './carried.ts';
 import {checkStaged, type Checked} from './check-staged.ts';

@@ -3,8 +3,8 @@
 import type {ClusterConfig} from '../../config/types.ts';
 import type {ApplyCode} from '../../control/apply-types.ts';
 import type {NodeState} from '../../engine/state/view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Conf} from '../config-files/read-conf.ts';
 import type {SyncPorts} from '../sync/ports.ts';
 import type {Place} from './stage.ts';

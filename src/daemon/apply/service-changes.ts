@@ -3,7 +3,7 @@
 import {alikeBetween, renamesBetween, type Rename} from '../../config/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ServiceChange} from '../../control/apply-types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ApplyPorts} from './ports.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];

@@ -1,8 +1,8 @@
 /** Fetches generations, and the contents of their files, from the node that has them. */
 
 import {sumsMax, type ApplyRequest} from '../../control/apply-types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';
 import {areGenerations, filesOf, headOf, type Generation, type History} from './history.ts';
 import {digestOf, foldersAbove, isFolder, sumOf, sumsIn, type Contents} from './marks.ts';

@@ -10,7 +10,7 @@ import {chmod, lstat, mkdir, open, readdir, readFile, rename, rm, symlink} from 
 import {dirname} from 'node:path';
 import {isBackup} from '../../config/bundle.ts';
 import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
-import {replaceWhole, syncDirectory} from '../../drivers/host/durable-file.ts';
+import {replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';
 import {foldersAbove, isFolder, partsOf, type Change, type Contents} from './marks.ts';

@@ -1,10 +1,10 @@
 /** Carries out one step of a change on one node, which may be this one. */
 
 import type {ApplyStep, ServiceChange} from '../../control/apply-types.ts';
-import {unreachable} from '../../kernel/assert.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {unreachable} from '../../base/common/assert.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {askPeer} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
 import {inForceMs, type Claim, type StageRefusal} from './member.ts';

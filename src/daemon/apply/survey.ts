@@ -3,10 +3,10 @@
  * differences. A node whose state has changed asks the others at once, and they ask back.
  */
 
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import type {AlarmView} from '../../engine/state/view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';
 import {catchUp, type Parts} from './catch-up.ts';
 import {isChange} from './marks.ts';

@@ -10,7 +10,7 @@ import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import {fileBytesMax} from '../../config/limits.ts';
 import type {Edits} from '../../control/apply-types.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';
 
 export interface Item {

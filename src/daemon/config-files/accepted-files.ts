@@ -13,9 +13,9 @@ import type {ConfigFiles} from '../../config/config-files.ts';
 import {parseKeyFile, renderKeyFile} from '../../heartbeat/io/key-file.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
-import {replaceDurably} from '../../drivers/host/durable-file.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
+import {replaceDurably} from '../../base/host/durable-file.ts';
 
 export const acceptedFileName = 'accepted-files.json';
 

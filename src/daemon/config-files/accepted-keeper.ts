@@ -1,7 +1,7 @@
 /** Stores the configuration that the daemon uses, for the next start. A failed write is retried. */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import {acceptedOf, keepAccepted, noteUse} from './accepted-files.ts';
 import type {Log} from '../log/log.ts';
 import type {Conf} from './read-conf.ts';

@@ -5,7 +5,7 @@
 
 import type {EngineView} from '../../engine/state/view.ts';
 import {AcceptedKeeper} from './accepted-keeper.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import type {Conf} from './read-conf.ts';
 import {filesAlarm, type FilesAlarm, type FilesState} from './files-alarm.ts';
 import {FilesWatch} from './files-watch.ts';

@@ -8,8 +8,8 @@
 import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {mapBounded} from '../../config/io/bounded.ts';
-import {settled} from '../../drivers/host/faults.ts';
-import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
+import {settled} from '../../base/host/faults.ts';
+import {startServant, type Servant} from '../../base/host/start-servant.ts';
 import type {Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 

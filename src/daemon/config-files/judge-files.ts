@@ -8,7 +8,7 @@ import {decidingFiles} from '../../config/deciding-files.ts';
 import {namedPaths} from '../../config/parse.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {inSlices} from '../../config/io/in-slices.ts';
-import {nodeName} from '../../kernel/ids.ts';
+import {nodeName} from '../../base/common/ids.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {readConf, type Conf} from './read-conf.ts';

@@ -3,7 +3,7 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import {askDriver} from '../../failover/io/runner.ts';
 import type {Driver} from '../../failover/types.ts';
-import {noGrip, type Grip} from '../../kernel/grip.ts';
+import {noGrip, type Grip} from '../../base/common/grip.ts';
 import type {StopOrder} from './stop-order.ts';
 
 const askMsMax = 5_000;

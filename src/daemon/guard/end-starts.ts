@@ -5,10 +5,10 @@
 
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {foundIn, readActionLines, type FoundAction} from '../../drivers/host/action-lines.ts';
-import {readBootId} from '../../drivers/host/boot-id.ts';
-import {endLeftover} from '../../drivers/host/end-leftover.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import {foundIn, readActionLines, type FoundAction} from '../../base/host/action-lines.ts';
+import {readBootId} from '../../base/host/boot-id.ts';
+import {endLeftover} from '../../base/host/end-leftover.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 
 /** The stop begins after this time even if the state directory hangs, ms. */
 const readMsMax = 500;

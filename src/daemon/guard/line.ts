@@ -3,11 +3,11 @@
 import {readdir, rm} from 'node:fs/promises';
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
-import {programUrl, startServant} from '../../drivers/host/start-servant.ts';
+import {programUrl, startServant} from '../../base/host/start-servant.ts';
 import {lineOf, readLines, socketPrefix} from '../../guard/io/wire.ts';
 import type {FromGuard, GuardSetup, ToGuard} from '../../guard/io/wire.ts';
 import type {FoundHold, GuardNews} from '../../guard/types.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 
 export interface LineListener {
   news(news: GuardNews, atMs: number): void;

@@ -13,8 +13,8 @@ import {lineOf, machineMs} from '../../guard/io/wire.ts';
 import {peekHeader} from '../../heartbeat/decode-frame.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
-import {lastStepsMs} from '../../kernel/ending.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {lastStepsMs} from '../../base/common/ending.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey, unpackWatch, type WatchOrder} from './watch-order.ts';
 
 function keep(keptMs: number): void {

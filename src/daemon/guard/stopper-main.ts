@@ -4,13 +4,13 @@
  * daemon is absent.
  */
 
-import {urgency} from '../../os/urgency.ts';
+import {urgency} from '../../base/os/urgency.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {buildPlan} from '../../failover/plan.ts';
 import type {PlanId} from '../../failover/types.ts';
 import {lineOf, readLines, type FromStopper, type ToStopper} from '../../guard/io/wire.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {endStarts} from './end-starts.ts';
 import {unpackStop, type StopOrder, type StopperSetup} from './stop-order.ts';

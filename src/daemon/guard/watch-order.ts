@@ -6,7 +6,7 @@ import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Engine} from '../../engine/index.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
-import type {DiskId, NodeName} from '../../kernel/ids.ts';
+import type {DiskId, NodeName} from '../../base/common/ids.ts';
 
 export interface WatchOrder {
   readonly node: NodeName;

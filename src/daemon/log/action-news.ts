@@ -5,11 +5,11 @@
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import type {ServiceLine} from '../../failover/io/runner.ts';
 import type {PlanProgress} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {EventRecord} from '../../status/events.ts';
 import type {LogRecord} from '../../status/log-line.ts';
 import {CopyFeed} from './copy-news.ts';

@@ -4,7 +4,7 @@
  * the lines added since the previous one.
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {LogRecord} from '../../status/log-line.ts';
 
 /**

@@ -8,21 +8,21 @@
 
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {ServiceConfig, WatchdogConfig} from '../../config/types.ts';
-import {apart, attempt, settled} from '../../drivers/host/faults.ts';
+import {apart, attempt, settled} from '../../base/host/faults.ts';
 import type {Effect, Input, NoticeLevel, RunCommand} from '../../engine/state/types.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, ServiceProbe} from '../../failover/types.ts';
 import type {GuardOrder} from '../../guard/types.ts';
-import {assert, unreachable} from '../../kernel/assert.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {DiskId, LinkId, NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {HaError} from '../../kernel/result.ts';
+import {assert, unreachable} from '../../base/common/assert.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {DiskId, LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {HaError} from '../../base/common/result.ts';
 import type {OutwardEffect} from './executor.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from './waiting-clients.ts';
 import type {OwnLink} from '../../config/own-link.ts';
-import type {Check} from '../../kernel/readiness.ts';
+import type {Check} from '../../base/common/readiness.ts';
 
 export interface EffectPorts {
   readonly log: Log;

@@ -1,12 +1,12 @@
 /** The executor (engine/executor.ts) as the daemon uses it: with the real clock and disk. */
 
-import {apart, settled} from '../../drivers/host/faults.ts';
-import {hostRuntime} from '../../drivers/host/runtime.ts';
+import {apart, settled} from '../../base/host/faults.ts';
+import {hostRuntime} from '../../base/host/runtime.ts';
 import {WriteAheadExecutor} from '../../engine/executor.ts';
 import type {ExecutorLimits, ExecutorPorts} from '../../engine/executor.ts';
 import type {Effect} from '../../engine/state/types.ts';
-import type {HaError} from '../../kernel/result.ts';
-import type {Timers} from '../../kernel/work.ts';
+import type {HaError} from '../../base/common/result.ts';
+import type {Timers} from '../../base/common/work.ts';
 import {inCore} from '../process/core-fault.ts';
 import type {Storage} from '../saved-state/storage.ts';
 

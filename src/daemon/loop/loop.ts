@@ -9,7 +9,7 @@
  */
 
 import type {Effect, Input} from '../../engine/state/types.ts';
-import {BoundedQueue} from '../../kernel/bounded-queue.ts';
+import {BoundedQueue} from '../../base/common/bounded-queue.ts';
 import {inCore} from '../process/core-fault.ts';
 import {LagMeter} from './lag.ts';
 import type {LoopLag} from './lag.ts';

@@ -3,7 +3,7 @@
  */
 
 import type {Answer} from '../../engine/state/types.ts';
-import {ordersMax} from '../../kernel/limits.ts';
+import {ordersMax} from '../../base/common/limits.ts';
 
 /** A client that waits for the end of a command. */
 export interface Waiter {

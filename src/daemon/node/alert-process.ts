@@ -5,7 +5,7 @@
 
 import type {AlertConfig} from '../../config/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {KeptServant} from '../../drivers/host/kept-servant.ts';
+import {KeptServant} from '../../base/host/kept-servant.ts';
 
 interface Ports {
   readonly node: string;

@@ -5,12 +5,12 @@
 
 import {performance} from 'node:perf_hooks';
 import type {ClusterConfig} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import {Announcer} from '../../drivers/ip/announce.ts';
 import {engineName, type Engine} from '../../engine/index.ts';
 import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
 import type {Log} from '../log/log.ts';
 

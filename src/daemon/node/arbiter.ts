@@ -6,9 +6,9 @@ import {EtcdArbiter} from '../../arbitration/io/etcd.ts';
 import {createSeal} from '../../arbitration/io/seal.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 
 export interface ArbiterOptions {
   readonly node: NodeName;

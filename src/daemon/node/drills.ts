@@ -1,9 +1,9 @@
 /** The faults that `ha drill` causes on this node for a limited time. */
 
-import {run} from '../../drivers/host/run.ts';
-import type {DrillOrder} from '../../kernel/drill.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {run} from '../../base/host/run.ts';
+import type {DrillOrder} from '../../base/common/drill.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 
 interface Outage {
   readonly untilMs: number;

@@ -3,8 +3,8 @@
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import {protocolVersion} from '../../control/types.ts';
 import {readInterfaces} from '../../drivers/ip/read-interfaces.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 
 type Hardware = readonly string[] | null;
 

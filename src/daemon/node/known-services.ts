@@ -5,7 +5,7 @@
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {asStarted, engineName, onHost, type Engine} from '../../engine/index.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {StopOrder} from '../guard/stop-order.ts';
 
 export interface KnownServices {

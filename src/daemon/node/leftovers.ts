@@ -6,12 +6,12 @@
 
 import type {LeftoverKind} from '../../engine/state/ports.ts';
 import type {Input} from '../../engine/state/types.ts';
-import type {FoundAction} from '../../drivers/host/action-lines.ts';
-import type {ActionRecords} from '../../drivers/host/action-records.ts';
-import {endLeftover, type EndingPorts, type LeftoverEnd} from '../../drivers/host/end-leftover.ts';
-import {settled} from '../../drivers/host/faults.ts';
-import {serviceName} from '../../kernel/ids.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {FoundAction} from '../../base/host/action-lines.ts';
+import type {ActionRecords} from '../../base/host/action-records.ts';
+import {endLeftover, type EndingPorts, type LeftoverEnd} from '../../base/host/end-leftover.ts';
+import {settled} from '../../base/host/faults.ts';
+import {serviceName} from '../../base/common/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {Prepared} from '../start/prepare.ts';
 
 export interface LeftoversOptions {

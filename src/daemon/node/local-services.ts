@@ -6,13 +6,13 @@
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import {arrayIn} from '../../config/array.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
 import {expectedMs} from '../../engine/readiness/expect.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, Expectation} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';

@@ -10,11 +10,11 @@ import {listenPeers} from '../../control/io/peer-server.ts';
 import type {PeerServer, PeerServerOptions} from '../../control/io/peer-server.ts';
 import type {PeerIdentity} from '../../control/io/peer-tls.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {withScope} from '../../kernel/ip-address.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {withScope} from '../../base/common/ip-address.ts';
 import type {Log} from '../log/log.ts';
 
 /** The pause before the next attempt to open the port, ms. */

@@ -1,9 +1,9 @@
 /** Reads the load of this node from its kernel. This never waits for a disk. */
 
 import {freemem, loadavg, totalmem} from 'node:os';
-import {nodeLoad} from '../../kernel/node-load.ts';
-import type {NodeLoad} from '../../kernel/node-load.ts';
-import {system} from '../../os/system.ts';
+import {nodeLoad} from '../../base/common/node-load.ts';
+import type {NodeLoad} from '../../base/common/node-load.ts';
+import {system} from '../../base/os/system.ts';
 
 export function readLoad(): NodeLoad {
   const [, , average = 0] = loadavg();

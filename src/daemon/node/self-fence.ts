@@ -4,12 +4,12 @@
  */
 
 import type {Watchdog, WatchdogOrder} from '../../arbitration/io/watchdog.ts';
-import {attempt, settled} from '../../drivers/host/faults.ts';
-import {resetByCommand} from '../../drivers/host/reset.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {attempt, settled} from '../../base/host/faults.ts';
+import {resetByCommand} from '../../base/host/reset.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Log} from '../log/log.ts';
-import type {Reset} from '../../os/parts/machine.ts';
-import {system} from '../../os/system.ts';
+import type {Reset} from '../../base/os/parts/machine.ts';
+import {system} from '../../base/os/system.ts';
 
 const methods = ['watchdog', 'sysrq', 'reboot', 'exit'] as const;
 type Method = (typeof methods)[number];

@@ -1,10 +1,10 @@
 /** Runs the `[track#N]` checks and the commands such as `on_passive` that the engine asks for. */
 
 import type {DriverHost} from '../../drivers/call.ts';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import {runServiceCommand} from '../../drivers/service-command.ts';
 import type {Input, RunCommand} from '../../engine/state/types.ts';
-import {assert} from '../../kernel/assert.ts';
+import {assert} from '../../base/common/assert.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {KnownServices} from './known-services.ts';
 

@@ -3,10 +3,10 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterConfig} from '../../config/types.ts';
 import {leftServing, removeServing, writeServing} from '../../control/io/serving-file.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import type {Effect, Engine} from '../../engine/index.ts';
 import {keepEndMs, servingNow, shortestDeadMs} from '../../engine/serving.ts';
-import type {Serving} from '../../kernel/serving.ts';
+import type {Serving} from '../../base/common/serving.ts';
 
 export interface ServingPorts {
   readonly run: string;

@@ -2,9 +2,9 @@
 
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import {protocolVersion} from '../../control/types.ts';
-import type {StorageIds} from '../../kernel/disk-source.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {StorageIds} from '../../base/common/disk-source.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
 const answerMs = 8_000;
 const idPattern = /^[\w:-]{1,80}$/;

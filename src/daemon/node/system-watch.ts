@@ -8,11 +8,11 @@ import {Pinger} from '../../arbitration/io/pinger.ts';
 import {isPlacedByLoad} from '../../config/placement.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {ClientNetwork} from '../../drivers/ip/client-network.ts';
-import {SystemEvents} from '../../drivers/host/system-events.ts';
+import {SystemEvents} from '../../base/host/system-events.ts';
 import type {Input} from '../../engine/index.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Hint} from '../../kernel/hint.ts';
-import type {NodeLoad} from '../../kernel/node-load.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Hint} from '../../base/common/hint.ts';
+import type {NodeLoad} from '../../base/common/node-load.ts';
 import {LocalTime} from './local-time.ts';
 import {readLoad} from './read-load.ts';
 

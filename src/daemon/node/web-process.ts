@@ -4,11 +4,11 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {KeptServant} from '../../drivers/host/kept-servant.ts';
-import {programUrl} from '../../drivers/host/start-servant.ts';
+import {KeptServant} from '../../base/host/kept-servant.ts';
+import {programUrl} from '../../base/host/start-servant.ts';
 import type {AlarmView} from '../../engine/index.ts';
 import {readLines} from '../../guard/io/wire.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
 export interface WebProcessPorts {

@@ -8,11 +8,11 @@ import type {PatchEcho, PatchRequest} from '../../control/parse-patch.ts';
 import {patchOrder, patchRefusal, servicesOn} from '../../engine/orders/patch-obstacles.ts';
 import type {PatchScene} from '../../engine/orders/patch-obstacles.ts';
 import {nextMove, resume, type Job} from '../../engine/orders/patch-steps.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {holderOf, isOpen, mergePatches, patchText, recordLine} from '../../kernel/patch.ts';
-import {stampOf, stateOf} from '../../kernel/patch.ts';
-import type {Patch, PatchOrder, PatchReport, PatchView} from '../../kernel/patch.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {holderOf, isOpen, mergePatches, patchText, recordLine} from '../../base/common/patch.ts';
+import {stampOf, stateOf} from '../../base/common/patch.ts';
+import type {Patch, PatchOrder, PatchReport, PatchView} from '../../base/common/patch.ts';
 import type {End, Origin} from '../requests/request-ports.ts';
 
 export type PatchEnd = Omit<End, 'kind'>;

@@ -8,8 +8,8 @@
  * The services keep running, and the restarted daemon probes them.
  */
 
-import {onFault, type Fault} from '../../drivers/host/faults.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {onFault, type Fault} from '../../base/host/faults.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {CoreFault} from './core-fault.ts';
 import type {Log} from '../log/log.ts';
 

@@ -3,7 +3,7 @@
  * so it would hang forever if, for example, an NFS server were dead.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 
 /** How long to wait for pending file system calls, ms. */
 const patienceMs = 1_000;

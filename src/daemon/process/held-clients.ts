@@ -7,17 +7,17 @@
 import {heldAddresses, type HeldAddress} from '../../config/held-clients.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {withRest} from '../../drivers/call.ts';
-import {apart, settled} from '../../drivers/host/faults.ts';
-import {orLate} from '../../drivers/host/in-time.ts';
-import {filter} from '../../drivers/host/packet-filter.ts';
+import {apart, settled} from '../../base/host/faults.ts';
+import {orLate} from '../../base/host/in-time.ts';
+import {filter} from '../../base/host/packet-filter.ts';
 import type {RunnerOptions} from '../../failover/io/runner.ts';
 import type {ActionPlan, Driver, DriverContext} from '../../failover/types.ts';
-import {familyOf, startRank} from '../../kernel/families.ts';
-import {holdsAny, type Hold} from '../../kernel/hold.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {parseAddress} from '../../kernel/ip-address.ts';
-import type {Holds} from '../../os/parts/holds.ts';
-import {system} from '../../os/system.ts';
+import {familyOf, startRank} from '../../base/common/families.ts';
+import {holdsAny, type Hold} from '../../base/common/hold.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {parseAddress} from '../../base/common/ip-address.ts';
+import type {Holds} from '../../base/os/parts/holds.ts';
+import {system} from '../../base/os/system.ts';
 
 interface HoldPorts {
   readonly holds: Holds | null;

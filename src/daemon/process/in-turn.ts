@@ -1,6 +1,6 @@
 /** Runs steps one after the other. If one step fails, the next ones are still run. */
 
-import {attempt, settled} from '../../drivers/host/faults.ts';
+import {attempt, settled} from '../../base/host/faults.ts';
 
 /**
  * Maps the description of each step to the function that performs it. The description is used in

@@ -2,12 +2,12 @@
 
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
-import {isName} from '../../kernel/ids.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
+import {isName} from '../../base/common/ids.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import {logLevels} from '../log/log.ts';
 import type {LogLevel} from '../../status/log-line.ts';
-import {habitsOf} from '../../os/habits.ts';
+import {habitsOf} from '../../base/os/habits.ts';
 
 export interface DaemonOptions {
   /** The absolute paths of the configuration, state and run directories. */

@@ -1,6 +1,6 @@
 /** Why the daemon does not start or does not accept a configuration. */
 
-import type {HaError} from '../../kernel/result.ts';
+import type {HaError} from '../../base/common/result.ts';
 
 export interface StartFailure {
   readonly exit: number;

@@ -7,12 +7,12 @@
 import {performance} from 'node:perf_hooks';
 import {checkedServicesMax, readChecks, withinLimits} from '../../control/parse-checks.ts';
 import {protocolVersion} from '../../control/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import {ownChecks} from '../../engine/index.ts';
 import {isAlive} from '../../engine/state/peer.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {AgedCheck} from '../../kernel/readiness.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {AgedCheck} from '../../base/common/readiness.ts';
 import type {End, RequestPorts} from './request-ports.ts';
 
 const againMs = 2_000;

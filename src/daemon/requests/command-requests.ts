@@ -5,8 +5,8 @@
 
 import type {Exchange} from '../../control/io/session.ts';
 import type {Answer, Command} from '../../engine/state/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {dateFreeze} from './date-freeze.ts';
 import {fanOutOf, mergeAnswers, othersKeepOff, serviceMeant} from './fan-out.ts';
 import type {FanOut, NodeAnswer} from './fan-out.ts';

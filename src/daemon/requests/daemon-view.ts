@@ -10,9 +10,9 @@ import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';
 import {lateCopies} from '../sync/late-copies.ts';
-import type {CopyView} from '../../kernel/copy-view.ts';
-import type {PatchView} from '../../kernel/patch.ts';
-import type {TaskView} from '../../kernel/schedule/types.ts';
+import type {CopyView} from '../../base/common/copy-view.ts';
+import type {PatchView} from '../../base/common/patch.ts';
+import type {TaskView} from '../../base/common/schedule/types.ts';
 
 /** Data that does not change while the daemon runs. */
 export interface LifeFacts {

@@ -5,8 +5,8 @@
 
 import {activeStates, type Command} from '../../engine/state/types.ts';
 import type {EngineView, NodeState, ServiceView} from '../../engine/state/view.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
 export interface FanOut {
   /**

@@ -6,7 +6,7 @@
 
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {lineBytesMax} from '../../control/types.ts';
-import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
+import {startServant, type Servant} from '../../base/host/start-servant.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';
 

@@ -5,8 +5,8 @@
 
 import {listenUnix, type UnixServer} from '../../control/io/unix-server.ts';
 import {controlSocketPath} from '../../control/paths.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {alreadyRunning, pidFilePath} from '../start/instance-lock.ts';
 import type {Requests} from './requests.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';

@@ -3,7 +3,7 @@
  * accepts the command.
  */
 
-import {attempt} from '../../drivers/host/faults.ts';
+import {attempt} from '../../base/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';

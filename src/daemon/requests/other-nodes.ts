@@ -2,8 +2,8 @@
 
 import type {Exchange, Reply} from '../../control/io/session.ts';
 import type {Request} from '../../control/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {End, RequestPorts} from './request-ports.ts';
 
 export class OtherNodes {

@@ -8,9 +8,9 @@ import type {Rehearsal} from '../../engine/rehearse.ts';
 import type {Command} from '../../engine/state/types.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import type {ActionPlan, Driver, ResourceProbe} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {linesOfPlan} from './plan-calls.ts';
 
 export interface PlanAnswer {

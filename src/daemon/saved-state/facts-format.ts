@@ -14,12 +14,12 @@ import type {
   ServiceFacts,
   Confirmation,
 } from '../../engine/state/saved-state.ts';
-import {err, ok} from '../../kernel/result.ts';
-import {nodeName, resourceId, serviceName, diskId} from '../../kernel/ids.ts';
+import {err, ok} from '../../base/common/result.ts';
+import {nodeName, resourceId, serviceName, diskId} from '../../base/common/ids.ts';
 import {resourcesMax} from '../../config/limits.ts';
-import {nodesMax} from '../../kernel/limits.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Result} from '../../kernel/result.ts';
+import {nodesMax} from '../../base/common/limits.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Result} from '../../base/common/result.ts';
 import type {OwnLink} from '../../config/own-link.ts';
 import {readOrders} from './saved-orders.ts';
 

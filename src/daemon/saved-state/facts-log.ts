@@ -12,8 +12,8 @@
 
 import type {NodeFacts, ServiceFacts} from '../../engine/state/saved-state.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {isObject, readNodeFacts, readServices} from './facts-format.ts';
 import type {BothClocks, StoredFacts} from './facts-format.ts';
 import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';

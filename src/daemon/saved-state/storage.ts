@@ -6,8 +6,8 @@
 import type {CommitOutcome, DurableEffect} from '../../engine/executor.ts';
 import type {JournalFile} from '../../journal/io/journal-file.ts';
 import type {JournalEntry} from '../../journal/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {HaError} from '../../kernel/result.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {HaError} from '../../base/common/result.ts';
 import type {FactsStore} from './facts-store.ts';
 
 export type {CommitOutcome, DurableEffect};

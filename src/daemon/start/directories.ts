@@ -5,11 +5,11 @@
 
 import {chmod, mkdir, readdir, stat} from 'node:fs/promises';
 import {otherFiles} from '../../config/deciding-files.ts';
-import {foreignWriter} from '../../drivers/host/foreign-writer.ts';
+import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
-import {remedyOf, writerMessage} from '../../kernel/foreign-writer.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {HaError, Result} from '../../kernel/result.ts';
+import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {HaError, Result} from '../../base/common/result.ts';
 
 /** Entries that the daemon creates. Any one of them shows that a daemon has used the directory. */
 const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];

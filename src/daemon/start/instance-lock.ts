@@ -2,11 +2,11 @@
 
 import {readFile, rename, unlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
-import type {Lock as InstanceLock} from '../../os/parts/machine.ts';
-import {system} from '../../os/system.ts';
+import type {Lock as InstanceLock} from '../../base/os/parts/machine.ts';
+import {system} from '../../base/os/system.ts';
 
 export type {InstanceLock};
 

@@ -4,8 +4,8 @@ import {performance} from 'node:perf_hooks';
 import {hangTime} from '../../config/hang-time.ts';
 import {feedsPerTimeout} from '../../config/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {openNotify} from '../../drivers/host/notify-socket.ts';
-import type {Notify} from '../../drivers/host/notify-socket.ts';
+import {openNotify} from '../../base/host/notify-socket.ts';
+import type {Notify} from '../../base/host/notify-socket.ts';
 
 export interface ServiceManager {
   ready(status: string): void;

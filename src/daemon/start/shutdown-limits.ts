@@ -1,8 +1,8 @@
 /** Checks whether a shutdown of the machine gives this daemon enough time to stop its services. */
 
-import {run} from '../../drivers/host/run.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {system} from '../../os/system.ts';
+import {run} from '../../base/host/run.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {system} from '../../base/os/system.ts';
 
 const askMs = 5_000;
 

@@ -16,11 +16,11 @@ import {protocolVersion, type Request} from '../../control/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import type {Answer, Command} from '../../engine/state/types.ts';
-import {isCopyFate, type CopyFate} from '../../kernel/copy-fate.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {isSameHost, type NodeName, type ServiceName} from '../../kernel/ids.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import {isCopyFate, type CopyFate} from '../../base/common/copy-fate.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {isSameHost, type NodeName, type ServiceName} from '../../base/common/ids.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import type {Log} from '../log/log.ts';
 
 export interface CopyFencePorts {

@@ -1,10 +1,10 @@
 /** Decides which nodes get the data of a sync resource. */
 
 import type {DataCopyResource} from '../../config/resources/table.ts';
-import {copyReceivers} from '../../kernel/copy-receivers.ts';
+import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {SyncVerb} from '../../kernel/sync-verbs.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {SyncVerb} from '../../base/common/sync-verbs.ts';
 
 export interface DataCopy {
   readonly service: ServiceConfig;

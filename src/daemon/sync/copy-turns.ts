@@ -1,6 +1,6 @@
 /** Runs transfers one after the other. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {End} from './ports.ts';
 
 /** Maximum number of transfers in the queue. The running transfer counts too. */

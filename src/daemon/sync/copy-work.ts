@@ -13,8 +13,8 @@ import {aroundService} from '../../drivers/service-triggers.ts';
 import type {Around, Between, Work} from '../../drivers/triggers.ts';
 import {unmetOf} from '../../failover/conditions.ts';
 import type {DriverContext, ServiceProbe, StepOutcome} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {SyncVerb} from '../../kernel/sync-verbs.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {End} from './ports.ts';
 
 export interface WorkPorts {

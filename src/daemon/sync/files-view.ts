@@ -4,9 +4,9 @@
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import type {CopyView} from '../../kernel/copy-view.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {filesRid} from '../../kernel/sync-verbs.ts';
+import type {CopyView} from '../../base/common/copy-view.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {filesRid} from '../../base/common/sync-verbs.ts';
 import {othersOf, type NodeSums} from './compare.ts';
 
 export interface FilesQuestion {

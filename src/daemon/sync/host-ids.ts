@@ -10,9 +10,9 @@
 import {poolsOn} from '../../config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView} from '../../engine/state/view.ts';
-import {hostIdFault, type HostId} from '../../kernel/host-id.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {system} from '../../os/system.ts';
+import {hostIdFault, type HostId} from '../../base/common/host-id.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {system} from '../../base/os/system.ts';
 
 export interface KnownHostIds {
   /** The host id of this node. Undefined if it was not read yet. */

@@ -6,8 +6,8 @@
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {lagHoursMax, withCopy, type LagHour} from '../../kernel/lag-trace.ts';
-import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
+import {lagHoursMax, withCopy, type LagHour} from '../../base/common/lag-trace.ts';
+import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
 
 const fileName = 'lags.json';
 /**

@@ -7,11 +7,11 @@
 import {readFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
-import {replaceDurably} from '../../drivers/host/durable-file.ts';
-import type {LastRun} from '../../kernel/copy-readiness.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
+import {apart} from '../../base/host/faults.ts';
+import {replaceDurably} from '../../base/host/durable-file.ts';
+import type {LastRun} from '../../base/common/copy-readiness.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
 
 type Run = Pick<LastRun, 'node' | 'epoch'>;
 export type ToldRuns = Readonly<Record<string, Run>>;

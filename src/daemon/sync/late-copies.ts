@@ -5,8 +5,8 @@
  */
 
 import type {AlarmView} from '../../engine/state/view.ts';
-import {oldestOf, type CopyLag, type CopyView} from '../../kernel/copy-view.ts';
-import {formatAge, formatDuration} from '../../kernel/duration.ts';
+import {oldestOf, type CopyLag, type CopyView} from '../../base/common/copy-view.ts';
+import {formatAge, formatDuration} from '../../base/common/duration.ts';
 
 export function lateCopies(copies: readonly CopyView[]): readonly AlarmView[] {
   return copies.flatMap((copy) => {

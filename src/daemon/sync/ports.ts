@@ -4,9 +4,9 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import type {Reply} from '../../control/io/session.ts';
 import {protocolVersion, type Request} from '../../control/types.ts';
-import {settled} from '../../drivers/host/faults.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {settled} from '../../base/host/faults.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
 export interface SyncPorts {
   readonly node: NodeName;

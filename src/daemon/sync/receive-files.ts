@@ -18,12 +18,12 @@ import {readConfigDirectory, reparseBundle} from '../../config/io/read-directory
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {Request} from '../../control/types.ts';
-import {run} from '../../drivers/host/run.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
-import {filesRid} from '../../kernel/sync-verbs.ts';
+import {run} from '../../base/host/run.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {filesRid} from '../../base/common/sync-verbs.ts';
 import {errorsFirst, findingLine} from '../log/findings-text.ts';
 import {bundleEntries} from './entries.ts';
 import {askPeer, membersOf, type End, type SyncPorts} from './ports.ts';

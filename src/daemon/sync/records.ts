@@ -6,7 +6,7 @@
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {servicesMax} from '../../kernel/limits.ts';
+import {servicesMax} from '../../base/common/limits.ts';
 
 const fileName = 'sync.json';
 

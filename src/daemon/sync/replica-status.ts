@@ -9,12 +9,12 @@
 
 import type {DataCopyResource} from '../../config/resources/table.ts';
 import {mainNodes} from '../../config/sites.ts';
-import {copyReceivers} from '../../kernel/copy-receivers.ts';
+import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {DatasetTime} from '../../drivers/sync/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
-import type {CopyLag, CopyRefusal, CopyView} from '../../kernel/copy-view.ts';
-import type {LagTrace} from '../../kernel/lag-trace.ts';
-import {moveRecords, type NewNames} from '../../kernel/new-names.ts';
+import type {CopyLag, CopyRefusal, CopyView} from '../../base/common/copy-view.ts';
+import type {LagTrace} from '../../base/common/lag-trace.ts';
+import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
 import {LagHistory} from './lag-history.ts';
 import {isLate, lagText} from './late-copies.ts';

@@ -7,9 +7,9 @@ import {changedMsOf} from '../../config/bundle.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {mainNodes} from '../../config/sites.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {filesRid, type SyncVerb} from '../../kernel/sync-verbs.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import {askPeer, type End, type SyncPorts} from './ports.ts';
 import type {SyncRecords} from './records.ts';
 

@@ -4,9 +4,9 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import {Scheduler, type Job} from '../../failover/io/scheduler.ts';
 import {localClock} from '../../failover/io/wall-clock.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {Schedule, TaskView} from '../../kernel/schedule/types.ts';
-import type {NewNames} from '../../kernel/new-names.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {Schedule, TaskView} from '../../base/common/schedule/types.ts';
+import type {NewNames} from '../../base/common/new-names.ts';
 import type {End, SyncPorts} from './ports.ts';
 
 export interface TimedCopy {

@@ -4,7 +4,7 @@
  */
 
 import type {AlarmView} from '../../engine/state/view.ts';
-import {serviceName} from '../../kernel/ids.ts';
+import {serviceName} from '../../base/common/ids.ts';
 
 /**
  * An alarm as it is sent to other nodes. `sinceMs` is the wall-clock time at which it was raised.

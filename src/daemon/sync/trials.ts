@@ -2,8 +2,8 @@
 
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {TrialOrder} from '../../kernel/trial.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {TrialOrder} from '../../base/common/trial.ts';
 import type {DataCopies} from './data-copies.ts';
 import type {End, SyncPorts} from './ports.ts';
 

@@ -4,11 +4,11 @@
  */
 
 import {mainNodes} from '../../config/sites.ts';
-import {settled} from '../../drivers/host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import type {Effect, Input} from '../../engine/state/types.ts';
-import type {CopyLag} from '../../kernel/copy-view.ts';
-import {nodeName} from '../../kernel/ids.ts';
-import type {Progress} from '../../kernel/progress.ts';
+import type {CopyLag} from '../../base/common/copy-view.ts';
+import {nodeName} from '../../base/common/ids.ts';
+import type {Progress} from '../../base/common/progress.ts';
 import type {DataCopy} from './copy-targets.ts';
 import type {DataCopies} from './data-copies.ts';
 import {isLate} from './late-copies.ts';

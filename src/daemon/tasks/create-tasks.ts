@@ -3,7 +3,7 @@
 import type {ServiceConfig} from '../../config/types.ts';
 import {lastLook, runningEpoch, type Engine} from '../../engine/index.ts';
 import type {Runner} from '../../failover/io/runner.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {Tasks, type TaskPorts} from './tasks.ts';
 
 export interface TasksSetup extends Pick<

@@ -10,18 +10,18 @@ import type {PeerClient} from '../../control/io/peer-client.ts';
 import type {Reply} from '../../control/io/session.ts';
 import {protocolVersion, runDetailCharsMax} from '../../control/types.ts';
 import type {Request} from '../../control/types.ts';
-import {printable} from '../../drivers/host/output.ts';
+import {printable} from '../../base/host/output.ts';
 import {taskLabel, type TaskDriver} from '../../drivers/task.ts';
 import {unmetOf} from '../../failover/conditions.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import {Scheduler, type Job, type RunEnd} from '../../failover/io/scheduler.ts';
 import {localClock} from '../../failover/io/wall-clock.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import type {JobRun, TaskView} from '../../kernel/schedule/types.ts';
-import type {NewNames} from '../../kernel/new-names.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import type {JobRun, TaskView} from '../../base/common/schedule/types.ts';
+import type {NewNames} from '../../base/common/new-names.ts';
 
 /**
  * Maximum number of tasks that run at the same time, for all services together. The limit keeps

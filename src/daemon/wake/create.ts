@@ -2,8 +2,8 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {RecordEntry} from '../../engine/index.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {system} from '../../os/system.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {system} from '../../base/os/system.ts';
 import type {Log} from '../log/log.ts';
 import {factsOf, type Surroundings, type WakePorts} from './ports.ts';
 import {createWake, type Wake} from './wake.ts';

@@ -7,9 +7,9 @@ import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {PeerClient} from '../../control/io/peer-client.ts';
 import type {Exchange, Reply} from '../../control/io/session.ts';
 import {protocolVersion} from '../../control/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import {apart} from '../../base/host/faults.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
 import {changesOf, readChange, type Change, type OwnList, type OwnLists} from './lists.ts';
 

@@ -3,9 +3,9 @@
  * another node makes of them. They name clients, so they stay in memory and out of every message.
  */
 
-import {isConnection, ownAddress, type Connection} from '../../kernel/connection.ts';
-import {isName, type ServiceName} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {isConnection, ownAddress, type Connection} from '../../base/common/connection.ts';
+import {isName, type ServiceName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
 
 export interface OwnList {
   readonly epoch: number;

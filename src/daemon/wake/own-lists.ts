@@ -1,8 +1,8 @@
 /** Keeps the lists of the connections that the services have on this node. */
 
-import {hexOf} from '../../kernel/connection.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {hexOf} from '../../base/common/connection.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {collect, type OwnList, type OwnLists} from './lists.ts';
 import type {WakePorts} from './ports.ts';
 

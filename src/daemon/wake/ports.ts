@@ -6,9 +6,9 @@ import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/ty
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';
 import {isAlive} from '../../engine/state/peer.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {askGrip} from '../guard/ask-grip.ts';
 import type {Source} from './exchange.ts';
 import type {RoundPorts, Seat} from './rounds.ts';

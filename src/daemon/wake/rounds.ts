@@ -1,8 +1,8 @@
 /** Sends the tickles of a service: when its ports listen, in slices, and several times. */
 
-import {hexOf, ownAddress, ownPort, type Connection} from '../../kernel/connection.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import type {Connections, Sent} from '../../os/parts/connections.ts';
+import {hexOf, ownAddress, ownPort, type Connection} from '../../base/common/connection.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
+import type {Connections, Sent} from '../../base/os/parts/connections.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
 import {tickle, type Tickle} from './tickle.ts';
 

@@ -4,9 +4,9 @@
  * reset, which the client accepts. A node that has the connection answers nothing, and it lives on.
  */
 
-import type {Connection} from '../../kernel/connection.ts';
-import {internetChecksum} from '../../kernel/internet-checksum.ts';
-import type {Segment} from '../../os/parts/connections.ts';
+import type {Connection} from '../../base/common/connection.ts';
+import {internetChecksum} from '../../base/common/internet-checksum.ts';
+import type {Segment} from '../../base/os/parts/connections.ts';
 
 /**
  * The bare ACK that CTDB sends does not suit the connection tracking of Linux. That of the client

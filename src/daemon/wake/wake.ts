@@ -5,11 +5,11 @@
  */
 
 import type {Exchange} from '../../control/io/session.ts';
-import {apart} from '../../drivers/host/faults.ts';
+import {apart} from '../../base/host/faults.ts';
 import type {Effect} from '../../engine/index.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {plural} from '../../kernel/plural.ts';
-import type {Sent} from '../../os/parts/connections.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {plural} from '../../base/common/plural.ts';
+import type {Sent} from '../../base/os/parts/connections.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
 import {createReaders, createSources} from './exchange.ts';
 import {learn, type Learned, type LearnedList} from './lists.ts';

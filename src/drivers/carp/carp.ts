@@ -6,7 +6,7 @@
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {Driver} from '../../failover/types.ts';
-import type {Hint} from '../../kernel/hint.ts';
+import type {Hint} from '../../base/common/hint.ts';
 import type {DriverHost} from '../call.ts';
 import {concernsAddress} from '../ip/interfaces.ts';
 import {platformHere} from '../ip/commands.ts';

@@ -4,8 +4,8 @@
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
-import {CarpListener} from '../host/carp/listener.ts';
-import {readSecret} from '../host/secret-file.ts';
+import {CarpListener} from '../../base/host/carp/listener.ts';
+import {readSecret} from '../../base/host/secret-file.ts';
 
 export class HeardHosts {
   /** One listener for each interface. */

@@ -11,7 +11,7 @@
  */
 
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
-import {isWhole, type CarpLine} from '../host/carp/ifconfig-text.ts';
+import {isWhole, type CarpLine} from '../../base/host/carp/ifconfig-text.ts';
 
 /** The skew of a passive node. It is the highest one, so CARP prefers every other node. */
 export const passiveSkew = 254;

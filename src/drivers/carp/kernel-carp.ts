@@ -15,14 +15,14 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CarpResource} from '../../config/resources/ip-carp.ts';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import {isWhole, parseCarpLines} from '../host/carp/ifconfig-text.ts';
+import {isWhole, parseCarpLines} from '../../base/host/carp/ifconfig-text.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {judgeCarp, passiveSkew, type CarpVerdict} from './judge.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../ready/answers.ts';
 import {unlessProvided} from '../ready/provided.ts';
 

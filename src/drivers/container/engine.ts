@@ -9,7 +9,7 @@ import {readdir} from 'node:fs/promises';
 import type {ImageContainer} from '../../config/resources/container-image.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {call, type DriverHost} from '../call.ts';
-import {recentChecks} from '../host/recent-checks.ts';
+import {recentChecks} from '../../base/host/recent-checks.ts';
 
 export type Engine = 'docker' | 'podman';
 

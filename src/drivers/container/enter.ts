@@ -6,8 +6,8 @@
 
 import type {LxcResource} from '../../config/resources/container-lxc.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {printable} from '../host/output.ts';
-import type {RunResult} from '../host/run.ts';
+import {printable} from '../../base/host/output.ts';
+import type {RunResult} from '../../base/host/run.ts';
 
 export type ContainerResource = LxcResource;
 

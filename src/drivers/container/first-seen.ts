@@ -6,8 +6,8 @@
  */
 
 import {setTimeout as delay} from 'node:timers/promises';
-import {leaderOf, signalOwn} from '../host/find-processes.ts';
-import type {Leader} from '../../kernel/grip.ts';
+import {leaderOf, signalOwn} from '../../base/host/find-processes.ts';
+import type {Leader} from '../../base/common/grip.ts';
 
 /**
  * How long to wait for the end of a killed process, ms. Only a process that hangs in the kernel

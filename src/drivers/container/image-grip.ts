@@ -2,10 +2,10 @@
 
 import type {ImageContainer} from '../../config/resources/container-image.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {joinGrips, type Grip} from '../../kernel/grip.ts';
+import {joinGrips, type Grip} from '../../base/common/grip.ts';
 import type {DriverHost} from '../call.ts';
 import {callsGrip} from '../calls-grip.ts';
-import {groupAround} from '../../os/linux/foreign-group.ts';
+import {groupAround} from '../../base/os/linux/foreign-group.ts';
 
 /** What the engine has said of a running container. */
 export interface Running {

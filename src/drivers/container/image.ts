@@ -6,20 +6,20 @@
 
 import type {ImageContainer} from '../../config/resources/container-image.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {digestText} from '../../kernel/hash.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {digestText} from '../../base/common/hash.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {RestartLoops} from '../restart-loop.ts';
-import {variableOf} from '../../kernel/stored-values.ts';
+import {variableOf} from '../../base/common/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../stored.ts';
 import {answer, neutral} from '../verdict.ts';
 import {engineOf} from './engine.ts';
 import {runningGrip, startingGrip, type Running} from './image-grip.ts';
-import {leftOf, unseenEnd} from '../../os/linux/left-behind.ts';
+import {leftOf, unseenEnd} from '../../base/os/linux/left-behind.ts';
 import {shutdownSeconds} from './shutdown.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {allOf, ready, unknown} from '../ready/answers.ts';
 import {variablesReady, withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';

@@ -6,7 +6,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {emptyGrip} from '../../kernel/grip.ts';
+import {emptyGrip} from '../../base/common/grip.ts';
 import {withRest} from '../call.ts';
 import {refused, timed} from '../outcome.ts';
 import {answer} from '../verdict.ts';

@@ -8,7 +8,7 @@
 import type {ContainerTaskResource} from '../../config/resources/task.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import {call, type DriverHost} from '../call.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {outcomeOf, refused, sentence} from '../outcome.ts';
 import {storedVariables} from '../stored.ts';
 import {engineOf} from './engine.ts';

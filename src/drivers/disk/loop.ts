@@ -2,11 +2,11 @@
 
 import type {LoopResource} from '../../config/resources/disk-loop.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf} from '../outcome.ts';
 import {answer} from '../verdict.ts';
-import {loopsOver, type Loop} from '../../os/linux/disk-facts.ts';
+import {loopsOver, type Loop} from '../../base/os/linux/disk-facts.ts';
 import {identify} from '../fs/device-identity.ts';
 import {pathReady} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';

@@ -20,7 +20,7 @@ import {
   volumeCommand,
   type LogicalVolume,
 } from './volume-group.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {notReady} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {FoundDisks} from '../ready/found-disks.ts';

@@ -1,6 +1,6 @@
 /** Finds the disks of a volume group or a logical volume, for their checks of readiness. */
 
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {call} from '../call.ts';
 import {notReady, unknown, type Asking} from '../ready/answers.ts';
 import {parsePhysicals, physicalsCommand} from './volume-group.ts';

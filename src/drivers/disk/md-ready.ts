@@ -1,7 +1,7 @@
 /** Says whether the disks of a RAID array are there. */
 
 import type {MdResource} from '../../config/resources/disk-md.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {call} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import {allOf, isFault, notReady, unknown, type Asking} from '../ready/answers.ts';

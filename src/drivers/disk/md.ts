@@ -11,8 +11,8 @@ import {realpath} from 'node:fs/promises';
 import {basename} from 'node:path';
 import type {MdResource} from '../../config/resources/disk-md.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
-import {plural} from '../../kernel/plural.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {plural} from '../../base/common/plural.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
@@ -20,7 +20,7 @@ import {ArrayUuids, type Asked, type Identified} from './md-identity.ts';
 import {parseMdstat, parseUuid, type MdArray} from './md-text.ts';
 import {untilFree} from './until-free.ts';
 import {FoundDisks} from '../ready/found-disks.ts';
-import {raidReport} from '../../os/linux/block-devices.ts';
+import {raidReport} from '../../base/os/linux/block-devices.ts';
 import {arrayReady} from './md-ready.ts';
 
 interface Order extends Asked {

@@ -6,8 +6,8 @@
 
 import type {RawResource} from '../../config/resources/disk-raw.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
-import {plural} from '../../kernel/plural.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {plural} from '../../base/common/plural.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';

@@ -24,7 +24,7 @@ import {
   reportCommand,
   type VolumeGroup,
 } from './volume-group.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {notReady} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {FoundDisks} from '../ready/found-disks.ts';

@@ -1,6 +1,6 @@
 /** Parses what LVM and the device-mapper report about a volume group. It runs no command itself. */
 
-import type {MappedDevice} from '../../os/linux/block-devices.ts';
+import type {MappedDevice} from '../../base/os/linux/block-devices.ts';
 
 export interface VolumeGroup {
   readonly tags: readonly string[];

@@ -7,10 +7,10 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {isSameHost} from '../../kernel/ids.ts';
-import {proofNeeded, proofRank} from '../../kernel/proof.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {isSameHost} from '../../base/common/ids.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import type {DriverHost} from '../call.ts';
 import {lastRunOf} from '../copy-origin.ts';
 import {untilFree} from '../disk/until-free.ts';

@@ -12,7 +12,7 @@ import {outcomeOf, sentence, type Untimed} from '../outcome.ts';
 import type {DrbdReading} from './reading.ts';
 import {parseStatusJson} from './status-json.ts';
 import {parseStatus} from './status-text.ts';
-import {moduleFolder} from '../../os/linux/in-kernel.ts';
+import {moduleFolder} from '../../base/os/linux/in-kernel.ts';
 
 export interface DrbdOrder {
   readonly host: DriverHost;

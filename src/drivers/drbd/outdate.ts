@@ -5,7 +5,7 @@
 
 import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {CopyFate} from '../../kernel/copy-fate.ts';
+import type {CopyFate} from '../../base/common/copy-fate.ts';
 import {call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 

@@ -4,7 +4,7 @@
  * it is, and never mapped to a known state.
  */
 
-import {isSameHost} from '../../kernel/ids.ts';
+import {isSameHost} from '../../base/common/ids.ts';
 
 export interface DrbdVolume {
   readonly volume: number;

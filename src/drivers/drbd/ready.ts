@@ -1,8 +1,8 @@
 /** Says whether the local DRBD replica could be started on, and what it lacks. */
 
-import {copyReadiness, type LastRun} from '../../kernel/copy-readiness.ts';
-import {isSameHost} from '../../kernel/ids.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {copyReadiness, type LastRun} from '../../base/common/copy-readiness.ts';
+import {isSameHost} from '../../base/common/ids.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {isDueToFollow} from '../copy-origin.ts';
 import {describeDrbd, isAlone, isConnected} from './judge.ts';
 import {passing, syncing} from './promotion.ts';

@@ -5,7 +5,7 @@
  * lists all of them while the file system is mounted.
  */
 
-import {devicesBeside} from '../../os/linux/in-kernel.ts';
+import {devicesBeside} from '../../base/os/linux/in-kernel.ts';
 import {identify} from './device-identity.ts';
 import type {Mount} from './mount-table.ts';
 

@@ -1,7 +1,7 @@
 /** The commands for each type of file system. */
 
 import type {FsResource} from '../../config/resources/fs.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 /** Returns the mount command. If `loop` is true, mount(8) creates a loop device for the image. */
 export function mountCommand(

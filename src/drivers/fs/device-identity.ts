@@ -4,11 +4,11 @@
  */
 
 import {lstat, realpath, stat} from 'node:fs/promises';
-import {drbdOfPath} from '../../kernel/drbd-path.ts';
-import {loopsOver} from '../../os/linux/disk-facts.ts';
+import {drbdOfPath} from '../../base/common/drbd-path.ts';
+import {loopsOver} from '../../base/os/linux/disk-facts.ts';
 import {devicePath} from '../drbd/device-path.ts';
-import {inTime} from '../host/in-time.ts';
-import {system} from '../../os/system.ts';
+import {inTime} from '../../base/host/in-time.ts';
+import {system} from '../../base/os/system.ts';
 
 export interface Identity {
   readonly kind: 'block' | 'character' | 'file' | 'folder' | 'other';

@@ -7,14 +7,14 @@
 import type {DirectoryResource} from '../../config/resources/fs-directory.ts';
 import type {VolumeResource} from '../../config/resources/volume.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {emptyGrip} from '../../kernel/grip.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {emptyGrip} from '../../base/common/grip.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {neutral} from '../verdict.ts';
 import {identify} from './device-identity.ts';
 import {ownerCommands} from './owner.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {ready, refusal} from '../ready/answers.ts';
 import {onOwnStorage, unlessProvided} from '../ready/provided.ts';
 

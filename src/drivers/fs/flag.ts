@@ -8,9 +8,9 @@
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from '../../config/resources/fs-flag.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
-import {emptyGrip} from '../../kernel/grip.ts';
+import {emptyGrip} from '../../base/common/grip.ts';
 import type {DriverHost} from '../call.ts';
-import {BootFolder, faultOf} from '../host/boot-folder.ts';
+import {BootFolder, faultOf} from '../../base/host/boot-folder.ts';
 import {timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {unmeasured} from '../ready/answers.ts';

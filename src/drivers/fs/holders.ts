@@ -1,8 +1,8 @@
 /** The processes that prevent an unmount. */
 
-import type {Holder} from '../../os/parts/storage.ts';
-import {system} from '../../os/system.ts';
-import {query} from '../host/query.ts';
+import type {Holder} from '../../base/os/parts/storage.ts';
+import {system} from '../../base/os/system.ts';
+import {query} from '../../base/host/query.ts';
 
 /** Maximum number of processes that a message names. The others are only counted. */
 const namedMax = 8;

@@ -8,7 +8,7 @@ import type {DriverContext} from '../../failover/types.ts';
 import type {DriverHost} from '../call.ts';
 import {btrfsSources} from './btrfs-sources.ts';
 import {identify, identifyInside, type Identity, type IdentityRead} from './device-identity.ts';
-import {usedByKernel} from '../../os/linux/in-kernel.ts';
+import {usedByKernel} from '../../base/os/linux/in-kernel.ts';
 import {
   isExclusive,
   isOnDisk,
@@ -18,8 +18,8 @@ import {
 } from './judge-mount.ts';
 import {mountAt, type Mount} from './mount-table.ts';
 import {placeOf, type MountPlace} from './place.ts';
-import {keptElsewhere} from '../../os/linux/mounts.ts';
-import {system} from '../../os/system.ts';
+import {keptElsewhere} from '../../base/os/linux/mounts.ts';
+import {system} from '../../base/os/system.ts';
 
 export interface Order {
   readonly host: DriverHost;

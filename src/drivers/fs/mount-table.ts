@@ -1,6 +1,6 @@
 /** Finds mounts in a mount table. This never accesses a file system, so it can not hang. */
 
-import {isWithin, mountAround, type Mount} from '../../os/parts/storage.ts';
+import {isWithin, mountAround, type Mount} from '../../base/os/parts/storage.ts';
 
 export {isWithin, mountAround, type Mount};
 

@@ -7,7 +7,7 @@ import type {FsResource} from '../../config/resources/fs.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import type {DriverHost} from '../call.ts';
 import {containerPid} from '../container/first-process.ts';
-import {mountsOf, rootOf} from '../../os/linux/mounts.ts';
+import {mountsOf, rootOf} from '../../base/os/linux/mounts.ts';
 import {readMounts, type MountsRead} from './read-mounts.ts';
 
 export interface MountPlace {

@@ -1,10 +1,10 @@
 /** Reads the mount table of this host. */
 
 import {stat, statfs} from 'node:fs/promises';
-import {inTime} from '../host/in-time.ts';
+import {inTime} from '../../base/host/in-time.ts';
 import {sharedRead} from '../shared-read.ts';
-import {system} from '../../os/system.ts';
-import {query} from '../host/query.ts';
+import {system} from '../../base/os/system.ts';
+import {query} from '../../base/host/query.ts';
 import type {Mount} from './mount-table.ts';
 
 /** The mounts, or an error message that says why they could not be read. */

@@ -3,20 +3,20 @@
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import type {FsResource} from '../../config/resources/fs.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {allOf, ready, refusal, unknown, unmeasured, type Asking} from '../ready/answers.ts';
 import {judgePath} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 import {identify, numbersOf, type Identity} from './device-identity.ts';
 import {hasDevice, identityOf} from './inspect-mount.ts';
 import {isOnDisk, judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
 import {onHost} from './place.ts';
 import {readMounts} from './read-mounts.ts';
 import {lookDataset} from './zfs-dataset.ts';
-import {inTime} from '../host/in-time.ts';
+import {inTime} from '../../base/host/in-time.ts';
 
 const recentMounts = recentReads(readMounts);
 

@@ -13,7 +13,7 @@ import type {DriverContext} from '../../failover/types.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
-import type {Holder} from '../../os/parts/storage.ts';
+import type {Holder} from '../../base/os/parts/storage.ts';
 import {holdersOf, holdersText} from './holders.ts';
 import {mountAt, mountsBelow} from './mount-table.ts';
 import type {MountPlace} from './place.ts';

@@ -6,7 +6,7 @@
 
 import type {FsResource} from '../../config/resources/fs.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
 import {mountCommand} from './commands.ts';

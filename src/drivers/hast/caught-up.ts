@@ -5,7 +5,7 @@
  * until the connection is lost.
  */
 
-import type {Hint} from '../../kernel/hint.ts';
+import type {Hint} from '../../base/common/hint.ts';
 import {isWhole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
 

@@ -10,7 +10,7 @@
 
 import {readFile, rm} from 'node:fs/promises';
 import {join} from 'node:path';
-import {replaceDurably} from '../host/durable-file.ts';
+import {replaceDurably} from '../../base/host/durable-file.ts';
 import type {HastSight} from './judge.ts';
 
 /** Asks whether the metadata of a resource is as `hastctl create` has left it. */

@@ -12,9 +12,9 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {HastDisk} from '../../config/resources/disk-hast.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {listBytesMax} from '../../kernel/limits.ts';
-import {Places} from '../../kernel/places.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
+import {Places} from '../../base/common/places.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {lastRunOf} from '../copy-origin.ts';
 import {refused, sentence, timed, type Untimed} from '../outcome.ts';

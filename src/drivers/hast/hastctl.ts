@@ -6,10 +6,10 @@
 import {readdir} from 'node:fs/promises';
 import type {HastDisk} from '../../config/resources/disk-hast.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {Places} from '../../kernel/places.ts';
+import type {Places} from '../../base/common/places.ts';
 import {call, withRest, type Call, type DriverHost} from '../call.ts';
 import {sentence} from '../outcome.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import type {FailedWrites} from './failed-writes.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';

@@ -3,8 +3,8 @@
  * lacks, so that is taken from the report of the active node.
  */
 
-import {copyReadiness, type LastRun} from '../../kernel/copy-readiness.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {copyReadiness, type LastRun} from '../../base/common/copy-readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {isDueToFollow} from '../copy-origin.ts';
 import {damageOf, judgeSights, type HastSight} from './judge.ts';
 

@@ -4,7 +4,7 @@
  * split brain counts as resolved once the nodes are connected again.
  */
 
-import type {Hint} from '../../kernel/hint.ts';
+import type {Hint} from '../../base/common/hint.ts';
 import type {HastSight} from './judge.ts';
 
 export class SplitBrains {

@@ -7,12 +7,12 @@
 
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {Driver} from '../../failover/types.ts';
-import type {Hint} from '../../kernel/hint.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
-import type {LinkSender} from '../../os/parts/sockets.ts';
-import {system} from '../../os/system.ts';
-import {apart} from '../host/faults.ts';
+import type {Hint} from '../../base/common/hint.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import type {LinkSender} from '../../base/os/parts/sockets.ts';
+import {system} from '../../base/os/system.ts';
+import {apart} from '../../base/host/faults.ts';
 import {Schedule} from './announce-schedule.ts';
 import type {Held as Seat, Interface} from './interfaces.ts';
 import {announcementFrames} from './neighbour-packets.ts';

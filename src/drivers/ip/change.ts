@@ -3,8 +3,8 @@
  * program. The log has the same command for both.
  */
 
-import type {KnownPlacement} from '../../os/parts/network.ts';
-import {system} from '../../os/system.ts';
+import type {KnownPlacement} from '../../base/os/parts/network.ts';
+import {system} from '../../base/os/system.ts';
 import {call, withRest, type Call} from '../call.ts';
 import {outcomeOf, refused, type Untimed} from '../outcome.ts';
 import type {Held, Interface} from './interfaces.ts';

@@ -4,11 +4,11 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import type {Hint} from '../../kernel/hint.ts';
-import {interfaceLookMs} from '../../kernel/reach.ts';
-import {apart} from '../host/faults.ts';
-import {forgetInterfaces, watchUplink} from '../host/interface-state.ts';
-import type {UplinkWatch} from '../../os/parts/network.ts';
+import type {Hint} from '../../base/common/hint.ts';
+import {interfaceLookMs} from '../../base/common/reach.ts';
+import {apart} from '../../base/host/faults.ts';
+import {forgetInterfaces, watchUplink} from '../../base/host/interface-state.ts';
+import type {UplinkWatch} from '../../base/os/parts/network.ts';
 
 /**
  * The state of one interface. `fault` says what is wrong with it, or is null if it works. An

@@ -1,6 +1,6 @@
 /** The systems whose programs the drivers tell apart. */
 
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 export type Platform = 'linux' | 'freebsd';
 

@@ -7,13 +7,13 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import {run} from '../host/run.ts';
-import {system} from '../../os/system.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
+import {run} from '../../base/host/run.ts';
+import {system} from '../../base/os/system.ts';
 import type {Interface} from './interfaces.ts';
 import {arpProbe, arpQuestion, claimant, type Bytes} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
-import type {LinkSocket} from '../../os/parts/sockets.ts';
+import type {LinkSocket} from '../../base/os/parts/sockets.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;

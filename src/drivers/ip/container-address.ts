@@ -7,10 +7,10 @@
 import type {ContainerAddress, Plug} from '../../config/resources/ip-netns.ts';
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import {emptyGrip, noGrip, type Grip} from '../../kernel/grip.ts';
-import {digestText} from '../../kernel/hash.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
+import {emptyGrip, noGrip, type Grip} from '../../base/common/grip.ts';
+import {digestText} from '../../base/common/hash.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {processOf} from '../container/first-process.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
@@ -19,11 +19,11 @@ import {actInside, hasAddress} from './inside.ts';
 import {guessPrefix, noPrefix} from './interfaces.ts';
 import {readInterfaces} from './read-interfaces.ts';
 import {Names} from './resolve.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {interfaceReady} from './ready.ts';
-import {enterNetwork} from '../../os/linux/network-files.ts';
+import {enterNetwork} from '../../base/os/linux/network-files.ts';
 
 interface Order {
   readonly host: DriverHost;

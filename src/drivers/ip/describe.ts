@@ -1,9 +1,9 @@
 /** The start and the stop of an address, as commands for `--dry-run` and for the log. */
 
 import type {IpResource} from '../../config/resources/ip.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import type {Placement} from '../../os/parts/network.ts';
-import {system} from '../../os/system.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
+import type {Placement} from '../../base/os/parts/network.ts';
+import {system} from '../../base/os/system.ts';
 import {probeCount} from './conflict.ts';
 import {listCommand} from './read-interfaces.ts';
 

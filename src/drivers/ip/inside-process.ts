@@ -4,7 +4,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';
-import {nodeName} from '../../kernel/ids.ts';
+import {nodeName} from '../../base/common/ids.ts';
 import {Announcer} from './announce.ts';
 import {insideCodes, taskVariable, type InsideTask} from './inside.ts';
 import {createIpDriver} from './ip.ts';

@@ -12,9 +12,9 @@ import type {
   ReadyContext,
   ProbeOutcome,
 } from '../../failover/types.ts';
-import {noGrip, type Grip} from '../../kernel/grip.ts';
-import {nodeName} from '../../kernel/ids.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
+import {noGrip, type Grip} from '../../base/common/grip.ts';
+import {nodeName} from '../../base/common/ids.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
 import {withRest, type DriverHost} from '../call.ts';
 import {refused, timed, type Untimed} from '../outcome.ts';
 import {recentReads} from '../shared-read.ts';
@@ -38,7 +38,7 @@ import {
 } from './interfaces.ts';
 import {ipv6State, readInterfaces} from './read-interfaces.ts';
 import {Names} from './resolve.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../ready/answers.ts';
 import {interfaceReady, plainlyReady} from './ready.ts';
 

@@ -9,9 +9,9 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {DriverContext, Expectation} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {sameAddress, sameNetwork, type IpAddress} from '../../kernel/ip-address.ts';
-import {apart, settled} from '../host/faults.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {sameAddress, sameNetwork, type IpAddress} from '../../base/common/ip-address.ts';
+import {apart, settled} from '../../base/host/faults.ts';
 import {probeGapMs} from './conflict.ts';
 import {findAddress, type Interface} from './interfaces.ts';
 import {neighboursOn} from './neighbours.ts';

@@ -6,7 +6,7 @@
 
 import {Resolver} from 'node:dns/promises';
 import {readFile} from 'node:fs/promises';
-import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
+import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 
 /**
  * `none`: the servers have answered that the name has no address. `unanswered`: it is unknown

@@ -1,11 +1,11 @@
 /**
  * Creates and reads packets for other hosts in the same network: ARP for IPv4 (RFC 826, RFC 5227)
  * and neighbour advertisements for IPv6 (RFC 4861). Supports Ethernet and InfiniBand, whose
- * addresses have 20 bytes (RFC 4391). The sockets are in src/os.
+ * addresses have 20 bytes (RFC 4391). The sockets are in src/base/os.
  */
 
-import {internetChecksum} from '../../kernel/internet-checksum.ts';
-import type {LinkFrame} from '../../os/parts/sockets.ts';
+import {internetChecksum} from '../../base/common/internet-checksum.ts';
+import type {LinkFrame} from '../../base/os/parts/sockets.ts';
 
 export type Bytes = readonly number[];
 

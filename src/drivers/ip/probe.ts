@@ -2,7 +2,7 @@
 
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {ProbeOutcome} from '../../failover/types.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
 import {answer} from '../verdict.ts';
 import {findAddress} from './interfaces.ts';
 import {glimpse, ipv6State, readInterfaces, type Ipv6Line} from './read-interfaces.ts';

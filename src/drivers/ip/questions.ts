@@ -3,9 +3,9 @@
  * ordinary questions, so another node that is about to add the address takes them for no rival.
  */
 
-import type {IpAddress} from '../../kernel/ip-address.ts';
-import type {LinkSocket} from '../../os/parts/sockets.ts';
-import {system} from '../../os/system.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
+import type {LinkSocket} from '../../base/os/parts/sockets.ts';
+import {system} from '../../base/os/system.ts';
 import {arpQuestion, claimant, type Bytes} from './neighbour-packets.ts';
 import type {Neighbours} from './neighbours.ts';
 

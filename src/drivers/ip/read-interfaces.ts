@@ -6,15 +6,20 @@
 
 import {readFile} from 'node:fs/promises';
 import {networkInterfaces} from 'node:os';
-import {parseAddress, sameAddress, sameNetwork, type IpAddress} from '../../kernel/ip-address.ts';
-import {listBytesMax} from '../../kernel/limits.ts';
+import {
+  parseAddress,
+  sameAddress,
+  sameNetwork,
+  type IpAddress,
+} from '../../base/common/ip-address.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
 import {sentence} from '../outcome.ts';
-import {run} from '../host/run.ts';
+import {run} from '../../base/host/run.ts';
 import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
-import {system} from '../../os/system.ts';
-import type {KernelAddresses} from '../../os/parts/sockets.ts';
-import {netFile} from '../../os/linux/network-files.ts';
+import {system} from '../../base/os/system.ts';
+import type {KernelAddresses} from '../../base/os/parts/sockets.ts';
+import {netFile} from '../../base/os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
 export type InterfacesRead = readonly Interface[] | string;

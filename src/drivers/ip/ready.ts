@@ -2,15 +2,15 @@
 
 import {networkInterfaces} from 'node:os';
 import type {IpResource} from '../../config/resources/ip.ts';
-import {parseAddress, sameNetwork} from '../../kernel/ip-address.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {parseAddress, sameNetwork} from '../../base/common/ip-address.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {ready, unknown, type Asking} from '../ready/answers.ts';
 import {withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';
 import {recentReads} from '../shared-read.ts';
 import type {Interface} from './interfaces.ts';
 import {listCommand, readInterfaces} from './read-interfaces.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 
 const recentInterfaces = recentReads(readInterfaces);
 

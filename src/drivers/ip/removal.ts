@@ -10,12 +10,12 @@
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
-import {sameNetwork, type IpAddress} from '../../kernel/ip-address.ts';
-import {run} from '../host/run.ts';
-import {system} from '../../os/system.ts';
+import {sameNetwork, type IpAddress} from '../../base/common/ip-address.ts';
+import {run} from '../../base/host/run.ts';
+import {system} from '../../base/os/system.ts';
 import type {Held} from './interfaces.ts';
 import type {Glimpse} from './read-interfaces.ts';
-import {switchOf} from '../../os/linux/network-files.ts';
+import {switchOf} from '../../base/os/linux/network-files.ts';
 
 export interface Removal {
   readonly argv: readonly string[];

@@ -8,7 +8,7 @@
  */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
-import {parseAddress, type IpAddress} from '../../kernel/ip-address.ts';
+import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {askServers, type Patience} from './name-servers.ts';
 
 /** Maximum number of cached names. At this limit, a name whose address is not in use is evicted. */

@@ -2,7 +2,7 @@
 
 import type {IpResource} from '../../config/resources/ip.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {IpAddress} from '../../kernel/ip-address.ts';
+import type {IpAddress} from '../../base/common/ip-address.ts';
 import {findConflict} from './conflict.ts';
 import {findAddress, guessPrefix, type Interface} from './interfaces.ts';
 import type {Lookout} from './lookout.ts';

@@ -2,7 +2,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {weakestOf, type Readiness} from '../../kernel/readiness.ts';
+import {weakestOf, type Readiness} from '../../base/common/readiness.ts';
 import type {DriverHost} from '../call.ts';
 
 export interface Asking<Config extends ResourceConfig = ResourceConfig> {

@@ -1,7 +1,7 @@
 /** A command such as `blocking_pre_start` that can not run prevents the start of its resource. */
 
 import type {Driver} from '../../failover/types.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import type {DriverHost} from '../call.ts';
 import {isFault, type Asking} from './answers.ts';
 import {programReady} from './programs.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {identify} from '../fs/device-identity.ts';
 import {isFault, ready, statMs, type Asking} from './answers.ts';
 import {judgePath} from './paths.ts';

@@ -1,7 +1,7 @@
 /** Checks that a device, a file or a folder is there. It only asks the kernel. */
 
-import {diskFault} from '../../os/linux/disk-facts.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {diskFault} from '../../base/os/linux/disk-facts.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {identify, type Identity, type IdentityRead} from '../fs/device-identity.ts';
 import {notReady, ready, statMs, unknown, type Asking} from './answers.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';

@@ -2,12 +2,12 @@
 
 import {stat} from 'node:fs/promises';
 import type {WithStored} from '../../config/resources/stored.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
-import {launchKey, type RunAs} from '../../kernel/run-as.ts';
-import {storedPath} from '../../kernel/stored-values.ts';
-import {checkProgram} from '../host/check-program.ts';
-import {inTime, orLate} from '../host/in-time.ts';
-import {launchRefusal} from '../host/run-as.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
+import {launchKey, type RunAs} from '../../base/common/run-as.ts';
+import {storedPath} from '../../base/common/stored-values.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
+import {inTime, orLate} from '../../base/host/in-time.ts';
+import {launchRefusal} from '../../base/host/run-as.ts';
 import {recentReads} from '../shared-read.ts';
 import {storedVariables} from '../stored.ts';
 import {allOf, isFault, notReady, ready, refusal, statMs, unknown, type Asking} from './answers.ts';

@@ -7,11 +7,11 @@ import {readlink, realpath} from 'node:fs/promises';
 import {basename, dirname, join, resolve} from 'node:path';
 import type {Trigger} from '../../config/resources/base.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {familyOf} from '../../kernel/families.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {familyOf} from '../../base/common/families.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {isWithin} from '../fs/mount-table.ts';
-import {fixedPath} from '../host/fixed-path.ts';
-import {inTime} from '../host/in-time.ts';
+import {fixedPath} from '../../base/host/fixed-path.ts';
+import {inTime} from '../../base/host/in-time.ts';
 import {isFault, statMs, unmeasured, type Asking} from './answers.ts';
 
 export interface Need {

@@ -5,8 +5,8 @@
 
 import {readFile, stat} from 'node:fs/promises';
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {inTime} from '../host/in-time.ts';
-import {accessFault} from '../host/secret-file.ts';
+import {inTime} from '../../base/host/in-time.ts';
+import {accessFault} from '../../base/host/secret-file.ts';
 
 /** Timeout for reading the file, ms. After it, the file system counts as hung. */
 const readMsMax = 5_000;

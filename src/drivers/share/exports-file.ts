@@ -1,8 +1,8 @@
 /** Our own exports file for mountd. All shares of the node have their lines in it. */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
-import {exportsFile} from '../../os/freebsd/mountd.ts';
-import {orLate} from '../host/in-time.ts';
+import {exportsFile} from '../../base/os/freebsd/mountd.ts';
+import {orLate} from '../../base/host/in-time.ts';
 
 const deadlineMs = 5_000;
 /** One change follows the other, also if its caller has given up. */

@@ -2,8 +2,8 @@
 
 import {readdir, readFile, realpath, stat} from 'node:fs/promises';
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {digestText} from '../../kernel/hash.ts';
-import {lioFolder} from '../../os/linux/share-servers.ts';
+import {digestText} from '../../base/common/hash.ts';
+import {lioFolder} from '../../base/os/linux/share-servers.ts';
 import type {Seen, Unit} from './server-types.ts';
 
 export interface LioSeen extends Seen {

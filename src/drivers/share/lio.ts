@@ -5,7 +5,7 @@
  */
 
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {inTime} from '../host/in-time.ts';
+import {inTime} from '../../base/host/in-time.ts';
 import {diskPath, naaOf, readTree, type LioSeen} from './lio-tree.ts';
 import {isName, onlyNames, portalOf, type Command, type TargetServer} from './server-types.ts';
 

@@ -4,7 +4,7 @@
  * exportfs may list a client in a different spelling than the configured one.
  */
 
-import {parseAddress, prefixOfMask} from '../../kernel/ip-address.ts';
+import {parseAddress, prefixOfMask} from '../../base/common/ip-address.ts';
 
 /**
  * The client in the form that exportfs accepts. exportfs takes the text before the first colon as

@@ -11,7 +11,7 @@ import {call, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {judgeShare, parseEtab, type Export, type ShareVerdict} from './etab.ts';
 import {isHostName, isSameClient} from './nfs-client.ts';
-import {hostLookup} from '../../os/linux/network-files.ts';
+import {hostLookup} from '../../base/os/linux/network-files.ts';
 
 export interface Order {
   readonly host: DriverHost;

@@ -6,20 +6,20 @@
 
 import type {NfsClient, NfsShare} from '../../config/resources/share-nfs.ts';
 import type {Driver, ProbeOutcome} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {identify} from '../fs/device-identity.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';
 import {clientWord} from './nfs-client.ts';
 import {readExports, statMs, type Order} from './nfs-table.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {allOf, ready, unknown, unmeasured} from '../ready/answers.ts';
 import {pathReady} from '../ready/paths.ts';
 import {withTools} from '../ready/programs.ts';
 import {unlessProvided} from '../ready/provided.ts';
-import {familyOf} from '../../kernel/families.ts';
-import {servesNfs} from '../../os/linux/share-servers.ts';
+import {familyOf} from '../../base/common/families.ts';
+import {servesNfs} from '../../base/os/linux/share-servers.ts';
 
 export function createNfsShareDriver(host: DriverHost): Driver<NfsShare> {
   return {

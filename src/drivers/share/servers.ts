@@ -1,9 +1,9 @@
 /** The supported iSCSI servers, and how to find out which one this host has. */
 
 import type {IscsiServer, IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 import type {DriverHost} from '../call.ts';
-import {recentChecks} from '../host/recent-checks.ts';
+import {recentChecks} from '../../base/host/recent-checks.ts';
 import {comstar} from './comstar.ts';
 import {ctld} from './ctld.ts';
 import {iscsitgt} from './iscsitgt.ts';

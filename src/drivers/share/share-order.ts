@@ -2,10 +2,10 @@
 
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {listBytesMax} from '../../kernel/limits.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {sentence} from '../outcome.ts';
 import type {Command, Look} from './server-types.ts';
 

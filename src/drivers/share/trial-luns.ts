@@ -8,7 +8,7 @@
 import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import type {DriverHost} from '../call.ts';
 import {createIscsiShareDriver} from './iscsi.ts';
 import {readKept} from './kept-identity.ts';

@@ -7,10 +7,10 @@
 import type {CopyBase} from '../../config/resources/copy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Progress} from '../../kernel/progress.ts';
-import type {Result} from '../../kernel/result.ts';
-import type {TrialOrder} from '../../kernel/trial.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Progress} from '../../base/common/progress.ts';
+import type {Result} from '../../base/common/result.ts';
+import type {TrialOrder} from '../../base/common/trial.ts';
 import type {DriverHost} from '../call.ts';
 import {callsGrip} from '../calls-grip.ts';
 import {Runs} from '../runs.ts';

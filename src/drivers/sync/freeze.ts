@@ -4,7 +4,7 @@
  * cancelled.
  */
 
-import {commandLine} from '../../kernel/shell-word.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call} from '../call.ts';
 import {refused, sentence, type Untimed} from '../outcome.ts';
 import type {PlaceJob} from './place.ts';

@@ -7,7 +7,7 @@ import type {HandOverResource} from '../../config/resources/sync-rsync.ts';
 import type {Driver} from '../../failover/types.ts';
 import type {DriverHost} from '../call.ts';
 import {callsGrip} from '../calls-grip.ts';
-import {settled} from '../host/faults.ts';
+import {settled} from '../../base/host/faults.ts';
 import {timed, type Untimed} from '../outcome.ts';
 import {neutral} from '../verdict.ts';
 

@@ -20,8 +20,8 @@ import type {
   ProbeOutcome,
   StepOutcome,
 } from '../../failover/types.ts';
-import {proofNeeded, proofRank} from '../../kernel/proof.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import type {DriverHost} from '../call.ts';
 import {lastRunOf} from '../copy-origin.ts';
 import {timed, type Untimed} from '../outcome.ts';

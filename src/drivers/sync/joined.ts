@@ -1,7 +1,7 @@
 /** Runs a pipeline whose processes may be on different nodes, such as a sender and its receiver. */
 
-import {joint, type Joint, type JointEnd} from '../host/pipeline.ts';
-import type {RunResult} from '../host/run.ts';
+import {joint, type Joint, type JointEnd} from '../../base/host/pipeline.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {callAt, type Place, type PlaceJob} from './place.ts';
 
 export interface Stage {

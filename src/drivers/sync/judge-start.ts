@@ -3,7 +3,7 @@
  * data.
  */
 
-import {proofNeeded, proofRank} from '../../kernel/proof.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {judgePromotion, type Promotion} from '../../zfs/judge-promotion.ts';
 import type {PlaceJob} from './place.ts';
 

@@ -8,11 +8,11 @@
 import {mkdir} from 'node:fs/promises';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {remoteOptions} from '../../kernel/remote-shell.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {remoteOptions} from '../../base/common/remote-shell.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {call, withRest, type Call, type DriverHost} from '../call.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import type {TellProgress} from './copier.ts';
 
 export interface PlaceJob {

@@ -5,11 +5,11 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {Places} from '../../kernel/places.ts';
-import type {ArrayDisks} from '../../os/parts/array-disks.ts';
-import {system} from '../../os/system.ts';
+import {Places} from '../../base/common/places.ts';
+import type {ArrayDisks} from '../../base/os/parts/array-disks.ts';
+import {system} from '../../base/os/system.ts';
 import {call, withRest, type Call} from '../call.ts';
-import {lastLine} from '../host/output.ts';
+import {lastLine} from '../../base/host/output.ts';
 
 /** How long to wait for a disk to become ready, and the pause between two checks, ms. */
 const readyMsMax = 5_000;

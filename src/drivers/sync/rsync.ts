@@ -6,8 +6,8 @@
 
 import type {RsyncResource} from '../../config/resources/sync-rsync.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf} from '../outcome.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from './copier.ts';
@@ -22,7 +22,7 @@ import {
   type Taken,
 } from './snap/snap.ts';
 import {detached, namePrefix, type Volume} from './snap/volume.ts';
-import {remoteOptions} from '../../kernel/remote-shell.ts';
+import {remoteOptions} from '../../base/common/remote-shell.ts';
 
 /**
  * The options that OpenSVC uses, without `-v`. They copy hard links, owners, ACLs and extended

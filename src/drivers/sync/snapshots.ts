@@ -11,7 +11,7 @@ import {call, withRest, type DriverHost} from '../call.ts';
 import {mountsWithLabel} from './btrfs/mounts.ts';
 import {refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {createCopier, type Copier} from './copier.ts';
-import {plural} from '../../kernel/plural.ts';
+import {plural} from '../../base/common/plural.ts';
 
 interface Job {
   readonly host: DriverHost;

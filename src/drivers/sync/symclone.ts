@@ -20,8 +20,8 @@ import {
 } from '../../arrays/clone-sessions.ts';
 import type {SymcloneResource} from '../../config/resources/sync-symclone.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {listBytesMax} from '../../kernel/limits.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';
 import {answer} from '../verdict.ts';

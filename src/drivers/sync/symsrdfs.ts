@@ -10,7 +10,7 @@ import {srdfReadiness} from '../../arrays/ready-copy.ts';
 import {judgeSrdf, readSrdf, type SrdfSight} from '../../arrays/srdf-pairs.ts';
 import type {SymsrdfsResource} from '../../config/resources/sync-symsrdfs.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {listBytesMax} from '../../kernel/limits.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
 import {lastRunOf} from '../copy-origin.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../outcome.ts';

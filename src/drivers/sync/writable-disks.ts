@@ -1,9 +1,9 @@
 /** Lifts the write protection of disks: after a 3PAR was promoted, and for `promote_rw`. */
 
-import {sourcesOf, type DiskSource} from '../../kernel/disk-source.ts';
+import {sourcesOf, type DiskSource} from '../../base/common/disk-source.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 import {withRest, type DriverHost} from '../call.ts';
 import {timed} from '../outcome.ts';
 import {findDisks} from '../scsi-disks.ts';

@@ -11,11 +11,11 @@ import {call} from '../call.ts';
 import {holdersOf, holdersText} from '../fs/holders.ts';
 import type {Mount} from '../fs/mount-table.ts';
 import {onHost} from '../fs/place.ts';
-import {keptElsewhere} from '../../os/linux/mounts.ts';
+import {keptElsewhere} from '../../base/os/linux/mounts.ts';
 import {readMounts} from '../fs/read-mounts.ts';
 import {unmount} from '../fs/unmount.ts';
 import {outcomeOf, sentence, type Untimed} from '../outcome.ts';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 import {within, type ImportOrder} from './import-pool.ts';
 import {lookPool} from './look-pool.ts';
 

@@ -5,12 +5,12 @@
  * last, that host could reboot and import the pool too, without ZFS noticing.
  */
 
-import {hostIdFault} from '../../kernel/host-id.ts';
-import {isSameHost} from '../../kernel/ids.ts';
-import {system, systemOf} from '../../os/system.ts';
+import {hostIdFault} from '../../base/common/host-id.ts';
+import {isSameHost} from '../../base/common/ids.ts';
+import {system, systemOf} from '../../base/os/system.ts';
 import {call, withRest} from '../call.ts';
-import {hostIdHere} from '../host/host-id.ts';
-import {lastUser} from '../host/pool-label.ts';
+import {hostIdHere} from '../../base/host/host-id.ts';
+import {lastUser} from '../../base/host/pool-label.ts';
 import type {PoolOrder} from './look-pool.ts';
 
 /** Returns why the pool must not be imported here. Null if it may be imported. */

@@ -10,13 +10,13 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {isSameHost} from '../../kernel/ids.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {isSameHost} from '../../base/common/ids.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {proofNeeded, proofRank} from '../../kernel/proof.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {call, withRest, type DriverHost} from '../call.ts';
-import type {RunResult} from '../host/run.ts';
+import type {RunResult} from '../../base/host/run.ts';
 import {outcomeOf, refused, sentence, type Untimed} from '../outcome.ts';
 import {hostIdRefusal} from './host-id-guard.ts';
 import {lookPool, type PoolOrder} from './look-pool.ts';

@@ -9,8 +9,8 @@ import {readdir, readFile} from 'node:fs/promises';
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {call, type DriverHost} from '../call.ts';
-import {inTime} from '../host/in-time.ts';
-import {printable} from '../host/output.ts';
+import {inTime} from '../../base/host/in-time.ts';
+import {printable} from '../../base/host/output.ts';
 import {sentence} from '../outcome.ts';
 import {parseStatus, saysAbsent, type PoolStatus} from './pool-text.ts';
 

@@ -5,9 +5,9 @@
  * below the mount point, and that data would stay behind when the pool moves.
  */
 
-import {listBytesMax} from '../../kernel/limits.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
 import {markProperty} from '../../zfs/copy-names.ts';
 import {call} from '../call.ts';
 import {isWithin, mountAt} from '../fs/mount-table.ts';

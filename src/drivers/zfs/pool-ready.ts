@@ -1,11 +1,11 @@
 /** Says whether a ZFS pool could be imported here. */
 
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
-import {hostIdFault} from '../../kernel/host-id.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
+import {hostIdFault} from '../../base/common/host-id.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import {call, withRest} from '../call.ts';
-import {hostIdHere} from '../host/host-id.ts';
-import {labelledDisks} from '../host/pool-label.ts';
+import {hostIdHere} from '../../base/host/host-id.ts';
+import {labelledDisks} from '../../base/host/pool-label.ts';
 import {allOf, notReady, unmeasured, type Asking} from '../ready/answers.ts';
 import type {FoundDisks} from '../ready/found-disks.ts';
 import {withTools} from '../ready/programs.ts';

@@ -4,7 +4,7 @@
  * and its last line is reported.
  */
 
-import {printable} from '../host/output.ts';
+import {printable} from '../../base/host/output.ts';
 
 export interface PoolStatus {
   /** The state of the pool, as printed: ONLINE, DEGRADED, FAULTED, UNAVAIL, SUSPENDED and so on. */

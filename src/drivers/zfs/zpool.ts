@@ -5,8 +5,8 @@
 
 import type {ZpoolResource} from '../../config/resources/disk-zpool.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {commandLine} from '../../kernel/shell-word.ts';
-import {system} from '../../os/system.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {system} from '../../base/os/system.ts';
 import {call, type DriverHost} from '../call.ts';
 import {mountAnswers, readMounts} from '../fs/read-mounts.ts';
 import {outcomeOf, refused, timed, type Untimed} from '../outcome.ts';

@@ -10,7 +10,7 @@
 import {overlaps, ownLinks} from '../../config/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalWord} from '../../heartbeat/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
 import {isWritten} from '../../ownership/deadline.ts';
 import {isOutdated} from '../../ownership/endings.ts';

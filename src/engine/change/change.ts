@@ -7,7 +7,7 @@ import {overlaps, ownLinks, type OwnLink} from '../../config/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {decodeFrame} from '../../heartbeat/decode-frame.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import {mediaMax} from '../../kernel/limits.ts';
+import {mediaMax} from '../../base/common/limits.ts';
 import {noteIncarnation} from '../../ownership/endings.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 import {remember} from '../../ownership/title.ts';

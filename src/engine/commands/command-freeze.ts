@@ -4,9 +4,9 @@
  * starts nor stops a service.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {standingOrdersMax} from '../../kernel/limits.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {standingOrdersMax} from '../../base/common/limits.ts';
 import {setFreeze} from '../../ownership/title.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';

@@ -4,8 +4,8 @@
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
 import {forgetSilentPeers} from '../orders/obey-service.ts';

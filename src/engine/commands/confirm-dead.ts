@@ -10,7 +10,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {answer, reply} from '../state/emit.ts';
 import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isAlive} from '../state/peer.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../ownership/signs-of-life.ts';

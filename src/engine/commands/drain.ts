@@ -4,8 +4,8 @@
  * finished, and the response lists where each service now runs.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import {ordersMax} from '../../kernel/limits.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {ordersMax} from '../../base/common/limits.ts';
 import type {Answer, Asked} from '../state/types.ts';
 import {answer, cause, reply} from '../state/emit.ts';
 import {moveAway} from '../service/companions.ts';

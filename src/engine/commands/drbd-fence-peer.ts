@@ -5,7 +5,7 @@
  * receives it.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {staleCopy} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../state/emit.ts';
 import {Reading, noteJudged} from '../../ownership/evidence.ts';

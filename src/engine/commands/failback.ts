@@ -3,7 +3,7 @@
  * only then is anything stopped.
  */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {moveAway} from '../service/companions.ts';
 import {failbackTriesMax, tendFailback} from '../service/failback.ts';
 import {chooseTarget} from '../service/hand-over.ts';

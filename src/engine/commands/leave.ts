@@ -6,7 +6,7 @@
  */
 
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';

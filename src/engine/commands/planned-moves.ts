@@ -1,6 +1,6 @@
 /** `ha switch` and a shutdown by order, before and after their wait for the other nodes. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {neededBy} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';

@@ -5,7 +5,7 @@
  */
 
 import {isDataCopy} from '../../config/resources/table.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';

@@ -1,6 +1,6 @@
 /** Answers that several commands give when they can not be carried out here. */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {neededBy} from '../placement/relations.ts';
 import {runnerOf} from '../service/orders.ts';
 import {answer, reply} from '../state/emit.ts';

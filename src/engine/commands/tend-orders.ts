@@ -1,6 +1,6 @@
 /** Merges the orders of the other nodes, lets orders expire, and applies what has changed. */
 
-import type {Cause} from '../../kernel/words.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {settleAwaited} from '../orders/awaited.ts';
 import {lacking, noteAgreed, takeParcel} from '../orders/exchange.ts';
 import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';

@@ -3,8 +3,8 @@
  * written. The command has already taken effect, but the daemon would forget it at a restart.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {HaError} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {HaError} from '../../base/common/result.ts';
 import type {Answer, Effect} from '../state/types.ts';
 
 /**

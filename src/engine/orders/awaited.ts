@@ -3,7 +3,7 @@
  * learn it later. A stop is answered when the service has also stopped on the living nodes.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 
 import {orderBudgetMs, stopOutcome} from '../service/orders.ts';
 import {isDown} from '../state/claims.ts';

@@ -5,8 +5,8 @@
  */
 
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
-import {hashName} from '../../kernel/hash.ts';
-import {orderParcelBytesMax} from '../../kernel/limits.ts';
+import {hashName} from '../../base/common/hash.ts';
+import {orderParcelBytesMax} from '../../base/common/limits.ts';
 import {markOfDigest, rowsSince} from '../state/order-record.ts';
 import {readRow, stands} from '../state/order-row.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';

@@ -4,7 +4,7 @@
  * So the order binds a node that has the rename still before it, and one that has missed it.
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {remember} from '../../ownership/title.ts';
 import {noteName, ordersAbout, rowsSince, standingOrders} from '../state/order-record.ts';
 import type {StandingOrder} from '../state/saved-state.ts';

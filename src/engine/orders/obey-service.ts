@@ -4,7 +4,7 @@
  */
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {setFreeze} from '../../ownership/title.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {sendEvent} from '../service/machine.ts';

@@ -1,7 +1,7 @@
 /** What `ha patch` reads from the status: the order of the nodes, and what holds a step back. */
 
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {PatchStop} from '../../kernel/patch.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {PatchStop} from '../../base/common/patch.ts';
 import type {EngineView, InstanceView, NodeView, ServiceView} from '../state/view.ts';
 
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;

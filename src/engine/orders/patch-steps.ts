@@ -6,10 +6,10 @@
  * step. So whoever finds the step after a restart can wait for its outcome, but never repeats it.
  */
 
-import {formatDuration} from '../../kernel/duration.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import {holderOf, recordLine, stateOf, stopLinesMax} from '../../kernel/patch.ts';
-import type {Patch, PatchStop} from '../../kernel/patch.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {holderOf, recordLine, stateOf, stopLinesMax} from '../../base/common/patch.ts';
+import type {Patch, PatchStop} from '../../base/common/patch.ts';
 import {absence, isHeard, isOlder, surpriseIn} from './patch-obstacles.ts';
 import {whyNotBack, whyNotEmpty, whyNotLeave, whyNotSettled} from './patch-obstacles.ts';
 import type {PatchScene, Surprise} from './patch-obstacles.ts';

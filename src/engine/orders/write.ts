@@ -1,8 +1,8 @@
 /** Gives and lifts orders. Each change of the record is saved BEFORE anything is done about it. */
 
-import {hex32, mix32} from '../../kernel/hash.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {standingOrdersMax} from '../../kernel/limits.ts';
+import {hex32, mix32} from '../../base/common/hash.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {standingOrdersMax} from '../../base/common/limits.ts';
 import {remember} from '../../ownership/title.ts';
 import {
   mergeRows,

@@ -4,9 +4,9 @@
  */
 
 import type {PlacementPolicy} from '../../config/placement.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {averageOf} from '../../kernel/node-load.ts';
-import type {NodeLoad} from '../../kernel/node-load.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {averageOf} from '../../base/common/node-load.ts';
+import type {NodeLoad} from '../../base/common/node-load.ts';
 import type {Engine} from '../state/state.ts';
 
 export function loadsOf(engine: Engine): ReadonlyMap<NodeName, NodeLoad> {

@@ -7,9 +7,9 @@
  */
 
 import type {PlacementPolicy} from '../../config/placement.ts';
-import {hashName, mix32} from '../../kernel/hash.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {NodeLoad} from '../../kernel/node-load.ts';
+import {hashName, mix32} from '../../base/common/hash.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {NodeLoad} from '../../base/common/node-load.ts';
 
 export interface PlacementQuestion {
   readonly policy: PlacementPolicy;

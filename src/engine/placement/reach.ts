@@ -5,8 +5,8 @@
 
 import {pingIntervalsKept} from '../../config/ping.ts';
 import type {TrackConfig} from '../../config/track.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Reach} from '../../kernel/reach.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Reach} from '../../base/common/reach.ts';
 import {announceService} from '../state/claims.ts';
 import {pingText} from '../proof/ping.ts';
 import type {PeerRuntime} from '../state/peer.ts';

@@ -1,13 +1,13 @@
 /** What each node has announced about its readiness, for placement and planned moves. */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {
   holdsMove,
   readyWords,
   weakestOf,
   type ReadyClaim,
   type ReadyWord,
-} from '../../kernel/readiness.ts';
+} from '../../base/common/readiness.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {heardChecks} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';

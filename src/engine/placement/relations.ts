@@ -6,8 +6,8 @@
 import type {Placement} from '../../config/placement.ts';
 import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause} from '../state/emit.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';

@@ -1,6 +1,6 @@
 /** When a node is chosen for a service, prefers the nodes that clients can reach. */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reachOn} from './reach.ts';
 import {parentElsewhere, unfitFor} from './relations.ts';

@@ -11,7 +11,7 @@
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import {heldMs, markEveryMs} from '../../config/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isWriteDue, noteWrite} from './arbiter-write.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';

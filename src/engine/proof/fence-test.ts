@@ -8,7 +8,7 @@ import {deviceMark, deviceSettings, isBlind} from '../../config/fence-seen.ts';
 import {powerDeviceOf} from '../../config/fence-time.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
-import type {Check} from '../../kernel/readiness.ts';
+import type {Check} from '../../base/common/readiness.ts';
 import {fencesOf} from '../state/fences.ts';
 import {isAlive, type FenceTest, type PeerRuntime} from '../state/peer.ts';
 import {answered} from '../state/readiness.ts';

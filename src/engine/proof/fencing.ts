@@ -10,10 +10,10 @@
 
 import {powerDeviceOf} from '../../config/fence-time.ts';
 import type {FenceReport} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
-import {ordersMax} from '../../kernel/limits.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
+import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import type {FenceRuntime, PeerRuntime} from '../state/peer.ts';
 import {planTests} from './fence-test.ts';

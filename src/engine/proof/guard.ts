@@ -6,8 +6,8 @@
 import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/guard.ts';
 import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';

@@ -13,7 +13,7 @@
 import {powerDeviceOf} from '../../config/fence-time.ts';
 import {deviceMark} from '../../config/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {PowerLook, PeerRuntime} from '../state/peer.ts';
 import {onTested} from './fence-test.ts';
 import {bootLookMs, isMissing} from './missing-node.ts';

@@ -3,8 +3,8 @@
  * answers. No answer starts or stops anything.
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
-import {weakestOf, type Check} from '../../kernel/readiness.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {weakestOf, type Check} from '../../base/common/readiness.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import {runnerOf} from '../service/orders.ts';
 import {requestProbe} from '../service/plans.ts';

@@ -1,6 +1,6 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
-import type {AgedCheck, Check} from '../../kernel/readiness.ts';
+import type {AgedCheck, Check} from '../../base/common/readiness.ts';
 import {parentOf, plainPlacement} from '../../config/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';

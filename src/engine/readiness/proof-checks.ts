@@ -2,7 +2,7 @@
 
 import {isBlind} from '../../config/fence-seen.ts';
 import type {DiskConfig, FenceConfig} from '../../config/types.ts';
-import type {AgedCheck} from '../../kernel/readiness.ts';
+import type {AgedCheck} from '../../base/common/readiness.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';

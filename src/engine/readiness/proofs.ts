@@ -8,7 +8,7 @@ import {resetBarrier} from '../../config/guard.ts';
 import {isAcross} from '../../config/sites.ts';
 import {takeoverOf, type Takeover} from '../../config/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import type {AgedCheck} from '../../kernel/readiness.ts';
+import type {AgedCheck} from '../../base/common/readiness.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {unguardedOn} from '../state/guard.ts';
 import {isOff, type Means, type PeerRuntime} from '../state/peer.ts';

@@ -1,9 +1,9 @@
 /** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
 
 import {plainPlacement} from '../../config/placement.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../kernel/readiness.ts';
-import type {AgedCheck, Check, ReadyClaim} from '../../kernel/readiness.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
+import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts';
 import {announceService} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';

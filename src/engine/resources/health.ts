@@ -7,7 +7,7 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {isAlive} from '../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../state/service.ts';

@@ -8,9 +8,9 @@
 
 import {buildPlan} from '../../failover/plan.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {answer, cause, notice} from '../state/emit.ts';
 import {openOrder} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';

@@ -7,8 +7,8 @@
  */
 
 import type {PlanOutcome, ResourceProbe} from '../../failover/types.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {cause, notice} from '../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../state/service.ts';
 import {beginSide, endSide} from './resource-plans.ts';

@@ -7,10 +7,10 @@
 
 import type {MonitorAction} from '../../config/types.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import {resourceId} from '../../kernel/ids.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {ReasonCode} from '../../kernel/reasons.ts';
-import type {Cause} from '../../kernel/words.ts';
+import {resourceId} from '../../base/common/ids.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, persistChanged} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {sendEvent, askPermit} from '../service/machine.ts';

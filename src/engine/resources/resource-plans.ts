@@ -6,9 +6,9 @@
 
 import {buildPlan} from '../../failover/plan.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {HaError} from '../../kernel/result.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {HaError} from '../../base/common/result.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {lookAnew, runPlan} from '../service/plans.ts';

@@ -7,8 +7,8 @@
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, notice} from '../state/emit.ts';
 import {runnerOf} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';

@@ -4,7 +4,7 @@
  */
 
 import {plainPlacement} from '../../config/placement.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
 import {cause, notice} from '../state/emit.ts';
 import {isAlive} from '../state/peer.ts';

@@ -5,9 +5,9 @@
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {announceService} from '../state/claims.ts';
 import {answer, cause, reply} from '../state/emit.ts';
 import {endHandOver, handOver, withdrawHandOver} from './hand-over.ts';

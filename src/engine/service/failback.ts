@@ -4,12 +4,12 @@
  */
 
 import type {FailbackConfig} from '../../config/failback.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {plural} from '../../kernel/plural.ts';
-import {nextRun} from '../../kernel/schedule/next-run.ts';
-import type {WallClock} from '../../kernel/schedule/types.ts';
-import type {Cause} from '../../kernel/words.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {plural} from '../../base/common/plural.ts';
+import {nextRun} from '../../base/common/schedule/next-run.ts';
+import type {WallClock} from '../../base/common/schedule/types.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {handedBy} from '../../ownership/title.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';

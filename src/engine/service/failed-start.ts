@@ -7,8 +7,8 @@
  */
 
 import {retryDefaults} from '../../config/deadlines.ts';
-import type {ReasonCode} from '../../kernel/reasons.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime, RetryRuntime} from '../state/service.ts';
 import {afterFailure, afterRestart} from './retry-pace.ts';
 import {isUntilCleared, type Pace} from '../state/facts.ts';

@@ -6,7 +6,7 @@
  */
 
 import {isAcross} from '../../config/sites.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';

@@ -5,8 +5,8 @@
  * does not start the service again.
  */
 
-import type {NodeName} from '../../kernel/ids.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {ranHere} from './machine.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';

@@ -4,9 +4,9 @@
  * start, so this also works for a service that does not start automatically.
  */
 
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/sites.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
@@ -27,7 +27,7 @@ import {clientsFirst} from '../placement/with-clients.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
-import type {ReadyWord} from '../../kernel/readiness.ts';
+import type {ReadyWord} from '../../base/common/readiness.ts';
 import {unreadyText} from '../placement/ready-nodes.ts';
 
 /**

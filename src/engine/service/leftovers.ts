@@ -6,8 +6,8 @@
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {sendEvent} from './machine.ts';
 import {requestProbe} from './plans.ts';

@@ -8,7 +8,7 @@ import {createActor} from 'xstate';
 import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
 import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm/types.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {announceService} from '../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../state/emit.ts';
 import {noteRetry} from './failed-start.ts';

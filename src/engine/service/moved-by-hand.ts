@@ -8,7 +8,7 @@
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {cause, notice} from '../state/emit.ts';
 import {ask} from './probe-freshness.ts';

@@ -5,11 +5,11 @@
  */
 
 import {isDisasterNode} from '../../config/sites.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import {ordersMax} from '../../kernel/limits.ts';
-import type {ReasonCode} from '../../kernel/reasons.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {ordersMax} from '../../base/common/limits.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {answer, reply} from '../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';

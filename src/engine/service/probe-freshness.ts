@@ -12,8 +12,8 @@
  */
 
 import type {Frame, LookNumber} from '../../heartbeat/types.ts';
-import {hashName} from '../../kernel/hash.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {hashName} from '../../base/common/hash.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {persistChanged} from '../state/emit.ts';
 import type {LookRuntime, ServiceRuntime} from '../state/service.ts';

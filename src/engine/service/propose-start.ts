@@ -5,8 +5,8 @@
 
 import {isByOrder} from '../../config/placement.ts';
 import type {Verdict} from '../../arbitration/types.ts';
-import type {Cause} from '../../kernel/words.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import type {Cause} from '../../base/common/words.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {placementText, unmetHere} from '../placement/relations.ts';

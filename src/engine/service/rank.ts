@@ -1,8 +1,8 @@
 /** Condition 4 for a start (docs/safety.md): which of the possible nodes starts the service. */
 
 import {isByOrder} from '../../config/placement.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.ts';
 import {isReadyThere, placedAmong, placementText, unfitFor} from '../placement/relations.ts';
 import {withReady} from '../placement/ready-nodes.ts';

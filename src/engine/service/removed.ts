@@ -10,7 +10,7 @@ import {kindOf} from '../../config/resources/table.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {isUpState} from '../placement/relations.ts';
 import {cause, notice, persistChanged} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';

@@ -10,8 +10,8 @@ import {
   type Rename,
 } from '../../config/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {hashName} from '../../kernel/hash.ts';
-import {serviceName, type ServiceName} from '../../kernel/ids.ts';
+import {hashName} from '../../base/common/hash.ts';
+import {serviceName, type ServiceName} from '../../base/common/ids.ts';
 import {announceService, forgetClaim, isDown, keepClaim} from '../state/claims.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {hostConfigOf} from '../state/host-names.ts';

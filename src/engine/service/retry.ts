@@ -6,8 +6,8 @@
  * switched off. Such a check changes nothing and is not recorded.
  */
 
-import type {Check} from '../../kernel/readiness.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {Check} from '../../base/common/readiness.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../state/emit.ts';
 import type {Obstacle, ServiceRuntime} from '../state/service.ts';
 import {countOff} from './failed-start.ts';

@@ -8,7 +8,7 @@
 import {seenState, unmetText} from '../../failover/conditions.ts';
 import {buildPlan} from '../../failover/plan.ts';
 import type {ActionPlan} from '../../failover/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
 import {answer} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Answer} from '../state/types.ts';

@@ -5,7 +5,7 @@
  */
 
 import type {TrackCheck} from '../../config/track-checks.ts';
-import {actionMsMax} from '../../kernel/ending.ts';
+import {actionMsMax} from '../../base/common/ending.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {tendReachOf} from '../placement/reach.ts';

@@ -6,11 +6,11 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {ServiceClaim} from '../../heartbeat/types.ts';
-import {mix32} from '../../kernel/hash.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Reach} from '../../kernel/reach.ts';
-import type {ServiceState} from '../../kernel/words.ts';
-import {serviceStates} from '../../kernel/words.ts';
+import {mix32} from '../../base/common/hash.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Reach} from '../../base/common/reach.ts';
+import type {ServiceState} from '../../base/common/words.ts';
+import {serviceStates} from '../../base/common/words.ts';
 import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {OwnClaim, ServiceRuntime} from './service.ts';

@@ -2,7 +2,7 @@
 
 import type {Engine} from './state.ts';
 import type {FenceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 
 /** The fence devices of a node, in the order in which they are tried. */

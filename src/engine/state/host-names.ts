@@ -9,7 +9,7 @@
 
 import type {ServiceConfig} from '../../config/types.ts';
 import type {GuardReport} from '../../guard/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
 import type {Effect, Input} from './types.ts';

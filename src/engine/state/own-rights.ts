@@ -13,7 +13,7 @@ import type {
 } from '../../arbitration/arbiter.ts';
 import type {leasesOf} from '../../config/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
-import type {NodeName, DiskId} from '../../kernel/ids.ts';
+import type {NodeName, DiskId} from '../../base/common/ids.ts';
 
 /** The lease of this node in the arbiter, and what the arbiter reports about the other nodes. */
 export interface ArbiterRuntime {

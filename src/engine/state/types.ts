@@ -17,12 +17,12 @@ import type {
   ServiceProbe,
 } from '../../failover/types.ts';
 import type {GuardOrder, GuardReport} from '../../guard/types.ts';
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../kernel/ids.ts';
-import type {NodeLoad} from '../../kernel/node-load.ts';
-import type {AgedCheck, Check, Transfers} from '../../kernel/readiness.ts';
-import type {RunAs} from '../../kernel/run-as.ts';
-import type {Selection} from '../../kernel/selection.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
+import type {NodeLoad} from '../../base/common/node-load.ts';
+import type {AgedCheck, Check, Transfers} from '../../base/common/readiness.ts';
+import type {RunAs} from '../../base/common/run-as.ts';
+import type {Selection} from '../../base/common/selection.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../../config/own-link.ts';
 

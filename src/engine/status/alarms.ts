@@ -12,7 +12,7 @@ import {alarmReasons, type Alarm, type AlarmCode} from '../state/alarm.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
 import {reachAlarm} from './reach-alarm.ts';
-import type {Cause} from '../../kernel/words.ts';
+import type {Cause} from '../../base/common/words.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

@@ -7,7 +7,7 @@
 import {isAlive} from '../state/peer.ts';
 import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {activeStates} from '../state/types.ts';
 import type {Alarm} from '../state/alarm.ts';

@@ -1,6 +1,6 @@
 /** What the status says about the return of a service to a node that it prefers. */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {preferredTo} from '../placement/preferred.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

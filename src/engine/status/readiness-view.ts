@@ -1,7 +1,7 @@
 /** The readiness of each node for a service, as the status shows it. */
 
-import type {NodeName} from '../../kernel/ids.ts';
-import {holdsMove, weakestOf, type AgedCheck} from '../../kernel/readiness.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {holdsMove, weakestOf, type AgedCheck} from '../../base/common/readiness.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
 import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';

@@ -2,8 +2,8 @@
 
 import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause} from '../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {guardKeepRisk, guardWord, looseOf, noResetWhy} from '../proof/guard.ts';
@@ -33,7 +33,7 @@ import {lastOwner} from '../../ownership/title.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
 import {isNodeFrozen, nodeOrders, ordersAbout} from '../state/order-record.ts';
 import {hasOrdersOf} from '../state/standing.ts';
-import {byAddition} from '../../kernel/proof.ts';
+import {byAddition} from '../../base/common/proof.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;

@@ -5,7 +5,7 @@
  */
 
 import {isAcross} from '../../config/sites.ts';
-import type {Cause, ServiceState} from '../../kernel/words.ts';
+import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
 import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../state/emit.ts';

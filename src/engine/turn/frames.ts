@@ -8,8 +8,8 @@ import {encodeFrame} from '../../heartbeat/encode-frame.ts';
 import {claimsMax, recordBytes} from '../../heartbeat/layout.ts';
 import {encodeSlot} from '../../heartbeat/slot.ts';
 import type {Frame, OrdersPiece, OrdersWord, ServiceClaim} from '../../heartbeat/types.ts';
-import type {DiskId, LinkId} from '../../kernel/ids.ts';
-import {frameBytesMax} from '../../kernel/limits.ts';
+import type {DiskId, LinkId} from '../../base/common/ids.ts';
+import {frameBytesMax} from '../../base/common/limits.ts';
 import {copiesLack, ownClaim, ownDigest} from '../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
@@ -18,7 +18,7 @@ import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalWord} from '../change/change.ts';
-import {hashName} from '../../kernel/hash.ts';
+import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
 
 /**

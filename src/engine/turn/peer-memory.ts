@@ -9,7 +9,7 @@
  */
 
 import type {Frame} from '../../heartbeat/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import {dateOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';

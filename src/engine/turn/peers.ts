@@ -5,9 +5,9 @@
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
-import type {DiskId, LinkId, NodeName} from '../../kernel/ids.ts';
-import type {ReasonCode} from '../../kernel/reasons.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {forgetClaims, isSameSaid, keepClaim} from '../state/claims.ts';
 import {noteCopy} from '../../ownership/copies.ts';

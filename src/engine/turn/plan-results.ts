@@ -3,7 +3,7 @@
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
 import type {ServiceEvent} from '../../fsm/types.ts';
-import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';

@@ -11,8 +11,8 @@
 import {isDisasterNode} from '../../config/sites.ts';
 import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Cause, ProbeState} from '../../kernel/words.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Cause, ProbeState} from '../../base/common/words.ts';
 import {noteShared, tellsCopies} from '../../ownership/copies.ts';
 import {cause, notice} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';

@@ -5,7 +5,7 @@
  * the disk was restored from an old image, and would treat the disk as faulty.
  */
 
-import type {DiskId} from '../../kernel/ids.ts';
+import type {DiskId} from '../../base/common/ids.ts';
 
 export class SlotOrder {
   readonly #written = new Map<DiskId, number>();

@@ -5,8 +5,8 @@
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import type {JobRun} from '../../kernel/schedule/types.ts';
-import {moveRecords, newKey, type NewNames} from '../../kernel/new-names.ts';
+import type {JobRun} from '../../base/common/schedule/types.ts';
+import {moveRecords, newKey, type NewNames} from '../../base/common/new-names.ts';
 
 export const historyFileName = 'schedule.json';
 /** Maximum number of tasks in the file. If there are more, the oldest records are removed. */

@@ -1,10 +1,10 @@
 /** The runner (run/runner.ts) as the daemon uses it: with the real clock, and with promises. */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {hostRuntime} from '../../drivers/host/runtime.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
-import type {Check} from '../../kernel/readiness.ts';
-import {awaited, promised} from '../../kernel/work.ts';
+import {hostRuntime} from '../../base/host/runtime.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import type {Check} from '../../base/common/readiness.ts';
+import {awaited, promised} from '../../base/common/work.ts';
 import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';

@@ -4,9 +4,9 @@
  * the task must wait.
  */
 
-import {attempt, settled} from '../../drivers/host/faults.ts';
-import {nextRun} from '../../kernel/schedule/next-run.ts';
-import type {Schedule, WallClock} from '../../kernel/schedule/types.ts';
+import {attempt, settled} from '../../base/host/faults.ts';
+import {nextRun} from '../../base/common/schedule/next-run.ts';
+import type {Schedule, WallClock} from '../../base/common/schedule/types.ts';
 import type {RunHistory} from './run-history.ts';
 
 export interface Job {

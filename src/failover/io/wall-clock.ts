@@ -1,7 +1,7 @@
 /** The wall clock of this node and its time zone, for schedules. */
 
-import {civilDay, dayNumber} from '../../kernel/schedule/calendar.ts';
-import type {WallClock} from '../../kernel/schedule/types.ts';
+import {civilDay, dayNumber} from '../../base/common/schedule/calendar.ts';
+import type {WallClock} from '../../base/common/schedule/types.ts';
 
 /**
  * Converts between local dates and timestamps with `Date`, which takes the time zone from the

@@ -5,10 +5,10 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../kernel/ending.ts';
-import type {Readiness} from '../../kernel/readiness.ts';
-import {sleep, Task, whyOf, type Runtime, type Work} from '../../kernel/work.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
+import {sleep, Task, whyOf, type Runtime, type Work} from '../../base/common/work.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
 import type {

@@ -4,7 +4,7 @@
  * not "up". Otherwise the resource is probed again.
  */
 
-import {Task, type Timers, type Work} from '../../kernel/work.ts';
+import {Task, type Timers, type Work} from '../../base/common/work.ts';
 import type {PlanId, ProbeOutcome} from '../types.ts';
 
 /** The maximum age of a usable result, ms. The age counts from the beginning of the probe. */

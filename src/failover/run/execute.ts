@@ -4,9 +4,9 @@
  * the next steps are still run.
  */
 
-import type {ResourceId} from '../../kernel/ids.ts';
-import {plural} from '../../kernel/plural.ts';
-import {all, caught, type Work} from '../../kernel/work.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import {plural} from '../../base/common/plural.ts';
+import {all, caught, type Work} from '../../base/common/work.ts';
 import {unmetText} from '../conditions.ts';
 import {withRefusal, type StepEnd} from '../refused-start.ts';
 import {byStage, type Placed} from '../stages.ts';

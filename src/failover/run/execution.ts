@@ -1,8 +1,8 @@
 /** The data and functions that one start or stop gets from the runner. */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {Runtime, Work} from '../../kernel/work.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {Runtime, Work} from '../../base/common/work.ts';
 import {groundsOf} from '../grounds.ts';
 import type {StartGate} from '../start-gate.ts';
 import type {

@@ -8,7 +8,7 @@
  * stopped.
  */
 
-import type {Work} from '../../kernel/work.ts';
+import type {Work} from '../../base/common/work.ts';
 import type {ActionPlan, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
 import {clearLeftovers, look, stopOnce, type Actor} from './act.ts';
 

@@ -4,9 +4,9 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
-import {Places} from '../../kernel/places.ts';
-import {all, caught, Task, type Runtime, type Work} from '../../kernel/work.ts';
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
+import {Places} from '../../base/common/places.ts';
+import {all, caught, Task, type Runtime, type Work} from '../../base/common/work.ts';
 import type {Grounds} from '../grounds.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';

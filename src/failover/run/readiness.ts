@@ -2,11 +2,11 @@
 
 import type {Trigger} from '../../config/resources/base.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {familyOf} from '../../kernel/families.ts';
-import type {ResourceId} from '../../kernel/ids.ts';
-import type {Check, Readiness} from '../../kernel/readiness.ts';
-import {hideSecretWords} from '../../kernel/secret-names.ts';
-import {all, type Work} from '../../kernel/work.ts';
+import {familyOf} from '../../base/common/families.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import type {Check, Readiness} from '../../base/common/readiness.ts';
+import {hideSecretWords} from '../../base/common/secret-names.ts';
+import {all, type Work} from '../../base/common/work.ts';
 import {guarded} from './act.ts';
 import type {Execution} from './execution.ts';
 

@@ -8,11 +8,11 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {ResourceId, ServiceName} from '../../kernel/ids.ts';
-import {plansParallelMax, servicesMax} from '../../kernel/limits.ts';
-import {Places} from '../../kernel/places.ts';
-import type {Check} from '../../kernel/readiness.ts';
-import {all, caught, drive, wait, type Runtime, type Work} from '../../kernel/work.ts';
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
+import {plansParallelMax, servicesMax} from '../../base/common/limits.ts';
+import {Places} from '../../base/common/places.ts';
+import type {Check} from '../../base/common/readiness.ts';
+import {all, caught, drive, wait, type Runtime, type Work} from '../../base/common/work.ts';
 import type {
   ActionPlan,
   PlanId,

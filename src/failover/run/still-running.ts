@@ -2,7 +2,7 @@
  * Lists the resources that may still be running after an attempt to stop them, with the reasons.
  */
 
-import type {ResourceId} from '../../kernel/ids.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
 import {lingeringKey} from './act.ts';
 import type {Execution} from './execution.ts';
 

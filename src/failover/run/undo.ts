@@ -1,7 +1,7 @@
 /** Undoes a start that has failed, was cancelled, or has ended without a clear result. */
 
-import type {ResourceId} from '../../kernel/ids.ts';
-import {all, type Work} from '../../kernel/work.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import {all, type Work} from '../../base/common/work.ts';
 import {byStage, type Placed} from '../stages.ts';
 import type {PlanStep} from '../types.ts';
 import {clearLeftovers, look, lookText, stopTwice, type Actor} from './act.ts';

@@ -4,11 +4,11 @@
 
 import {appendFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {killAll, membersOf} from '../../drivers/host/process-set.ts';
-import {hasAddress, removeAddress} from '../../drivers/host/remove-address.ts';
-import {launch, resetMachine} from '../../drivers/host/reset.ts';
-import {noteMs} from '../../kernel/ending.ts';
-import type {Grip, ProcessSet} from '../../kernel/grip.ts';
+import {killAll, membersOf} from '../../base/host/process-set.ts';
+import {hasAddress, removeAddress} from '../../base/host/remove-address.ts';
+import {launch, resetMachine} from '../../base/host/reset.ts';
+import {noteMs} from '../../base/common/ending.ts';
+import type {Grip, ProcessSet} from '../../base/common/grip.ts';
 import type {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';

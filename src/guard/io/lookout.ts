@@ -3,7 +3,7 @@
  * own. That runs whenever this node is alone: a busy machine might not start it in time later.
  */
 
-import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
+import {startServant, type Servant} from '../../base/host/start-servant.ts';
 import {readLines, type FromLookout} from './wire.ts';
 
 const flags = ['--disable-sigusr1', '--v8-pool-size=1', '--max-semi-space-size=1'];

@@ -5,10 +5,10 @@
 
 import {unlinkSync} from 'node:fs';
 import {createServer, type Socket} from 'node:net';
-import {openDeadMan} from '../../drivers/host/dead-man.ts';
-import {prepareRemoval} from '../../drivers/host/remove-address.ts';
-import {urgency} from '../../os/urgency.ts';
-import {checkMs, noteMs} from '../../kernel/ending.ts';
+import {openDeadMan} from '../../base/host/dead-man.ts';
+import {prepareRemoval} from '../../base/host/remove-address.ts';
+import {urgency} from '../../base/os/urgency.ts';
+import {checkMs, noteMs} from '../../base/common/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {listenForKnocks} from './knock.ts';

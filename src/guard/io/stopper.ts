@@ -3,8 +3,8 @@
  * their own, the stopper. It exists only while there is something to stop.
  */
 
-import {startServant, type Servant} from '../../drivers/host/start-servant.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import {startServant, type Servant} from '../../base/host/start-servant.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {Guard} from '../guard.ts';
 import {lineOf, readLines, type FromStopper, type GuardSetup} from './wire.ts';
 

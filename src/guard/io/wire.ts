@@ -3,7 +3,7 @@
  * The times in them are those of `machineMs`, which all processes of a machine share.
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {FoundHold, Grips, GuardNews, GuardOrder} from '../types.ts';
 
 /** What the guard is started with. */

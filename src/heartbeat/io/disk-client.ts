@@ -5,11 +5,11 @@
  */
 
 import type {DiskConfig} from '../../config/types.ts';
-import {attempt} from '../../drivers/host/faults.ts';
-import {startServant} from '../../drivers/host/start-servant.ts';
-import type {Servant} from '../../drivers/host/start-servant.ts';
-import {assert} from '../../kernel/assert.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import {attempt} from '../../base/host/faults.ts';
+import {startServant} from '../../base/host/start-servant.ts';
+import type {Servant} from '../../base/host/start-servant.ts';
+import {assert} from '../../base/common/assert.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {recordBytes} from '../layout.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';

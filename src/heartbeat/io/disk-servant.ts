@@ -9,7 +9,7 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
-import {system} from '../../os/system.ts';
+import {system} from '../../base/os/system.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 

@@ -8,7 +8,7 @@
  */
 
 import {createHmac, createSecretKey, timingSafeEqual, type KeyObject} from 'node:crypto';
-import {assert} from '../../kernel/assert.ts';
+import {assert} from '../../base/common/assert.ts';
 import {clusterId} from '../cluster-id.ts';
 import {tagBytes} from '../layout.ts';
 import type {Authenticator, KeyScope} from '../types.ts';

@@ -7,9 +7,9 @@
 import {isIPv6} from 'node:net';
 import {networkInterfaces} from 'node:os';
 import type {NetworkInterfaceInfo} from 'node:os';
-import {watchCarrier} from '../../drivers/host/interface-state.ts';
-import {settled} from '../../drivers/host/faults.ts';
-import {isLinkLocal} from '../../kernel/ip-address.ts';
+import {watchCarrier} from '../../base/host/interface-state.ts';
+import {settled} from '../../base/host/faults.ts';
+import {isLinkLocal} from '../../base/common/ip-address.ts';
 
 /** The state of the interface. `address` is null if the interface has no suitable address. */
 export interface InterfaceState {

@@ -10,11 +10,11 @@ import {randomBytes} from 'node:crypto';
 import {constants} from 'node:fs';
 import {open} from 'node:fs/promises';
 import type {FileHandle} from 'node:fs/promises';
-import {foreignWriter} from '../../drivers/host/foreign-writer.ts';
-import {remedyOf, writerMessage} from '../../kernel/foreign-writer.ts';
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {HaError, Result} from '../../kernel/result.ts';
+import {foreignWriter} from '../../base/host/foreign-writer.ts';
+import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {HaError, Result} from '../../base/common/result.ts';
 
 /** One version of the cluster key. */
 export interface ClusterKey {

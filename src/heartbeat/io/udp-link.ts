@@ -11,11 +11,11 @@
 
 import {isIPv6} from 'node:net';
 import type {Endpoint, LinkConfig, LinkEnd} from '../../config/types.ts';
-import {apart} from '../../drivers/host/faults.ts';
-import {assert} from '../../kernel/assert.ts';
-import type {NodeName} from '../../kernel/ids.ts';
-import {withScope} from '../../kernel/ip-address.ts';
-import {nodesMax} from '../../kernel/limits.ts';
+import {apart} from '../../base/host/faults.ts';
+import {assert} from '../../base/common/assert.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {withScope} from '../../base/common/ip-address.ts';
+import {nodesMax} from '../../base/common/limits.ts';
 import {InterfaceWatch} from './interface-watch.ts';
 import type {InterfaceState} from './interface-watch.ts';
 import {UdpSocket} from './udp-socket.ts';

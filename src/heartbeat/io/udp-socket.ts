@@ -7,8 +7,8 @@ import {createSocket} from 'node:dgram';
 import type {Socket} from 'node:dgram';
 import {isIP} from 'node:net';
 import type {Endpoint} from '../../config/types.ts';
-import {attempt} from '../../drivers/host/faults.ts';
-import {frameBytesMax} from '../../kernel/limits.ts';
+import {attempt} from '../../base/host/faults.ts';
+import {frameBytesMax} from '../../base/common/limits.ts';
 
 export interface UdpSocketOptions {
   /** Called each time the socket is opened, because the address may have changed. */

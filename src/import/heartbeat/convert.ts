@@ -2,7 +2,7 @@
  * Creates our files from `ha.cf` and `haresources`, the configuration files of Linux-HA Heartbeat.
  */
 
-import {formatDuration, parseDuration} from '../../kernel/duration.ts';
+import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {unicastLinks, unknownNetwork, type Network} from '../links.ts';
 import type {Notes} from '../notes.ts';
 import {ServiceNames, type Key, type Plan, type PlannedSection} from '../plan.ts';

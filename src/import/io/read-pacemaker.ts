@@ -4,8 +4,8 @@
 
 import {isIP} from 'node:net';
 import {dirname, join} from 'node:path';
-import {isName} from '../../kernel/ids.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {isName} from '../../base/common/ids.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {blocksOf, type Statement} from '../keepalived/blocks.ts';
 import type {Network} from '../links.ts';
 import {Notes} from '../notes.ts';

@@ -8,7 +8,7 @@ import {join} from 'node:path';
 import {rootNames, type Bundle} from '../../config/bundle.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {installBundle} from '../../config/io/install-bundle.ts';
-import {hideSecretWords, isHiddenName} from '../../kernel/secret-names.ts';
+import {hideSecretWords, isHiddenName} from '../../base/common/secret-names.ts';
 import type {Imported} from '../types.ts';
 
 export interface Written {

@@ -2,7 +2,7 @@
 
 import {dayMs, hourMs, secondMs} from '../../config/spans.ts';
 import {trackChecksMax} from '../../config/track-checks.ts';
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Key, PlannedSection} from '../plan.ts';
 import type {Statement} from './blocks.ts';

@@ -1,7 +1,7 @@
 /** Converts priorities and preemption: the order of the nodes, and whether a service returns. */
 
 import {dayMs, secondMs} from '../../config/spans.ts';
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import type {Key} from '../plan.ts';
 import type {Statement} from './blocks.ts';
 import {blockOn, globalsOf, isOn, named, numberOf, ownView, valueOf, within} from './view.ts';

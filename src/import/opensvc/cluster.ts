@@ -5,7 +5,7 @@
 
 import type {IniSection} from '../../config/ini.ts';
 import {clusterWords} from '../../config/language/names.ts';
-import {isName} from '../../kernel/ids.ts';
+import {isName} from '../../base/common/ids.ts';
 import {IniView, keyLines, valueOn} from '../ini-view.ts';
 import {changed, missing, type ImportNote} from '../types.ts';
 import {convertHeartbeats, type Part, type Surroundings} from './heartbeats.ts';

@@ -6,8 +6,8 @@
 import {unquote} from '../../config/ini.ts';
 import {splitVariables} from '../../config/language/variables.ts';
 import {splitWords} from '../../config/words.ts';
-import {fillCommand, objectPath, readStoredWord} from '../../kernel/stored-values.ts';
-import type {Store, StoredWord} from '../../kernel/stored-values.ts';
+import {fillCommand, objectPath, readStoredWord} from '../../base/common/stored-values.ts';
+import type {Store, StoredWord} from '../../base/common/stored-values.ts';
 import {IniView, wordsOf} from '../ini-view.ts';
 import {changed, type ImportNote} from '../types.ts';
 

@@ -3,7 +3,7 @@
  * environment variables as Pacemaker does.
  */
 
-import {formatDuration} from '../../kernel/duration.ts';
+import {formatDuration} from '../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Notes} from '../notes.ts';
 import type {Key, PlannedSection} from '../plan.ts';

@@ -4,8 +4,8 @@
  */
 
 import {targetText} from '../../config/address-values.ts';
-import {formatDuration} from '../../kernel/duration.ts';
-import {isName} from '../../kernel/ids.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {isName} from '../../base/common/ids.ts';
 import {unicastLinks, unknownNetwork, type Network} from '../links.ts';
 import type {Notes} from '../notes.ts';
 import {ServiceNames, type Key, type Plan, type PlannedSection} from '../plan.ts';

@@ -6,7 +6,7 @@
 import type {Place} from '../../config/place.ts';
 import {isResourceKey} from '../../config/known-keys.ts';
 import {dayMs} from '../../config/spans.ts';
-import {formatDuration, parseDuration} from '../../kernel/duration.ts';
+import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Notes} from '../notes.ts';
 import type {Key, PlannedSection} from '../plan.ts';

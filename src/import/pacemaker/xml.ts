@@ -3,7 +3,7 @@
  * entities are not supported. Reading stops at the first error, which names the line.
  */
 
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 
 export interface Element {
   readonly name: string;

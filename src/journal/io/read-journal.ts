@@ -5,9 +5,9 @@
 
 import {stat} from 'node:fs/promises';
 import {basename} from 'node:path';
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok} from '../../kernel/result.ts';
-import type {Result} from '../../kernel/result.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok} from '../../base/common/result.ts';
+import type {Result} from '../../base/common/result.ts';
 import {isEnded, parseLine} from '../chain.ts';
 import {concerns} from '../concerns.ts';
 import type {JournalRecord} from '../types.ts';

@@ -4,7 +4,7 @@
  * them.
  */
 
-import type {HaError} from '../../kernel/result.ts';
+import type {HaError} from '../../base/common/result.ts';
 
 const hints: Readonly<Record<string, readonly [code: string, hint: string]>> = {
   ENOSPC: ['HA_STORAGE_FULL', 'Free some space; then the daemon continues automatically.'],

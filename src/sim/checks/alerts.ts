@@ -10,7 +10,7 @@ import {Teller} from '../../alerts/teller.ts';
 import type {AlertConfig} from '../../config/alert.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {aged, isPresent} from '../../status/model.ts';
 import {isProtected} from '../../status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';

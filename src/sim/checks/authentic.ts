@@ -5,7 +5,7 @@
 
 import {view} from '../../engine/index.ts';
 import type {Engine} from '../../engine/index.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer} from '../observer.ts';
 import type {Report} from './rule.ts';
 

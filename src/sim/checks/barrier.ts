@@ -3,7 +3,7 @@
  * An action that began before the pause may continue.
  */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';

@@ -1,6 +1,6 @@
 /** S12: no queue or table in a daemon may grow without a limit, whatever happens. */
 
-import {ordersMax, servicesPerTurnMax} from '../../kernel/limits.ts';
+import {ordersMax, servicesPerTurnMax} from '../../base/common/limits.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';

@@ -10,7 +10,7 @@
 
 import type {Effect} from '../../engine/state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 

@@ -5,7 +5,7 @@
 
 import type {ServiceClass} from '../../config/types.ts';
 import type {Command, Effect} from '../../engine/state/types.ts';
-import {nodeName, type NodeName, type ServiceName} from '../../kernel/ids.ts';
+import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {Machine} from '../machine.ts';
 import type {Sender} from '../network.ts';

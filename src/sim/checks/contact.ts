@@ -3,7 +3,7 @@
  * promptly over a network link.
  */
 
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Heard, Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {PairMap} from './pair-map.ts';

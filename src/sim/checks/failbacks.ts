@@ -5,7 +5,7 @@
  */
 
 import type {Command, RecordEntry} from '../../engine/state/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
 import type {Report} from './rule.ts';

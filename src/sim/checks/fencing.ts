@@ -10,7 +10,7 @@
 
 import type {RecordEntry} from '../../engine/state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
 import type {Ledger} from './ledger.ts';

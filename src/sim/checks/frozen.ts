@@ -10,7 +10,7 @@
 
 import type {Command, RecordEntry} from '../../engine/state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
 import type {Ledger} from './ledger.ts';

@@ -14,7 +14,7 @@ import type {ProofClass} from '../../arbitration/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Command, Effect, RecordEntry} from '../../engine/state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report, RuleId} from './rule.ts';

@@ -12,7 +12,7 @@ import {view} from '../../engine/index.ts';
 import {activeStates} from '../../engine/state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {isPlain} from '../../config/placement.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';

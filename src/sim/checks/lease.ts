@@ -7,7 +7,7 @@
 
 import {isLeased, Rights} from '../../ownership/rights.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import type {Circumstances} from './circumstances.ts';
 import type {Ledger} from './ledger.ts';

@@ -9,7 +9,7 @@ import {view} from '../../engine/index.ts';
 import {isDown} from '../../engine/state/claims.ts';
 import type {EngineView, InstanceView} from '../../engine/state/view.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {World} from '../world.ts';
 import {isMute} from './unclear-probe.ts';
 import type {Report} from './rule.ts';

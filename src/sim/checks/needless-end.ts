@@ -8,7 +8,7 @@
 import {leasesOf} from '../../config/inequalities.ts';
 import type {Command} from '../../engine/state/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';

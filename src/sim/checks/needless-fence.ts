@@ -4,7 +4,7 @@
  */
 
 import type {Command} from '../../engine/state/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {Sender} from '../network.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';

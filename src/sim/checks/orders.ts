@@ -1,7 +1,7 @@
 /** L5: if the daemon stays alive, every command gets exactly one answer. */
 
 import type {Command} from '../../engine/state/types.ts';
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';

@@ -1,4 +1,4 @@
-import type {NodeName} from '../../kernel/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 
 /** Maps each ordered pair of nodes to a value. Values are created on first use. */
 export class PairMap<Value> {

@@ -5,8 +5,8 @@
  * - services of class `address` or `none`, which packet loss can cause to move repeatedly (L3)
  */
 
-import type {ServiceName} from '../../kernel/ids.ts';
-import {proofNeeded, proofRank} from '../../kernel/proof.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import type {Report} from './rule.ts';

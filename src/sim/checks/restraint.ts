@@ -9,7 +9,7 @@
  */
 
 import type {Effect, RecordEntry} from '../../engine/state/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';

@@ -5,7 +5,7 @@
  */
 
 import {retryDefaults} from '../../config/deadlines.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';

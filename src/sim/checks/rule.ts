@@ -1,4 +1,4 @@
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
 /** docs/simulator.md describes the rules. */
 export type RuleId =

@@ -5,7 +5,7 @@
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import {excuses} from './excuses.ts';

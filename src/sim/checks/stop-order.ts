@@ -5,7 +5,7 @@
  */
 
 import type {Command} from '../../engine/state/types.ts';
-import type {NodeName, ServiceName} from '../../kernel/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {view} from '../../engine/index.ts';
 import type {Ledger} from './ledger.ts';

@@ -6,7 +6,7 @@
 import {resetBarrier} from '../../config/guard.ts';
 import {leasesOf} from '../../config/inequalities.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../config/types.ts';
-import type {ServiceState} from '../../kernel/words.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import type {Machine} from '../machine.ts';
 import type {ByHand} from './by-hand.ts';
 import type {Circumstances, Sight} from './circumstances.ts';

@@ -2,8 +2,8 @@
 
 import {Guard} from '../../guard/guard.ts';
 import type {FoundHold, Grips, GuardNews, GuardOrder} from '../../guard/types.ts';
-import {noteMs} from '../../kernel/ending.ts';
-import type {ServiceName} from '../../kernel/ids.ts';
+import {noteMs} from '../../base/common/ending.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import {strike, ticker} from './last-steps.ts';
 import {beginLookout, type LookoutPorts, type Watch} from './lookout.ts';

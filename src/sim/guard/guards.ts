@@ -1,7 +1,7 @@
 /** The guards of one simulated machine, one after the other, and the notes that they leave. */
 
 import type {GuardNews, GuardReport} from '../../guard/types.ts';
-import type {VirtualClock} from '../../kernel/virtual-clock.ts';
+import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import type {Machine} from '../machine.ts';
 import {SimGuard, type GuardHost} from './guard.ts';
 import {SimProcess} from './process.ts';

@@ -2,9 +2,9 @@
 
 import {reachOf} from '../../config/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {noGrip, type Grip} from '../../kernel/grip.ts';
-import {resourceId, serviceName, type ServiceName} from '../../kernel/ids.ts';
-import type {Timers} from '../../kernel/work.ts';
+import {noGrip, type Grip} from '../../base/common/grip.ts';
+import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';
+import type {Timers} from '../../base/common/work.ts';
 import type {Machine} from '../machine.ts';
 
 /** As with a real script, the processes are known to be the whole resource only once it is up. */

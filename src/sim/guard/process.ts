@@ -1,6 +1,6 @@
 /** A simulated process beside the daemon. It can be stopped by a signal, or with its machine. */
 
-import type {VirtualClock} from '../../kernel/virtual-clock.ts';
+import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
 

@@ -1,6 +1,6 @@
 /** How much of the last 30 days each service has run. Time that no journal covers is unknown. */
 
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import type {Incident} from './incidents.ts';
 import {spanText} from './sentence.ts';
 import type {Present, Stretch} from './stretches.ts';

@@ -1,7 +1,7 @@
 /** Lists what happened to the services and nodes, each event with its reason and proof. */
 
-import {formatAge} from '../../kernel/duration.ts';
-import {reasons} from '../../kernel/reasons.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {reasons} from '../../base/common/reasons.ts';
 import {isDaemonStart, servicesText, word, type EventRecord} from '../events.ts';
 import {formatWait} from '../model.ts';
 import {isHeard} from './signs.ts';

@@ -1,7 +1,7 @@
 /** Tells an incident in a few plain words: its cause, what the nodes did, and the time away. */
 
-import {formatAge} from '../../kernel/duration.ts';
-import {reasons} from '../../kernel/reasons.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {reasons} from '../../base/common/reasons.ts';
 import {word} from '../events.ts';
 import type {Absence, Episode} from './episodes.ts';
 import {actorOf} from './moments.ts';

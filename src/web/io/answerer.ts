@@ -6,8 +6,8 @@
 import {call, type CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {protocolVersion, type Request} from '../../control/types.ts';
-import {exitCodes} from '../../kernel/exit-codes.ts';
-import type {Result} from '../../kernel/result.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {Result} from '../../base/common/result.ts';
 import {statusJson} from '../../status/json.ts';
 import {metricsText} from '../../status/metrics.ts';
 import {fault, json, nodeAnswer, serviceAnswer, word} from '../answers.ts';

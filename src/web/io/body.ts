@@ -1,7 +1,7 @@
 /** Reads the body of a request. */
 
-import {limits} from '../../kernel/limit-table.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {fault} from '../answers.ts';
 import type {Answer} from '../messages.ts';
 

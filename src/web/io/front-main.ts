@@ -5,8 +5,8 @@
  */
 
 import {followServing} from '../../control/io/serving-file.ts';
-import {beginPulse} from '../../drivers/host/kept-servant.ts';
-import type {ServingList} from '../../kernel/serving.ts';
+import {beginPulse} from '../../base/host/kept-servant.ts';
+import type {ServingList} from '../../base/common/serving.ts';
 import {Front} from './front.ts';
 import {GateClient} from './gate-client.ts';
 import {readPage} from './page-files.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {IncomingMessage, ServerResponse} from 'node:http';
-import type {ServingList} from '../../kernel/serving.ts';
+import type {ServingList} from '../../base/common/serving.ts';
 import {fault, json} from '../answers.ts';
 import {strangerFault} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';

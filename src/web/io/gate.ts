@@ -4,9 +4,9 @@
  * from the network directly.
  */
 
-import {settled} from '../../drivers/host/faults.ts';
-import {KeptServant} from '../../drivers/host/kept-servant.ts';
-import {programUrl, type Servant} from '../../drivers/host/start-servant.ts';
+import {settled} from '../../base/host/faults.ts';
+import {KeptServant} from '../../base/host/kept-servant.ts';
+import {programUrl, type Servant} from '../../base/host/start-servant.ts';
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {fault} from '../answers.ts';
 import {isCheck, readFrontMessage} from '../messages.ts';

@@ -3,7 +3,7 @@
  * its list of healthy services does, which this process reads without the gate.
  */
 
-import type {ServingList} from '../../kernel/serving.ts';
+import type {ServingList} from '../../base/common/serving.ts';
 import {word} from '../answers.ts';
 import type {Answer} from '../messages.ts';
 

@@ -5,13 +5,7 @@
 
 import {createECDH, createPrivateKey, hkdfSync, randomBytes, type KeyObject} from 'node:crypto';
 import {BlockList, isIP, isIPv6} from 'node:net';
-import {
-  issue,
-  newKey,
-  scopeOf,
-  selfSigned,
-  type Certified,
-} from '../../drivers/host/certificates.ts';
+import {issue, newKey, scopeOf, selfSigned, type Certified} from '../../base/host/certificates.ts';
 
 const dayMs = 86_400_000;
 /** The validity period of a node's certificate. Browsers reject longer periods. */

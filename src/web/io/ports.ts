@@ -6,7 +6,7 @@ import {once} from 'node:events';
 import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
 import {createServer as createTlsServer, Server as TlsServer} from 'node:https';
 import {Server as TcpServer, type AddressInfo, type Socket} from 'node:net';
-import {becomeUser, groupsOf} from '../../drivers/host/become-user.ts';
+import {becomeUser, groupsOf} from '../../base/host/become-user.ts';
 import type {FrontSettings, TlsTexts} from '../messages.ts';
 import {mark, otherMarks} from './succession.ts';
 

@@ -7,7 +7,7 @@
 
 import type {ServerResponse} from 'node:http';
 import {concerns} from '../../journal/concerns.ts';
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {isEventRecord} from '../../status/events.ts';
 import type {Answer, Question} from '../messages.ts';
 import {stuckMs} from './respond.ts';

@@ -9,7 +9,7 @@ import {once} from 'node:events';
 import {readdir, rm} from 'node:fs/promises';
 import {connect, createServer} from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {ServingList} from '../../kernel/serving.ts';
+import type {ServingList} from '../../base/common/serving.ts';
 
 interface Mark {
   readonly name: string;

@@ -4,11 +4,11 @@ import {createPrivateKey, X509Certificate} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {networkInterfaces} from 'node:os';
 import type {WebConfig} from '../../config/web.ts';
-import type {Certified} from '../../drivers/host/certificates.ts';
-import {apart} from '../../drivers/host/faults.ts';
-import {identityOf, type IdentityFiles} from '../../drivers/host/tls-identity.ts';
+import type {Certified} from '../../base/host/certificates.ts';
+import {apart} from '../../base/host/faults.ts';
+import {identityOf, type IdentityFiles} from '../../base/host/tls-identity.ts';
 import {readKeyFile} from '../../heartbeat/io/key-file.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import type {TlsTexts} from '../messages.ts';
 import {derivedAuthority, ownIdentity, uncovered} from './own-certificate.ts';
 

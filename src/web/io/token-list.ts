@@ -5,8 +5,8 @@
 
 import {createHash} from 'node:crypto';
 import {access} from 'node:fs/promises';
-import {readPrivateKey} from '../../drivers/host/secret-file.ts';
-import {err, ok, type Result} from '../../kernel/result.ts';
+import {readPrivateKey} from '../../base/host/secret-file.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {readTokens, type Holder} from '../tokens.ts';
 
 export function sumOf(token: string): string {

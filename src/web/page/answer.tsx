@@ -1,7 +1,7 @@
 /** The first line of `ha status` in large letters, so that it can be read from a distance. */
 
 import type {JSX} from 'preact';
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import type {Sight} from './feed.ts';
 import {levelTone, Mark} from './marks.tsx';
 import type {Status} from './status.ts';

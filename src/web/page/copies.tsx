@@ -1,8 +1,8 @@
 /** Plots the replication lag of each replica over the last few days. */
 
 import type {JSX} from 'preact';
-import {formatAge, formatDuration} from '../../kernel/duration.ts';
-import {lagSteps, type LagTrace} from '../../kernel/lag-trace.ts';
+import {formatAge, formatDuration} from '../../base/common/duration.ts';
+import {lagSteps, type LagTrace} from '../../base/common/lag-trace.ts';
 import type {CopyStatus} from './status.ts';
 
 interface CopiesProps {

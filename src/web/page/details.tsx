@@ -2,7 +2,7 @@
 
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
-import {reasons} from '../../kernel/reasons.ts';
+import {reasons} from '../../base/common/reasons.ts';
 import {readinessTexts} from '../../status/checks.ts';
 import {holdText, stateText} from '../../status/guard.ts';
 import {ask, errorOf} from './ask.ts';

@@ -3,7 +3,7 @@
  * lag.
  */
 
-import type {LagTrace} from '../../kernel/lag-trace.ts';
+import type {LagTrace} from '../../base/common/lag-trace.ts';
 import {ask, errorOf} from './ask.ts';
 import {follow} from './events.ts';
 import {Journals, type Told} from './journals.ts';

@@ -1,6 +1,6 @@
 /** Keeps the newest records of each node's journal. After the first read it asks only for news. */
 
-import {limits} from '../../kernel/limit-table.ts';
+import {limits} from '../../base/common/limit-table.ts';
 import {byTime, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {isGone} from '../../status/history/signs.ts';
 import {ask} from './ask.ts';

@@ -1,7 +1,7 @@
 /** The heartbeat links, with one column for each other node. */
 
 import type {JSX} from 'preact';
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {BeatStrip, type Beats} from './beats.tsx';
 import {State} from './marks.tsx';
 import type {LinkStatus, PeerLink, Status} from './status.ts';

@@ -4,7 +4,7 @@
 
 import type {JSX} from 'preact';
 import {useState} from 'preact/hooks';
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import type {Problem} from './status.ts';
 
 /** At most this many problems are shown, so that the service table below them stays visible. */

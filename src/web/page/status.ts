@@ -1,6 +1,6 @@
 /** The part of `/v1/status` that the page uses. docs/status.md describes the keys. */
 
-import type {AgedCheck, ReadyWord} from '../../kernel/readiness.ts';
+import type {AgedCheck, ReadyWord} from '../../base/common/readiness.ts';
 import type {GuardView, HoldView} from '../../status/guard.ts';
 
 export interface Status {

@@ -2,7 +2,7 @@
 
 import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';
-import {formatAge} from '../../kernel/duration.ts';
+import {formatAge} from '../../base/common/duration.ts';
 import {momentsOf, type Moment} from '../../status/history/moments.ts';
 import {inDrawingOrder, usefulHours, type Stretch} from '../../status/history/stretches.ts';
 import {Fold, Steps} from './incidents.tsx';

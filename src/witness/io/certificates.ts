@@ -3,7 +3,7 @@
  * port, and a client certificate for each cluster.
  */
 
-import {issue, newKey, selfSigned} from '../../drivers/host/certificates.ts';
+import {issue, newKey, selfSigned} from '../../base/host/certificates.ts';
 import type {PemPair} from '../record.ts';
 
 /** Certificates are backdated by one day, in case a node's clock is behind. */

@@ -2,7 +2,7 @@
 
 import {readFile, statfs} from 'node:fs/promises';
 import {parsed, textIn} from '../../arbitration/etcd-wire.ts';
-import {run} from '../../drivers/host/run.ts';
+import {run} from '../../base/host/run.ts';
 import type {Facts} from '../troubles.ts';
 import type {WitnessStore} from './store.ts';
 

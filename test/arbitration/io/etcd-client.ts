@@ -5,7 +5,7 @@ import type {ArbiterOutcome, ArbiterQuestion} from '../../../src/arbitration/arb
 import {EtcdArbiter} from '../../../src/arbitration/io/etcd.ts';
 import {createSeal} from '../../../src/arbitration/io/seal.ts';
 import type {ArbiterFiles} from '../../../src/config/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 
 export const node1 = nodeName('node1');
 export const node2 = nodeName('node2');

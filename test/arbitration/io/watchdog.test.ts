@@ -7,7 +7,7 @@ import {tmpdir} from 'node:os';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {Watchdog} from '../../../src/arbitration/io/watchdog.ts';
 import type {WatchdogReport} from '../../../src/arbitration/watchdog.ts';
-import type {WatchdogDevice} from '../../../src/os/parts/watchdog.ts';
+import type {WatchdogDevice} from '../../../src/base/os/parts/watchdog.ts';
 import {until} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 

@@ -6,7 +6,7 @@ import {arrayQueueMax, createArrayClient} from '../../../src/arrays/io/array-cli
 import {arrayQuestions} from '../../../src/arrays/io/array-questions.ts';
 import type {ArrayReply} from '../../../src/arrays/io/attempt.ts';
 import type {ArrayConfig} from '../../../src/config/array.ts';
-import {readHostKey} from '../../../src/drivers/host/ssh.ts';
+import {readHostKey} from '../../../src/base/host/ssh.ts';
 import {Bench} from '../../emulators/threepar/bench.ts';
 import {hasSshd} from '../../sshd.ts';
 import {naming} from '../../naming.ts';

@@ -4,7 +4,7 @@ import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {serviceOf} from '../../drivers/scripts.ts';
 import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {setLinks, stopSide, type Group, type State} from '../../emulators/threepar/state.ts';

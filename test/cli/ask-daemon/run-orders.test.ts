@@ -2,8 +2,8 @@ import type {DaemonView} from '../../../src/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
 import {whereIsIt} from '../../../src/cli/ask-daemon/order-progress.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import {
   dualActive,
   healthy,

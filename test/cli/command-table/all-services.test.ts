@@ -1,7 +1,7 @@
 /** OpenSVC's names for several services at once, as operands and as names of the program. */
 
 import {describe, expect, test} from 'vitest';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {healthy, other, own, service} from '../../status/views.ts';
 import {orders, Place, serve} from '../cli.ts';
 

@@ -2,8 +2,8 @@
 
 import {describe, expect, test} from 'vitest';
 import {commands} from '../../../src/cli/command-table/commands.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {healthy, node, other, own, peerNode, service} from '../../status/views.ts';
 import {answerDone, orders, Place, serve} from '../cli.ts';
 

@@ -4,7 +4,7 @@ import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {ownLine} from '../../../src/cli/other-names/opensvc-verbs.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {Place} from '../cli.ts';
 
 const conf = '[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\ncheck = /bin/true\n';

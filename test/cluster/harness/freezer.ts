@@ -6,7 +6,7 @@
 
 import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {pidsInGroup} from '../../../src/drivers/host/process-set.ts';
+import {pidsInGroup} from '../../../src/base/host/process-set.ts';
 import {removeGroups} from '../../suite/own-cgroup.ts';
 import {unifiedRoot} from './node-cgroups.ts';
 import {waitFor} from './wait-for.ts';

@@ -10,10 +10,10 @@ import {createRegistry} from '../../../src/drivers/registry.ts';
 import type {Copier} from '../../../src/drivers/sync/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {noGrip} from '../../../src/kernel/grip.ts';
-import type {LastRun} from '../../../src/kernel/copy-readiness.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
-import {trialSteps, type TrialOrder} from '../../../src/kernel/trial.ts';
+import {noGrip} from '../../../src/base/common/grip.ts';
+import type {LastRun} from '../../../src/base/common/copy-readiness.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import {trialSteps, type TrialOrder} from '../../../src/base/common/trial.ts';
 import type {Answer} from './drive.ts';
 import {seize} from './seize.ts';
 

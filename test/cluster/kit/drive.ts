@@ -1,7 +1,7 @@
 /** The drivers of the product at work inside of a node of the harness. */
 
 import {fileURLToPath} from 'node:url';
-import type {Grip} from '../../../src/kernel/grip.ts';
+import type {Grip} from '../../../src/base/common/grip.ts';
 import type {ClusterNode} from '../harness/node.ts';
 
 /** An answer of a driver: `state` of a probe, `kind` of an action. */

@@ -9,7 +9,7 @@ import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {EtcdArbiter} from '../../../src/arbitration/io/etcd.ts';
 import {createSeal} from '../../../src/arbitration/io/seal.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {accessText, readCode} from '../../../src/witness/code.ts';
 import {prefixOf, witnessPort} from '../../../src/witness/record.ts';
 

@@ -2,14 +2,10 @@
 
 import {spawn} from 'node:child_process';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {fixedPath} from '../../../src/drivers/host/fixed-path.ts';
-import {killAll, membersOf} from '../../../src/drivers/host/process-set.ts';
-import {
-  hasAddress,
-  prepareRemoval,
-  removeAddress,
-} from '../../../src/drivers/host/remove-address.ts';
-import type {Grip} from '../../../src/kernel/grip.ts';
+import {fixedPath} from '../../../src/base/host/fixed-path.ts';
+import {killAll, membersOf} from '../../../src/base/host/process-set.ts';
+import {hasAddress, prepareRemoval, removeAddress} from '../../../src/base/host/remove-address.ts';
+import type {Grip} from '../../../src/base/common/grip.ts';
 
 const patienceMs = 15_000;
 

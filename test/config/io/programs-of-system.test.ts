@@ -4,7 +4,7 @@ import {readConfigDirectory} from '../../../src/config/io/read-directory.ts';
 import {makeFolder} from '../../drivers/scripts.ts';
 import {twoLinks} from '../support.ts';
 
-vi.mock('../../../src/os/platform.ts', () => ({platform: 'freebsd'}));
+vi.mock('../../../src/base/os/platform.ts', () => ({platform: 'freebsd'}));
 
 test('on FreeBSD the check looks for the programs of FreeBSD', async () => {
   const folder = await makeFolder();

@@ -9,7 +9,7 @@ import {afterEach, beforeEach, describe, expect, it, test} from 'vitest';
 import {checkSecret} from '../../../src/config/check-host.ts';
 import {collectFindings} from '../../../src/config/findings.ts';
 import {secretFact} from '../../../src/config/io/host.ts';
-import {checkProgram} from '../../../src/drivers/host/check-program.ts';
+import {checkProgram} from '../../../src/base/host/check-program.ts';
 import {loadConfig, readConfigDirectory} from '../../../src/config/io/read-directory.ts';
 import {render, twoLinks, webService, withDisk} from '../support.ts';
 import {naming} from '../../naming.ts';

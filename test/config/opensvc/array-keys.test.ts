@@ -1,8 +1,8 @@
 /** Keys of OpenSVC's files: `promote_rw`, a missing `type` of a copy, and reserved variables. */
 
 import {expect, test} from 'vitest';
-import {nameFault} from '../../../src/kernel/stored-values.ts';
-import {systemOf} from '../../../src/os/system.ts';
+import {nameFault} from '../../../src/base/common/stored-values.ts';
+import {systemOf} from '../../../src/base/os/system.ts';
 import {naming} from '../../naming.ts';
 import {parse, twoLinks} from '../support.ts';
 import {accepted, readService} from './read.ts';

@@ -4,7 +4,7 @@ import {expect, it} from 'vitest';
 import {meaningFindings} from '../../../src/config/opensvc-meanings.ts';
 import {readOpensvc} from '../../../src/import/io/read-opensvc.ts';
 import {textOfBundle} from '../../../src/import/plan.ts';
-import {finish} from '../../../src/kernel/steps.ts';
+import {finish} from '../../../src/base/common/steps.ts';
 import {folderOf} from '../../import/kit.ts';
 import {accept, filesOf, twoLinks} from '../support.ts';
 

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest';
 import type {ScsiReservation} from '../../../src/config/resources/scsi-reservation.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
-import {keyOf, ownerOf} from '../../../src/kernel/reservation-key.ts';
+import {keyOf, ownerOf} from '../../../src/base/common/reservation-key.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';
 import {naming} from '../../naming.ts';
 

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest';
 import {commonKeys} from '../../../src/config/resources/common-keys.ts';
 import type {KeySpec} from '../../../src/config/key-spec.ts';
 import {kindList, resourceKinds} from '../../../src/config/resources/table.ts';
-import {familyOf, resourceFamilies} from '../../../src/kernel/families.ts';
+import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';
 
 describe('the kinds of resources', () => {
   it('stand in the table under their own type, each of a family that has an order', () => {

@@ -2,7 +2,7 @@ import {expect, test} from 'vitest';
 import {packAnswer, packingsMax, unpackAnswer} from '../../../src/control/io/packed-answer.ts';
 import {jsonPieces} from '../../../src/control/json-pieces.ts';
 import {answerCharsMax} from '../../../src/control/types.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 
 test.each([
   ['nothing', null],

@@ -5,7 +5,7 @@ import {afterEach, describe, expect, test} from 'vitest';
 import {PeerClient} from '../../../src/control/io/peer-client.ts';
 import {listenPeers} from '../../../src/control/io/peer-server.ts';
 import {derivePeerKey, parseIdentity} from '../../../src/control/io/peer-tls.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import type {PeerClientOptions, PeerLimits} from '../../../src/control/io/peer-client.ts';
 import type {PeerServer, PeerServerOptions} from '../../../src/control/io/peer-server.ts';
 import type {ClusterKey} from '../../../src/control/io/peer-tls.ts';

@@ -2,7 +2,7 @@ import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {ActionNews} from '../../../src/daemon/log/action-news.ts';
 import {createLog} from '../../../src/daemon/log/log.ts';
 import type {PlanProgress} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {eventLine} from '../../../src/status/events.ts';
 import {toText} from '../../../src/status/lines.ts';
 import {scriptResource, serviceOf} from '../../drivers/scripts.ts';

@@ -2,7 +2,7 @@ import {beforeEach, describe, expect, test} from 'vitest';
 import {dropEffect, performEffect} from '../../../src/daemon/loop/effects.ts';
 import {createLog} from '../../../src/daemon/log/log.ts';
 import {Orders} from '../../../src/daemon/loop/waiting-clients.ts';
-import {linkId, nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {linkId, nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {EffectPorts} from '../../../src/daemon/loop/effects.ts';
 import type {OutwardEffect} from '../../../src/daemon/loop/executor.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';

@@ -1,14 +1,14 @@
 import {setImmediate as turn} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {Executor} from '../../../src/daemon/loop/executor.ts';
-import {diskId, linkId, nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {diskId, linkId, nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {
   CommitOutcome,
   DurableEffect,
   Storage,
 } from '../../../src/daemon/saved-state/storage.ts';
 import type {Effect} from '../../../src/engine/state/types.ts';
-import type {HaError} from '../../../src/kernel/result.ts';
+import type {HaError} from '../../../src/base/common/result.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 

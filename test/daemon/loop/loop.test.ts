@@ -2,7 +2,7 @@ import {setTimeout as wait} from 'node:timers/promises';
 import {afterEach, describe, expect, test} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
-import {linkId} from '../../../src/kernel/ids.ts';
+import {linkId} from '../../../src/base/common/ids.ts';
 import type {Effect, Input} from '../../../src/engine/state/types.ts';
 import {eventually} from '../../eventually.ts';
 

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {mayHold, PeerChanges} from '../../../src/daemon/node/announcements.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {clusterConfig, Desk, node2, run} from '../../engine/rig.ts';
 import {startedHere, takeSends, web} from '../../engine/rig.ts';
 

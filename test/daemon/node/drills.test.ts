@@ -2,7 +2,7 @@
 
 import {beforeEach, expect, test} from 'vitest';
 import {beginDrill, Outages, type DrillPorts} from '../../../src/daemon/node/drills.ts';
-import type {DrillOrder} from '../../../src/kernel/drill.ts';
+import type {DrillOrder} from '../../../src/base/common/drill.ts';
 import {naming} from '../../naming.ts';
 
 const notes: string[] = [];

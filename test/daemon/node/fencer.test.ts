@@ -4,7 +4,7 @@ import {afterAll, beforeAll, expect, test} from 'vitest';
 import type {FenceConfig} from '../../../src/config/types.ts';
 import {Fencer} from '../../../src/daemon/node/fencer.ts';
 import type {Input} from '../../../src/engine/index.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeFolder, type Folder} from '../../drivers/scripts.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';

@@ -3,10 +3,10 @@
 import {existsSync, readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {Leftovers} from '../../../src/daemon/node/leftovers.ts';
-import type {FoundAction} from '../../../src/drivers/host/action-lines.ts';
-import type {ProcessSeen} from '../../../src/drivers/host/process-table.ts';
+import type {FoundAction} from '../../../src/base/host/action-lines.ts';
+import type {ProcessSeen} from '../../../src/base/host/process-table.ts';
 import type {Input} from '../../../src/engine/state/types.ts';
 import {eventually} from '../../eventually.ts';
 import {Site} from '../harness.ts';

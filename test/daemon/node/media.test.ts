@@ -4,7 +4,7 @@ import {createLog} from '../../../src/daemon/log/log.ts';
 import {Media} from '../../../src/daemon/node/media.ts';
 import type {Input} from '../../../src/engine/state/types.ts';
 import {UdpLink} from '../../../src/heartbeat/io/udp-link.ts';
-import {linkId} from '../../../src/kernel/ids.ts';
+import {linkId} from '../../../src/base/common/ids.ts';
 import {clusterConfig, node1, node2} from '../../engine/rig.ts';
 
 const told: Input[] = [];

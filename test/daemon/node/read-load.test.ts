@@ -1,7 +1,7 @@
 import {loadavg} from 'node:os';
 import {describe, expect, test} from 'vitest';
 import {readLoad} from '../../../src/daemon/node/read-load.ts';
-import {swapFreeIn} from '../../../src/os/linux/machine.ts';
+import {swapFreeIn} from '../../../src/base/os/linux/machine.ts';
 
 describe('how busy this node is', () => {
   test('is read from its kernel', () => {

@@ -1,7 +1,7 @@
 /** `ha patch` from its order to its end, with restarts, power cuts and splits at every moment. */
 
 import {describe, expect, test} from 'vitest';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {names, PlayedNodes} from './played-nodes.ts';
 
 /** A patch without a fault takes less. */

@@ -3,8 +3,8 @@
 import {parseEcho, parsePatch, type PatchRequest} from '../../../src/control/parse-patch.ts';
 import {Patcher, type PatchEnd, type PatcherPorts} from '../../../src/daemon/patch/patcher.ts';
 import type {Job} from '../../../src/engine/orders/patch-steps.ts';
-import {nodeName, type NodeName} from '../../../src/kernel/ids.ts';
-import {stateOf, type Patch} from '../../../src/kernel/patch.ts';
+import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
+import {stateOf, type Patch} from '../../../src/base/common/patch.ts';
 import {sceneOf} from '../../engine/orders/patch-scene.ts';
 
 export const names = ['a', 'b', 'c'].map(nodeName);

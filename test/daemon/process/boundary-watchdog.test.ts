@@ -4,7 +4,7 @@ import {execFileSync, spawn} from 'node:child_process';
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect, test} from 'vitest';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site} from '../harness.ts';
 import {order, plantable} from './plants.ts';

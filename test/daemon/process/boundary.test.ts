@@ -9,7 +9,7 @@ import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Command} from '../../../src/engine/state/types.ts';
-import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import {lastThrown, order as orderIn, plantable, type PlantOrder, type Told} from './plants.ts';

@@ -6,7 +6,7 @@ import type {PeerClient} from '../../../src/control/io/peer-client.ts';
 import {readChecks} from '../../../src/control/parse-checks.ts';
 import {CheckExchange} from '../../../src/daemon/requests/check-exchange.ts';
 import {ownChecks, view} from '../../../src/engine/index.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {clusterConfig, Desk, node2, run, web} from '../../engine/rig.ts';
 import {behind, missing} from '../../status/ready-views.ts';
 

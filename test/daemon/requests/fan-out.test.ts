@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {fanOutOf, mergeAnswers} from '../../../src/daemon/requests/fan-out.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {Command} from '../../../src/engine/state/types.ts';
 import type {EngineView, NodeState} from '../../../src/engine/state/view.ts';
 

@@ -7,7 +7,7 @@ import {listenUnix} from '../../../src/control/io/unix-server.ts';
 import {EventFeed} from '../../../src/daemon/requests/follow-events.ts';
 import {ReaderTurns} from '../../../src/daemon/requests/reader-turns.ts';
 import {openJournal} from '../../../src/journal/io/journal-file.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import type {Exchange} from '../../../src/control/io/session.ts';
 import type {JournalFile} from '../../../src/journal/io/journal-file.ts';
 import type {JournalRecord} from '../../../src/journal/types.ts';

@@ -3,8 +3,8 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {Command} from '../../../src/engine/state/types.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import {part} from '../../engine/resources/bench.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';

@@ -9,8 +9,8 @@ import type {ActionPlan, Driver} from '../../../src/failover/types.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {local, own, service} from '../../status/views.ts';
 import type {Command} from '../../../src/engine/state/types.ts';
-import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
-import type {NodeName} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
+import type {NodeName} from '../../../src/base/common/ids.ts';
 import {naming} from '../../naming.ts';
 
 const node = nodeName('node1');

@@ -10,7 +10,7 @@ import {
 import {FactsStore, readFacts} from '../../../src/daemon/saved-state/facts-store.ts';
 import {nextIncarnation} from '../../../src/heartbeat/next-life.ts';
 import {sha256Text} from '../../../src/journal/io/journal-directory.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import type {FreezeInfo, ServiceFacts} from '../../../src/engine/state/saved-state.ts';
 import {canMount, smallDisk} from '../small-disk.ts';

@@ -3,7 +3,7 @@
 import {expect, test} from 'vitest';
 import type {NodeSums} from '../../../src/daemon/sync/compare.ts';
 import {filesView} from '../../../src/daemon/sync/files-view.ts';
-import {nodeName, type NodeName} from '../../../src/kernel/ids.ts';
+import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {serviceConfig} from '../../engine/rig.ts';
 
 const [node1, node2, node3] = ['node1', 'node2', 'node3'].map(nodeName) as [

@@ -16,9 +16,9 @@ import type {End} from '../../../src/daemon/sync/ports.ts';
 import {createRegistry, type DriverRegistry} from '../../../src/drivers/registry.ts';
 import type {Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
-import type {Readiness} from '../../../src/kernel/readiness.ts';
-import type {ReasonCode} from '../../../src/kernel/reasons.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import type {Readiness} from '../../../src/base/common/readiness.ts';
+import type {ReasonCode} from '../../../src/base/common/reasons.ts';
 import {accept} from '../../config/support.ts';
 
 const names = ['node1', 'node2', 'node3'];

@@ -3,8 +3,8 @@
 import {existsSync, mkdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {FolderRig} from './folder-rig.ts';
 
 const {done, unsafe} = exitCodes;

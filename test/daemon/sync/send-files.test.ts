@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {sendFiles, type SendContext} from '../../../src/daemon/sync/send-files.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 
 const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';

@@ -5,8 +5,8 @@ import type {PeerClient} from '../../../src/control/io/peer-client.ts';
 import type {Request} from '../../../src/control/types.ts';
 import {Tasks} from '../../../src/daemon/tasks/tasks.ts';
 import {createTaskDriver} from '../../../src/drivers/task.ts';
-import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
-import type {JobRun} from '../../../src/kernel/schedule/types.ts';
+import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
+import type {JobRun} from '../../../src/base/common/schedule/types.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 import {makeFolder} from '../../drivers/scripts.ts';
 

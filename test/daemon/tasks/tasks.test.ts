@@ -3,10 +3,10 @@
 import {existsSync, readFileSync, readdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {nodeName, resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
-import type {TaskView} from '../../../src/kernel/schedule/types.ts';
+import type {TaskView} from '../../../src/base/common/schedule/types.ts';
 import {naming} from '../../naming.ts';
 
 const app = serviceName('app');

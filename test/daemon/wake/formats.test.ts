@@ -4,8 +4,8 @@ import {describe, expect, test} from 'vitest';
 import {learn, readChange, type Change, type Learned} from '../../../src/daemon/wake/lists.ts';
 import {factsOf} from '../../../src/daemon/wake/ports.ts';
 import {tickle} from '../../../src/daemon/wake/tickle.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
-import {internetChecksum} from '../../../src/kernel/internet-checksum.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
+import {internetChecksum} from '../../../src/base/common/internet-checksum.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

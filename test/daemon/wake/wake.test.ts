@@ -7,11 +7,11 @@ import type {Source} from '../../../src/daemon/wake/exchange.ts';
 import type {Phase, WakePorts} from '../../../src/daemon/wake/ports.ts';
 import {createWake, type Wake} from '../../../src/daemon/wake/wake.ts';
 import type {Effect} from '../../../src/engine/index.ts';
-import {ownAddress} from '../../../src/kernel/connection.ts';
-import {exitCodes} from '../../../src/kernel/exit-codes.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
-import {parseAddress} from '../../../src/kernel/ip-address.ts';
-import type {Connections} from '../../../src/os/parts/connections.ts';
+import {ownAddress} from '../../../src/base/common/connection.ts';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
+import {parseAddress} from '../../../src/base/common/ip-address.ts';
+import type {Connections} from '../../../src/base/os/parts/connections.ts';
 
 const web = serviceName('web');
 const names = ['a', 'b', 'c'].map(nodeName);

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {judgeCarp} from '../../../src/drivers/carp/judge.ts';
-import {parseCarpLines} from '../../../src/drivers/host/carp/ifconfig-text.ts';
+import {parseCarpLines} from '../../../src/base/host/carp/ifconfig-text.ts';
 import {carpResource} from './resource.ts';
 
 const address = '\tinet 10.0.0.10 netmask 0xffffffff broadcast 10.0.0.10 vhid 1\n';

@@ -7,7 +7,7 @@ import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import type {CarpResource} from '../../../src/config/resources/ip-carp.ts';
 import {createCarpDriver} from '../../../src/drivers/carp/carp.ts';
 import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Member, Segment} from '../../emulators/carp/segment.ts';
 import {quickNode} from '../../quick-node.ts';
 import {askReady, contextFor, makeFolder, type Folder} from '../scripts.ts';

@@ -2,7 +2,7 @@
 
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {CarpResource} from '../../../src/config/resources/ip-carp.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 
 export function carpResource(changes: Partial<CarpResource> = {}): CarpResource {
   return {

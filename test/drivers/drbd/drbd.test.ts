@@ -7,7 +7,7 @@ import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
 import {createDrbdDriver, partOf} from '../../../src/drivers/drbd/drbd.ts';
 import {outdate} from '../../../src/drivers/drbd/outdate.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {DrbdPair, type DrbdNode} from '../../emulators/drbd/pair.ts';
 import {eventually} from '../../eventually.ts';
 import {asking, contextFor, makeFolder, runOn, type Folder} from '../scripts.ts';

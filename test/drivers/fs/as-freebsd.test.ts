@@ -4,7 +4,7 @@ import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {deviceFact} from '../../../src/config/io/host.ts';
 import type {FsResource} from '../../../src/config/resources/fs.ts';
 import {createFsDriver} from '../../../src/drivers/fs/fs.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {parse, twoLinks} from '../../config/support.ts';
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, type Folder} from '../scripts.ts';
@@ -12,11 +12,11 @@ import {contextFor, fsResource, makeFolder, type Folder} from '../scripts.ts';
 let folder: Folder;
 let programs: Record<string, string>;
 
-vi.mock('../../../src/os/system.ts', async (real) => {
+vi.mock('../../../src/base/os/system.ts', async (real) => {
   const {systemOf} = await real<{systemOf: (platform: string) => unknown}>();
   return {systemOf, system: systemOf('freebsd')};
 });
-vi.mock('../../../src/drivers/host/query.ts', () => ({
+vi.mock('../../../src/base/host/query.ts', () => ({
   query: async (argv: readonly string[]) => ({stdout: await folder.read(argv[0]!), fault: ''}),
 }));
 

@@ -3,7 +3,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {FlagResource} from '../../../src/config/resources/fs-flag.ts';
 import {createFlagDriver} from '../../../src/drivers/fs/flag.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 
 let folder: Folder;

@@ -1,7 +1,7 @@
 /** What FreeBSD prints of mounts, and of those who hold one. */
 
 import {describe, expect, it} from 'vitest';
-import {parseHolders, parseMountTable, storage} from '../../../src/os/freebsd/mounts.ts';
+import {parseHolders, parseMountTable, storage} from '../../../src/base/os/freebsd/mounts.ts';
 
 describe('FreeBSD', () => {
   it('tells what is mounted', () => {

@@ -2,7 +2,7 @@ import {describe, expect, it} from 'vitest';
 import type {FsResource} from '../../../src/config/resources/fs.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {Identity} from '../../../src/drivers/fs/device-identity.ts';
-import {parseMountInfo} from '../../../src/os/linux/mounts.ts';
+import {parseMountInfo} from '../../../src/base/os/linux/mounts.ts';
 import {numbersOf} from '../../../src/drivers/fs/device-identity.ts';
 import {judgeMount, subvolumesBeside} from '../../../src/drivers/fs/judge-mount.ts';
 import {
@@ -11,7 +11,7 @@ import {
   mountAt,
   mountsBelow,
 } from '../../../src/drivers/fs/mount-table.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 
 /** As Linux 6 prints it; the ninth line has an optional field less, the tenth one more. */
 const text = String.raw`22 27 0:21 / /proc rw,relatime - proc proc rw

@@ -2,7 +2,7 @@
 
 import {afterEach, beforeEach, expect, it, vi} from 'vitest';
 import {unmount} from '../../../src/drivers/fs/unmount.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {FsResource} from '../../../src/config/resources/fs.ts';

@@ -3,8 +3,8 @@
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import type {HastDisk} from '../../../src/config/resources/disk-hast.ts';
 import {createHastDriver} from '../../../src/drivers/hast/hast.ts';
-import {overseeRuns, type RunResult} from '../../../src/drivers/host/run.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {overseeRuns, type RunResult} from '../../../src/base/host/run.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {asking, contextFor, fsResource} from '../scripts.ts';
 
 // The folder of devices is empty, and is read without a wait for the disk.

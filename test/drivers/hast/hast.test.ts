@@ -8,7 +8,7 @@ import {CaughtUp} from '../../../src/drivers/hast/caught-up.ts';
 import {createHastDriver} from '../../../src/drivers/hast/hast.ts';
 import {parseHastList} from '../../../src/drivers/hast/hastctl-text.ts';
 import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {HastPair, type HastNode} from '../../emulators/hast/pair.ts';
 import {eventually} from '../../eventually.ts';
 import {asking, contextFor, runOn} from '../scripts.ts';

@@ -3,10 +3,10 @@
 import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest';
 import {Announcer} from '../../../src/drivers/ip/announce.ts';
 import {announcementFrames, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
-import {parseAddress, type IpAddress} from '../../../src/kernel/ip-address.ts';
-import {hintOfIp} from '../../../src/os/linux/events.ts';
-import type {Interface, InterfaceAddress} from '../../../src/os/parts/network.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
+import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
+import {hintOfIp} from '../../../src/base/os/linux/events.ts';
+import type {Interface, InterfaceAddress} from '../../../src/base/os/parts/network.ts';
 import {naming} from '../../naming.ts';
 
 const web = serviceName('web');

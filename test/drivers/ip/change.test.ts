@@ -9,7 +9,7 @@ const quiet = 'sysctl -qw net.ipv6.conf.m0.disable_ipv6=1';
 describe.runIf(canUnshare).concurrent('addresses without a program', {timeout: 120_000}, () => {
   test('are listed, added and removed as ip does it', async () => {
     const [direct, typed, refusal] = await inOwnNetwork<[unknown[], unknown[], string]>(`
-      const {system: {network}} = await from('os/system.ts');
+      const {system: {network}} = await from('base/os/system.ts');
       sh('ip link add m0 type veth peer name m1; ${quiet}; ip link set m0 arp off');
       sh('ip addr add 10.7.0.1 peer 10.7.0.2 dev m0; ip addr add fd07::1/64 dev m1');
       sh('ip -6 addr flush dev d0 scope link');

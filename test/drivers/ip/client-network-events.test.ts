@@ -5,7 +5,7 @@ import {ClientNetwork, type InterfaceWord} from '../../../src/drivers/ip/client-
 
 const link = vi.hoisted(() => ({fault: null as string | null, known: null as string | null}));
 
-vi.mock('../../../src/drivers/host/interface-state.ts', () => ({
+vi.mock('../../../src/base/host/interface-state.ts', () => ({
   forgetInterfaces: () => void (link.known = link.fault),
   watchUplink: () => ({look: async () => link.known, close: () => undefined}),
 }));

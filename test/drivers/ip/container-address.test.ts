@@ -4,7 +4,7 @@
  */
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {digestText} from '../../../src/kernel/hash.ts';
+import {digestText} from '../../../src/base/common/hash.ts';
 import {canEmulate, EmulatedHost} from '../emulated-host.ts';
 import {busybox, canContain, endLxcContainer, makeLxcContainer} from '../lxc-container.ts';
 import {canRunImages, makePodmanStore, runOptions, type PodmanStore} from '../podman-store.ts';

@@ -5,10 +5,10 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {openArp} from '../../../src/os/linux/link-socket.ts';
+import {openArp} from '../../../src/base/os/linux/link-socket.ts';
 import {arpAnnouncements, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
 import {neighboursOn} from '../../../src/drivers/ip/neighbours.ts';
-import {parseIpJson} from '../../../src/os/linux/parse-ip-json.ts';
+import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
 import {naming} from '../../naming.ts';
 
 const ether = {address: '02:00:0a:32:00:01', broadcast: 'ff:ff:ff:ff:ff:ff'};

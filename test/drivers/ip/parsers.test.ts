@@ -1,11 +1,11 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {findAddress, type Interface} from '../../../src/drivers/ip/interfaces.ts';
-import {parseIfconfig} from '../../../src/os/freebsd/parse-ifconfig.ts';
-import {parseIpJson} from '../../../src/os/linux/parse-ip-json.ts';
+import {parseIfconfig} from '../../../src/base/os/freebsd/parse-ifconfig.ts';
+import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
 import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/ip/read-interfaces.ts';
 import {addressInHosts} from '../../../src/drivers/ip/resolve.ts';
-import {parseAddress} from '../../../src/kernel/ip-address.ts';
+import {parseAddress} from '../../../src/base/common/ip-address.ts';
 
 const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 

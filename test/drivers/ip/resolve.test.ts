@@ -4,7 +4,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {searched} from '../../../src/drivers/ip/name-servers.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
-import {parseAddress, type IpAddress} from '../../../src/kernel/ip-address.ts';
+import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
 import {NameServer, type NameRow} from '../../emulators/name-server.ts';
 
 const patience = {deadlineMs: 60_000, signal: new AbortController().signal};

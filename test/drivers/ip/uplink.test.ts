@@ -8,7 +8,7 @@ import {mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:f
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
-import {Uplink} from '../../../src/os/linux/uplink.ts';
+import {Uplink} from '../../../src/base/os/linux/uplink.ts';
 
 let folder: string;
 const open: Uplink[] = [];

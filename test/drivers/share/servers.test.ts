@@ -6,7 +6,7 @@ import {afterEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {IscsiServer, IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
 import {createIscsiShareDriver} from '../../../src/drivers/share/iscsi.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {Comstar} from '../../emulators/targets/comstar.ts';
 import {Ctld} from '../../emulators/targets/ctld.ts';
 import {Iscsitgt} from '../../emulators/targets/iscsitgt.ts';

@@ -11,7 +11,7 @@ import {createIscsiShareDriver} from '../../../src/drivers/share/iscsi.ts';
 import {inquire} from '../../../src/drivers/share/inquiry.ts';
 import {hideLuns, placeOf, showLuns} from '../../../src/drivers/share/trial-luns.ts';
 import type {Driver} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {compileInitiator} from '../../emulators/scsi.ts';
 import {answers} from '../../emulators/threepar/bench.ts';
 import {freePort} from '../../free-port.ts';

@@ -6,8 +6,8 @@ import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts'
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
-import type {ProofClass} from '../../../src/kernel/proof.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
+import type {ProofClass} from '../../../src/base/common/proof.ts';
 import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {answerOf} from '../../emulators/threepar/commands.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';

@@ -7,7 +7,7 @@ import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts'
 import type {ArrayConfig} from '../../../src/config/array.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Bench, type Door} from '../../emulators/threepar/bench.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
 import {serviceOf} from '../scripts.ts';

@@ -4,7 +4,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {SymcloneResource} from '../../../src/config/resources/sync-symclone.ts';
 import {createSymcloneDriver, type CloneDriver} from '../../../src/drivers/sync/symclone.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import type {Box} from '../../emulators/symcli.ts';
 import {quickNode} from '../../quick-node.ts';
 import {appResource, contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';

@@ -10,7 +10,7 @@ import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {SymsrdfsResource} from '../../../src/config/resources/sync-symsrdfs.ts';
 import {createSymsrdfsDriver, type SrdfDriver} from '../../../src/drivers/sync/symsrdfs.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import type {Pair} from '../../emulators/symrdf.ts';
 import {quickNode} from '../../quick-node.ts';
 import {asking, contextFor, makeFolder, serviceOf, type Folder} from '../scripts.ts';

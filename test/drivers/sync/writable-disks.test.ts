@@ -6,7 +6,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import type {ResourceConfig} from '../../../src/config/types.ts';
 import {withWritableDisks} from '../../../src/drivers/sync/writable-disks.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 

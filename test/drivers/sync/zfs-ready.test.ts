@@ -3,8 +3,8 @@
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {originOf} from '../../../src/config/resources/sync-zfs.ts';
 import {createOriginDriver} from '../../../src/drivers/sync/zfs/origin.ts';
-import type {LastRun} from '../../../src/kernel/copy-readiness.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import type {LastRun} from '../../../src/base/common/copy-readiness.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {emptyDataset} from '../../emulators/openzfs/dataset.ts';
 import {asking, runOn} from '../scripts.ts';
 import {makeZfsRig, zfsCopy, type ZfsRig} from './zfs-rig.ts';

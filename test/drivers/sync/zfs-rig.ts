@@ -5,7 +5,7 @@ import type {ZfsCopyResource} from '../../../src/config/resources/sync-zfs.ts';
 import type {Copier, CopyOutcome} from '../../../src/drivers/sync/copier.ts';
 import {createZfsCopyDriver} from '../../../src/drivers/sync/zfs/zfs.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {emptyDataset, type Dataset} from '../../emulators/openzfs/dataset.ts';
 import {OpenZfsPair} from '../../emulators/openzfs/pair.ts';
 import {contextFor, makeFolder} from '../scripts.ts';

@@ -7,7 +7,7 @@ import {originOf} from '../../../src/config/resources/sync-zfs.ts';
 import {untilDevice} from '../../../src/drivers/share/volume-device.ts';
 import {createOriginDriver} from '../../../src/drivers/sync/zfs/origin.ts';
 import {createZpoolDriver} from '../../../src/drivers/zfs/zpool.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {faultOfTransfer} from '../../../src/zfs/transfer-faults.ts';
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';

@@ -9,7 +9,7 @@ import {fileURLToPath} from 'node:url';
 import {expect, it} from 'vitest';
 import {receiverScript, senderScript} from '../../../src/cli/disaster-recovery/copy-account.ts';
 import {readSshKeys} from '../../../src/daemon/sync/ssh-keys.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeSecret} from '../../cluster/kit/pair.ts';
 import {twoLinks} from '../../config/support.ts';
 import {answers} from '../../emulators/threepar/bench.ts';

@@ -2,9 +2,9 @@
 
 import type {PatchScene} from '../../../src/engine/orders/patch-obstacles.ts';
 import type {InstanceView, NodeView, ServiceView} from '../../../src/engine/state/view.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
-import type {ReadyWord} from '../../../src/kernel/readiness.ts';
-import type {ServiceState} from '../../../src/kernel/words.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
+import type {ReadyWord} from '../../../src/base/common/readiness.ts';
+import type {ServiceState} from '../../../src/base/common/words.ts';
 
 export interface Given {
   readonly here: string;

@@ -3,8 +3,8 @@
 import {describe, expect, test} from 'vitest';
 import {patchOrder, patchRefusal} from '../../../src/engine/orders/patch-obstacles.ts';
 import {nextMove, resume, type PatchSight} from '../../../src/engine/orders/patch-steps.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
-import {mergePatches, type Patch} from '../../../src/kernel/patch.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import {mergePatches, type Patch} from '../../../src/base/common/patch.ts';
 import {sceneOf, type Given} from './patch-scene.ts';
 
 const [readyMs, commandMs] = [100_000, 1_000_000];

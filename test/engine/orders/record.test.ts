@@ -5,7 +5,7 @@ import {view} from '../../../src/engine/index.ts';
 import type {Command} from '../../../src/engine/index.ts';
 import {createRecord, mergeRows, rowsSince} from '../../../src/engine/state/order-record.ts';
 import type {OrderRow} from '../../../src/engine/state/saved-state.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   clusterConfig,
   cross,

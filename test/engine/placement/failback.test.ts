@@ -5,8 +5,8 @@ import {retryDefaults} from '../../../src/config/deadlines.ts';
 import {plainPlacement} from '../../../src/config/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view, type Command, type RecordEntry} from '../../../src/engine/index.ts';
-import {nodeName, serviceName, type NodeName} from '../../../src/kernel/ids.ts';
-import {parseSchedule} from '../../../src/kernel/schedule/parse.ts';
+import {nodeName, serviceName, type NodeName} from '../../../src/base/common/ids.ts';
+import {parseSchedule} from '../../../src/base/common/schedule/parse.ts';
 import {naming} from '../../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, serviceConfig, takeSends, web} from '../rig.ts';
 

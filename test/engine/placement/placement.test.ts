@@ -6,9 +6,9 @@ import {placementPolicies, plainPlacement} from '../../../src/config/placement.t
 import type {PlacementPolicy} from '../../../src/config/placement.ts';
 import {step as engineStep} from '../../../src/engine/index.ts';
 import {placementOrder} from '../../../src/engine/placement/placement.ts';
-import {mix32} from '../../../src/kernel/hash.ts';
-import {nodeName, serviceName} from '../../../src/kernel/ids.ts';
-import type {NodeName} from '../../../src/kernel/ids.ts';
+import {mix32} from '../../../src/base/common/hash.ts';
+import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
+import type {NodeName} from '../../../src/base/common/ids.ts';
 import type {StepFunction} from '../../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../../src/sim/explore.ts';
 import {drawSchedule} from '../../../src/sim/swarm.ts';

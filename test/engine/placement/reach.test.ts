@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {plainPlacement} from '../../../src/config/placement.ts';
 import type {ClusterConfig, PingConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   clusterConfig,
   Desk,

@@ -5,8 +5,8 @@ import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
 import {view, type ServiceFacts} from '../../../src/engine/index.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
-import type {ProbeState} from '../../../src/kernel/words.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import type {ProbeState} from '../../../src/base/common/words.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {clusterConfig, Desk, exchange, node1, node2, web} from '../rig.ts';
 import {naming} from '../../naming.ts';
 

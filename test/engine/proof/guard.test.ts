@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import type {ClusterConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import type {FoundHold, GuardNews, GuardReport, Term} from '../../../src/guard/types.ts';
-import {lastStepsMs} from '../../../src/kernel/ending.ts';
+import {lastStepsMs} from '../../../src/base/common/ending.ts';
 import {
   clusterConfig,
   Desk,

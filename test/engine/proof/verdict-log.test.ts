@@ -4,8 +4,8 @@ import {describe, expect, it} from 'vitest';
 import type {ClusterConfig} from '../../../src/config/types.ts';
 import type {Effect, RecordEntry} from '../../../src/engine/state/types.ts';
 import {replayVerdict} from '../../../src/forecast/replay.ts';
-import {judgedBurst, judgedEveryMs} from '../../../src/kernel/limits.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {judgedBurst, judgedEveryMs} from '../../../src/base/common/limits.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, link, node1, node2, serviceConfig} from '../rig.ts';
 
 /** node2 after node1, which runs the service, has just fallen silent. */

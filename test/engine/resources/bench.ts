@@ -7,8 +7,8 @@ import type {ServiceFacts} from '../../../src/engine/state/saved-state.ts';
 import type {Effect} from '../../../src/engine/state/types.ts';
 import type {ActionPlan, ResourceProbe} from '../../../src/failover/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
-import {resourceId, type ServiceName} from '../../../src/kernel/ids.ts';
-import type {Selection} from '../../../src/kernel/selection.ts';
+import {resourceId, type ServiceName} from '../../../src/base/common/ids.ts';
+import type {Selection} from '../../../src/base/common/selection.ts';
 import {clusterConfig, Desk, web} from '../rig.ts';
 
 export type Change = Partial<ResourceConfig>;

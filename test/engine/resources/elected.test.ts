@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {owes} from '../../../src/failover/run/passive-copy.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, serviceConfig, web} from '../rig.ts';
 
 const [script] = serviceConfig().resources;

@@ -6,7 +6,7 @@ import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
 import {naming} from '../../naming.ts';
 

@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {ServiceFacts} from '../../../src/engine/state/saved-state.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
-import {resourceId, type ServiceName} from '../../../src/kernel/ids.ts';
+import {resourceId, type ServiceName} from '../../../src/base/common/ids.ts';
 import {startedHere, web} from '../rig.ts';
 import {naming} from '../../naming.ts';
 import {bench, part, running, type Bench, type Change} from './bench.ts';

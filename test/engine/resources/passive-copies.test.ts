@@ -4,7 +4,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, node1, node2, web} from '../rig.ts';
 
 const rid = resourceId('script');

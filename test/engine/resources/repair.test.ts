@@ -5,7 +5,7 @@ import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {MonitorAction, ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {lastLook} from '../../../src/engine/index.ts';
 import type {ResourceProbe} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, exchange, node1, node2, startedHere, web} from '../rig.ts';
 
 function resource(rid: string, change: Partial<ResourceConfig> = {}): ResourceConfig {

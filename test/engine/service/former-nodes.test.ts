@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {reloadBarrier, view} from '../../../src/engine/index.ts';
-import {nodeName, type NodeName} from '../../../src/kernel/ids.ts';
+import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {fences} from '../fenced-pair.ts';
 import {
   clusterConfig,

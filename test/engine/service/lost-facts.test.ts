@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import {frozenFacts, traceServices} from '../../../src/engine/service/lost-facts.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import type {JournalRecord} from '../../../src/journal/types.ts';
 
 const record = (

@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {quorumOf} from '../../../src/config/quorum.ts';
 import type {ClusterConfig, ServiceClass} from '../../../src/config/types.ts';
-import {nodeName, resourceId, type NodeName} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId, type NodeName} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, startedHere, web} from '../rig.ts';
 import {naming} from '../../naming.ts';
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {part, resource} from '../resources/bench.ts';
 import {clusterConfig, Desk, node1, serviceConfig, web} from '../rig.ts';
 

@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {ServiceFacts} from '../../../src/engine/index.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node2, startedHere, web} from '../rig.ts';
 
 const retry = {startRetries: 1, retryDelayMs: 10_000, retryDelayMaxMs: 300_000};

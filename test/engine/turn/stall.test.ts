@@ -3,8 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import type {Input} from '../../../src/engine/index.ts';
 import {nextDueMs, view} from '../../../src/engine/index.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
-import {servicesPerTurnMax} from '../../../src/kernel/limits.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
+import {servicesPerTurnMax} from '../../../src/base/common/limits.ts';
 import {fenceOff, fences} from '../fenced-pair.ts';
 import {
   Desk,

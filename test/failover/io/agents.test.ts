@@ -8,7 +8,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {OcfResource} from '../../../src/config/resources/ocf.ts';
 import {createRegistry} from '../../../src/drivers/registry.ts';
-import {nodeName, resourceId} from '../../../src/kernel/ids.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {makeFolder, serviceOf, until, type Folder} from '../../drivers/scripts.ts';
 import {naming} from '../../naming.ts';
 import {makeRig, type Rig} from './rig.ts';

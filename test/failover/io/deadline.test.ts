@@ -3,10 +3,10 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {call} from '../../../src/drivers/call.ts';
-import type {ActionRecord} from '../../../src/drivers/host/action-records.ts';
-import {run} from '../../../src/drivers/host/run.ts';
+import type {ActionRecord} from '../../../src/base/host/action-records.ts';
+import {run} from '../../../src/base/host/run.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

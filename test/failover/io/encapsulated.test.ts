@@ -3,7 +3,7 @@
 import {afterEach, expect, test} from 'vitest';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, lxcResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

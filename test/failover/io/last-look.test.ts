@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
-import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig, type RigOptions} from './rig.ts';
 

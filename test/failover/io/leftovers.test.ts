@@ -3,7 +3,7 @@
 import {afterEach, expect, test} from 'vitest';
 import {setImmediate as turn} from 'node:timers/promises';
 import type {ServiceConfig} from '../../../src/config/types.ts';
-import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

@@ -1,7 +1,7 @@
 import {readdir, readFile} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {plansParallelMax} from '../../../src/kernel/limits.ts';
-import {serviceName} from '../../../src/kernel/ids.ts';
+import {plansParallelMax} from '../../../src/base/common/limits.ts';
+import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   isRunning,
   makeFolder,

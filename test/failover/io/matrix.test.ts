@@ -2,7 +2,7 @@ import {access, link} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
-import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {makeRig, statefulScript} from './rig.ts';
 import {naming} from '../../naming.ts';

@@ -2,8 +2,8 @@
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
-import type {ResourceState} from '../../../src/kernel/words.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
+import type {ResourceState} from '../../../src/base/common/words.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

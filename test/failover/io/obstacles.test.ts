@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, fsResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

@@ -3,7 +3,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ScriptResource} from '../../../src/config/resources/script.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {naming} from '../../naming.ts';
 import {makeRig, statefulScript, type Rig} from './rig.ts';

@@ -6,7 +6,7 @@ import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {stagesOf} from '../../../src/failover/stages.ts';
 import type {Driver} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig} from './rig.ts';
 

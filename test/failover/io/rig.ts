@@ -22,7 +22,7 @@ import type {
   ProbeOutcome,
   StepOutcome,
 } from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 
 export interface Rig {
   readonly runner: Runner;

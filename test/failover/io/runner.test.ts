@@ -1,7 +1,7 @@
 import {afterEach, describe, expect, test} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {Driver, ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf, until} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig, type RigOptions} from './rig.ts';
 import {naming} from '../../naming.ts';

@@ -7,8 +7,8 @@ import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {historyFileName, RunHistory} from '../../../src/failover/io/run-history.ts';
 import {Scheduler, type Job} from '../../../src/failover/io/scheduler.ts';
 import {localClock} from '../../../src/failover/io/wall-clock.ts';
-import {nextRun} from '../../../src/kernel/schedule/next-run.ts';
-import {parseSchedule} from '../../../src/kernel/schedule/parse.ts';
+import {nextRun} from '../../../src/base/common/schedule/next-run.ts';
+import {parseSchedule} from '../../../src/base/common/schedule/parse.ts';
 
 let folder = '';
 let begun: string[] = [];

@@ -3,7 +3,7 @@
 import {afterEach, describe, expect, test} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId, serviceName} from '../../../src/kernel/ids.ts';
+import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

@@ -1,7 +1,7 @@
 /** A stop tells each driver whether something that should have ended before may still run. */
 
 import {afterEach, expect, test} from 'vitest';
-import {resourceId} from '../../../src/kernel/ids.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 

@@ -7,7 +7,7 @@ import {createInterface} from 'node:readline';
 import {fileURLToPath} from 'node:url';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import type {DiskConfig} from '../../../src/config/types.ts';
-import type {NodeName} from '../../../src/kernel/ids.ts';
+import type {NodeName} from '../../../src/base/common/ids.ts';
 import {naming} from '../../naming.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';

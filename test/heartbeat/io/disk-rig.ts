@@ -1,8 +1,8 @@
 /** Two nodes on one device, and everything that their clients say. */
 
-import {nodeName} from '../../../src/kernel/ids.ts';
-import type {NodeName} from '../../../src/kernel/ids.ts';
-import {diskId} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import type {NodeName} from '../../../src/base/common/ids.ts';
+import {diskId} from '../../../src/base/common/ids.ts';
 import type {DiskConfig} from '../../../src/config/types.ts';
 import {DiskClient} from '../../../src/heartbeat/io/disk-client.ts';
 import type {DiskState} from '../../../src/heartbeat/io/disk-client.ts';

@@ -9,7 +9,7 @@ import {readFileSync} from 'node:fs';
 import {createInterface} from 'node:readline';
 import type {LinkConfig, LinkEnd} from '../../../src/config/types.ts';
 import {UdpLink} from '../../../src/heartbeat/io/udp-link.ts';
-import {linkId, nodeName} from '../../../src/kernel/ids.ts';
+import {linkId, nodeName} from '../../../src/base/common/ids.ts';
 
 const group = '239.192.71.9';
 const addresses = ['10.77.0.1', '10.77.0.2'];

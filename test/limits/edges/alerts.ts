@@ -2,7 +2,7 @@
 
 import {observe} from '../../../src/alerts/book.ts';
 import {linesOf} from '../../../src/alerts/notes.ts';
-import type {limits} from '../../../src/kernel/limit-table.ts';
+import type {limits} from '../../../src/base/common/limit-table.ts';
 import {causeOf} from '../../alerts/support.ts';
 import {repeat, type Edge} from '../edge.ts';
 

@@ -1,6 +1,6 @@
 /** Limits of cluster.conf and of OpenHA's files. */
 
-import type {limits} from '../../../src/kernel/limit-table.ts';
+import type {limits} from '../../../src/base/common/limit-table.ts';
 import {openhaFiles, twoLinks} from '../../config/support.ts';
 import {check, repeat, type Edge} from '../edge.ts';
 

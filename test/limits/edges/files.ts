@@ -9,8 +9,8 @@ import {noHistory, pruned, withGeneration} from '../../../src/daemon/apply/histo
 import {markOf, sumOf} from '../../../src/daemon/apply/marks.ts';
 import {listTree} from '../../../src/daemon/apply/tree.ts';
 import {generateKey, parseKeyFile, renderKeyFile} from '../../../src/heartbeat/io/key-file.ts';
-import type {limits} from '../../../src/kernel/limit-table.ts';
-import type {HaError, Result} from '../../../src/kernel/result.ts';
+import type {limits} from '../../../src/base/common/limit-table.ts';
+import type {HaError, Result} from '../../../src/base/common/result.ts';
 import {twoLinks, webService} from '../../config/support.ts';
 import {check, errorsIn, inFolder, repeat, type Edge} from '../edge.ts';
 

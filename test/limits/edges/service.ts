@@ -1,8 +1,8 @@
 /** Limits of a service file. */
 
 import {writeFileSync} from 'node:fs';
-import {readStoredFiles} from '../../../src/drivers/host/stored-files.ts';
-import type {limits} from '../../../src/kernel/limit-table.ts';
+import {readStoredFiles} from '../../../src/base/host/stored-files.ts';
+import type {limits} from '../../../src/base/common/limit-table.ts';
 import {twoLinks, webService} from '../../config/support.ts';
 import {check, inFolder, repeat, type Edge} from '../edge.ts';
 

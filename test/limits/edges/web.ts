@@ -2,7 +2,7 @@
 
 import {Readable} from 'node:stream';
 import type {ServerResponse} from 'node:http';
-import type {limits} from '../../../src/kernel/limit-table.ts';
+import type {limits} from '../../../src/base/common/limit-table.ts';
 import {Door} from '../../../src/web/door.ts';
 import {readBody} from '../../../src/web/io/body.ts';
 import {Streams} from '../../../src/web/io/streams.ts';

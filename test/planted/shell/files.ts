@@ -16,7 +16,7 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'a snapshot of the facts takes the place of the old one before it is on the disk',
-    file: 'drivers/host/durable-file.ts',
+    file: 'base/host/durable-file.ts',
     find: 'await file.writeFile(text);\n    await file.sync();',
     replace: 'await file.writeFile(text);',
     by: facts,
@@ -83,7 +83,7 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'files that were accepted are told to be kept before they are on the disk',
-    file: 'drivers/host/durable-file.ts',
+    file: 'base/host/durable-file.ts',
     find: 'await replaceWhole(path, text);\n  await syncDirectory(dirname(path));',
     replace: 'await replaceWhole(path, text);',
     by: {test: 'test/power-cut/accepted-files.test.ts'},

@@ -2,48 +2,48 @@
 
 import type {Defect} from '../defect.ts';
 
-const run = {test: 'test/drivers/host/run.test.ts'};
-const programs = {test: 'test/drivers/host/check-program.test.ts'};
+const run = {test: 'test/host/run.test.ts'};
+const programs = {test: 'test/host/check-program.test.ts'};
 
 export const processes: readonly Defect[] = [
   {
     name: 'a program goes on behind its deadline',
-    file: 'drivers/host/run.ts',
+    file: 'base/host/run.ts',
     find: "const ended = ending === 'exit' || (await endChild(child, options, graceMs));",
     replace: 'const ended = graceMs >= 0;',
     by: run,
   },
   {
     name: 'a process that can not be ended counts as ended',
-    file: 'drivers/host/run.ts',
+    file: 'base/host/run.ts',
     find: '    began: true,\n    ended,\n',
     replace: '    began: true,\n    ended: true,\n',
     by: run,
   },
   {
     name: 'a program gets the environment of the daemon',
-    file: 'drivers/host/run.ts',
+    file: 'base/host/run.ts',
     find: 'environment: {PATH: fixedPath,',
     replace: 'environment: {...(process.env as Record<string, string>), PATH: fixedPath,',
     by: run,
   },
   {
     name: 'what a program prints is kept without an end',
-    file: 'drivers/host/run.ts',
+    file: 'base/host/run.ts',
     find: 'const bytesMax = options.outputBytesMax ?? outputBytesMax;',
     replace: 'const bytesMax = Infinity;',
     by: run,
   },
   {
     name: 'a link that another user can turn round is followed',
-    file: 'drivers/host/foreign-writer.ts',
+    file: 'base/host/foreign-writer.ts',
     find: 'if (!isOurUser(stats.uid, owner)) {\n      const why = `the link',
     replace: 'if (stats.uid < 0) {\n      const why = `the link',
     by: programs,
   },
   {
     name: 'a file that every group can write to is acted on',
-    file: 'drivers/host/foreign-writer.ts',
+    file: 'base/host/foreign-writer.ts',
     find: 'if (!isOurGroup(stats.gid))',
     replace: 'if (stats.gid < 0)',
     by: {test: 'test/config/io/writers.test.ts', title: 'it can be written by a group of others'},
@@ -51,7 +51,7 @@ export const processes: readonly Defect[] = [
   },
   {
     name: 'whom an access list lets write to a script is not seen',
-    file: 'drivers/host/foreign-writer.ts',
+    file: 'base/host/foreign-writer.ts',
     find: 'const {users, groups} = await system.listedWriters(at);',
     replace: 'const {users, groups} = await system.listedWriters(`${at}.none`);',
     by: {test: 'test/config/io/writers.test.ts', title: 'lets a user of its access list write'},
@@ -75,14 +75,14 @@ export const processes: readonly Defect[] = [
   },
   {
     name: 'a launcher that a package left behind is called',
-    file: 'kernel/launcher-name.ts',
+    file: 'base/common/launcher-name.ts',
     find: 'if (leftoverPattern.test(name)) return',
     replace: "if (leftoverPattern.test(name) && name === '') return",
     by: {test: 'test/drivers/app.test.ts'},
   },
   {
     name: 'launchers are called in the order of their names',
-    file: 'drivers/host/launchers.ts',
+    file: 'base/host/launchers.ts',
     find: 'a.number - b.number || ',
     replace: '',
     by: {test: 'test/drivers/app.test.ts'},

@@ -50,7 +50,7 @@ export const programs: readonly Defect[] = [
   },
   {
     name: 'half an answer of ifconfig tells that a group of CARP is down',
-    file: 'drivers/host/carp/ifconfig-text.ts',
+    file: 'base/host/carp/ifconfig-text.ts',
     find: 'lines.every((line) => /^(?:\\s|$)/.test(line))',
     replace: 'true',
     by: {test: 'test/drivers/carp/judge.test.ts', title: 'is all there is of the answer'},

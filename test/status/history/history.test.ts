@@ -1,7 +1,7 @@
 /** Where services ran and why, from the journals of a pair. */
 
 import {expect, test} from 'vitest';
-import {reasons} from '../../../src/kernel/reasons.ts';
+import {reasons} from '../../../src/base/common/reasons.ts';
 import type {EventRecord} from '../../../src/status/events.ts';
 import {laneLines, presentOf} from '../../../src/status/history/lanes.ts';
 import {momentsOf} from '../../../src/status/history/moments.ts';

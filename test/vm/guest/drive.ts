@@ -4,7 +4,7 @@
  */
 
 import {createInterface} from 'node:readline';
-import {run} from '../../../src/drivers/host/run.ts';
+import {run} from '../../../src/base/host/run.ts';
 import {carryOut, type DriveOrder} from '../../cluster/kit/carry-out.ts';
 
 async function obey(line: string): Promise<unknown> {

@@ -6,7 +6,7 @@ import {createRegistry} from '../../../src/drivers/registry.ts';
 import {createRunner} from '../../../src/failover/io/runner.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import type {PlanOutcome} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {serviceOf} from '../../cluster/kit/carry-out.ts';
 
 const [file = '', ...actions] = process.argv.slice(2);

@@ -6,8 +6,8 @@
 import {createInterface} from 'node:readline';
 import type {ScsiReservation} from '../../../src/config/resources/scsi-reservation.ts';
 import {createScsiReservationDriver} from '../../../src/drivers/scsi-reservation.ts';
-import {run} from '../../../src/drivers/host/run.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
+import {run} from '../../../src/base/host/run.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {contextFor, reservationResource} from '../../drivers/scripts.ts';
 
 const [name = '', device = ''] = process.argv.slice(2);

@@ -3,8 +3,8 @@
 import type {DaemonView} from '../../../src/control/daemon-view.ts';
 import type {NodeView} from '../../../src/engine/state/view.ts';
 import type {EventRecord} from '../../../src/status/events.ts';
-import {nodeName} from '../../../src/kernel/ids.ts';
-import {serviceStates} from '../../../src/kernel/words.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import {serviceStates} from '../../../src/base/common/words.ts';
 import {behind, checked, missing} from '../../status/ready-views.ts';
 import {
   disk,

@@ -4,15 +4,15 @@
  */
 
 import type {DataCopyResource} from '../../../config/resources/table.ts';
-import {apart, settled} from '../../../drivers/host/faults.ts';
-import {printable} from '../../../drivers/host/output.ts';
+import {apart, settled} from '../../../base/host/faults.ts';
+import {printable} from '../../../base/host/output.ts';
 import type {Copier, CopyOutcome} from '../../../drivers/sync/copier.ts';
 import type {DriverContext} from '../../../failover/types.ts';
-import {exitCodes} from '../../../kernel/exit-codes.ts';
-import type {FolderStep} from '../../../kernel/folder-step.ts';
-import type {NodeName} from '../../../kernel/ids.ts';
-import {err, ok, type Result} from '../../../kernel/result.ts';
-import type {NewNames} from '../../../kernel/new-names.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import type {FolderStep} from '../../../base/common/folder-step.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import type {NewNames} from '../../../base/common/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import {askPeer, unlessEnded, type SyncPorts} from '../ports.ts';
 import type {LastRuns} from '../last-runs.ts';

@@ -5,13 +5,13 @@
  * on that node.
  */
 
-import {copyReceivers} from '../../../kernel/copy-receivers.ts';
+import {copyReceivers} from '../../../base/common/copy-receivers.ts';
 import {neverWholeText} from '../../../drivers/copy-origin.ts';
 import {refused, type Untimed} from '../../../drivers/outcome.ts';
 import type {DriverContext} from '../../../failover/types.ts';
-import {exitCodes} from '../../../kernel/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../../kernel/ids.ts';
-import type {ReasonCode} from '../../../kernel/reasons.ts';
+import {exitCodes} from '../../../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {ReasonCode} from '../../../base/common/reasons.ts';
 import {isWhole} from '../../../zfs/judge-promotion.ts';
 import {copyTargets} from '../copy-targets.ts';
 import type {End} from '../ports.ts';

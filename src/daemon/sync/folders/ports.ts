@@ -2,9 +2,9 @@
 
 import type {RsyncResource} from '../../../config/resources/sync-rsync.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {FolderStep} from '../../../kernel/folder-step.ts';
-import type {LastRun} from '../../../kernel/copy-readiness.ts';
-import type {NodeName, ServiceName} from '../../../kernel/ids.ts';
+import type {FolderStep} from '../../../base/common/folder-step.ts';
+import type {LastRun} from '../../../base/common/copy-readiness.ts';
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import type {End, SyncPorts} from '../ports.ts';
 import type {ReplicaStatus} from '../replica-status.ts';

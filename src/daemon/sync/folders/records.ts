@@ -7,9 +7,9 @@
 import {randomBytes} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {replaceDurably} from '../../../drivers/host/durable-file.ts';
-import {servicesMax} from '../../../kernel/limits.ts';
-import {moveRecords, type NewNames} from '../../../kernel/new-names.ts';
+import {replaceDurably} from '../../../base/host/durable-file.ts';
+import {servicesMax} from '../../../base/common/limits.ts';
+import {moveRecords, type NewNames} from '../../../base/common/new-names.ts';
 
 export interface FolderRecord {
   /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */

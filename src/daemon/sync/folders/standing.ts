@@ -3,9 +3,9 @@
 import {join} from 'node:path';
 import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy-origin.ts';
 import type {Held, Scheduled} from '../../../drivers/copy-origin.ts';
-import type {LastRun} from '../../../kernel/copy-readiness.ts';
-import type {NodeName} from '../../../kernel/ids.ts';
-import type {Readiness} from '../../../kernel/readiness.ts';
+import type {LastRun} from '../../../base/common/copy-readiness.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
 import {notMounted} from '../copy-mounts.ts';
 import {changedIn, homeOf, namesIn, placeOf} from './inspect.ts';
 import {keyOf, type FolderCopy, type FolderPorts} from './ports.ts';

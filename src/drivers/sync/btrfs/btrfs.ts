@@ -6,7 +6,7 @@
  */
 
 import type {BtrfsCopyResource} from '../../../config/resources/sync-btrfs.ts';
-import type {KeepRule} from '../../../kernel/retention.ts';
+import type {KeepRule} from '../../../base/common/retention.ts';
 import {planRetention} from '../../../zfs/plan-retention.ts';
 import type {DriverHost} from '../../call.ts';
 import {refused, sentence, timed, type Untimed} from '../../outcome.ts';
@@ -14,7 +14,7 @@ import {createCopier, type Copier, type CopyOutcome} from '../copier.ts';
 import {betweenTriggers} from '../freeze.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
 import {nameOf, withConnection, type Place} from '../place.ts';
-import {renameCommand} from '../../../os/linux/snapshot-commands.ts';
+import {renameCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {noteRun} from './run-number.ts';
 import {lossHere} from './standing.ts';
 import {

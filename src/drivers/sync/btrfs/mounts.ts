@@ -1,10 +1,10 @@
 /** Finds the mount points of a btrfs file system on a node, by the file system's label. */
 
-import {parseMountInfo} from '../../../os/linux/mounts.ts';
+import {parseMountInfo} from '../../../base/os/linux/mounts.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import {sentence} from '../../outcome.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
-import {mountInfoCommand} from '../../../os/linux/snapshot-commands.ts';
+import {mountInfoCommand} from '../../../base/os/linux/snapshot-commands.ts';
 
 /**
  * Returns the mounts of the btrfs with this label, or an error message if it is not mounted. Mounts

@@ -1,6 +1,6 @@
 /** Snapshots of thick and thin logical volumes, for rsync with `snap = yes`. */
 
-import {err, ok, type Result} from '../../../kernel/result.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
 import {rowsOf} from '../../disk/volume-group.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import type {PlaceJob} from '../place.ts';

@@ -7,10 +7,14 @@
  * leftover snapshot is never mounted, and can not block the deactivation of its volume group.
  */
 
-import {err, ok, type Result} from '../../../kernel/result.ts';
-import {commandLine} from '../../../kernel/shell-word.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
 import type {PlaceJob} from '../place.ts';
-import {checkFunction, bindCommand, withOwnMounts} from '../../../os/linux/snapshot-commands.ts';
+import {
+  checkFunction,
+  bindCommand,
+  withOwnMounts,
+} from '../../../base/os/linux/snapshot-commands.ts';
 import {findSource, findSources, outermost, volumesOf, type Source} from './sources.ts';
 import {detached, output, type Volume} from './volume.ts';
 

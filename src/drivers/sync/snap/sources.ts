@@ -2,13 +2,13 @@
 
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {err, ok, type Result} from '../../../kernel/result.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
 import {bindIdentity, isWithin, mountAround, mountsBelow} from '../../fs/mount-table.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import type {PlaceJob} from '../place.ts';
-import {mappedUuid} from '../../../os/linux/block-devices.ts';
-import {propagation} from '../../../os/linux/snapshot-commands.ts';
+import {mappedUuid} from '../../../base/os/linux/block-devices.ts';
+import {propagation} from '../../../base/os/linux/snapshot-commands.ts';
 import {logicalVolume, mountOptions} from './lvm.ts';
 import {inSubvolume} from './subvolume.ts';
 import {looked, output, type Location, type Volume} from './volume.ts';

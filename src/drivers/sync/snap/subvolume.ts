@@ -6,10 +6,10 @@
 
 import {lstat} from 'node:fs/promises';
 import {dirname, join, relative} from 'node:path';
-import {err, ok, type Result} from '../../../kernel/result.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {Mount} from '../../fs/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
-import {bindCommand} from '../../../os/linux/snapshot-commands.ts';
+import {bindCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {looked, namePrefix, output, snapshotName, type Location, type Volume} from './volume.ts';
 
 /** The inode number of the top folder of every subvolume. */

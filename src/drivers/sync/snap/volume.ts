@@ -1,11 +1,11 @@
 /** The common interface to LVM and btrfs snapshots, for rsync with `snap = yes`. */
 
 import type {DriverContext} from '../../../failover/types.ts';
-import {digestText} from '../../../kernel/hash.ts';
-import {err, ok, type Result} from '../../../kernel/result.ts';
-import {commandLine} from '../../../kernel/shell-word.ts';
+import {digestText} from '../../../base/common/hash.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest} from '../../call.ts';
-import {orLate} from '../../host/in-time.ts';
+import {orLate} from '../../../base/host/in-time.ts';
 import {sentence} from '../../outcome.ts';
 import type {PlaceJob} from '../place.ts';
 

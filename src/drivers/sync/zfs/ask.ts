@@ -2,12 +2,12 @@
  * Runs ZFS commands on this host, or on another host over ssh. Also reads the state of a dataset.
  */
 
-import {err, ok, type Result} from '../../../kernel/result.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
 import {treeCommand, treeReader, type TreeQuestion} from '../../../zfs/read-tree.ts';
 import {faultOfTransfer} from '../../../zfs/transfer-faults.ts';
 import type {Tree} from '../../../zfs/types.ts';
-import type {RunResult} from '../../host/run.ts';
-import {nextTurn} from '../../host/spawn-turn.ts';
+import type {RunResult} from '../../../base/host/run.ts';
+import {nextTurn} from '../../../base/host/spawn-turn.ts';
 import {sentence} from '../../outcome.ts';
 import {callAt, nameOf, type Place} from '../place.ts';
 import type {CopyJob} from './job.ts';

@@ -3,8 +3,8 @@
  * and protects the common snapshot from deletion.
  */
 
-import {formatDuration} from '../../../kernel/duration.ts';
-import {plural} from '../../../kernel/plural.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {plural} from '../../../base/common/plural.ts';
 import {holdTag, markOf, markProperty} from '../../../zfs/copy-names.ts';
 import {latestCommon, planCopy, type CopyEnds, type DatasetPlan} from '../../../zfs/plan-copy.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';

@@ -4,7 +4,7 @@
  * can only make the replica more protected, or end the transfer.
  */
 
-import {commandLine} from '../../../kernel/shell-word.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
 import type {Transfer} from '../../../zfs/commands.ts';
 import {plainProperty} from '../../../zfs/copy-names.ts';
 import {marksCommand, readMarks} from '../../../zfs/encryption.ts';

@@ -3,8 +3,8 @@
  * and why it would keep the rest.
  */
 
-import type {KeepRule} from '../../../kernel/retention.ts';
-import {plural} from '../../../kernel/plural.ts';
+import type {KeepRule} from '../../../base/common/retention.ts';
+import {plural} from '../../../base/common/plural.ts';
 import {planCopy, type DatasetPlan, type SendStep} from '../../../zfs/plan-copy.ts';
 import {planRetention, type Verdict} from '../../../zfs/plan-retention.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';

@@ -4,8 +4,8 @@
  * follow each side's retention rules.
  */
 
-import type {KeepRule} from '../../../kernel/retention.ts';
-import {Places} from '../../../kernel/places.ts';
+import type {KeepRule} from '../../../base/common/retention.ts';
+import {Places} from '../../../base/common/places.ts';
 import {bookmarkName, holdTag, isOwnBookmark, isOwnSnapshot} from '../../../zfs/copy-names.ts';
 import {planRetention} from '../../../zfs/plan-retention.ts';
 import type {Dataset, Point, Tree} from '../../../zfs/types.ts';

@@ -10,10 +10,10 @@
 
 import type {ZfsOriginResource} from '../../../config/resources/sync-zfs.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.ts';
-import type {NodeName} from '../../../kernel/ids.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
 import {finalProperty, markOf, markProperty, runProperty} from '../../../zfs/copy-names.ts';
 import {isWhole, lossText} from '../../../zfs/judge-promotion.ts';
-import type {Readiness} from '../../../kernel/readiness.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Tree} from '../../../zfs/types.ts';
 import type {DriverHost} from '../../call.ts';
 import {callsGrip} from '../../calls-grip.ts';

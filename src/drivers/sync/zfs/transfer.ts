@@ -6,7 +6,7 @@
 import {receiveCommand, sendCommand, type Transfer} from '../../../zfs/commands.ts';
 import {complaintsOf, sendProgress} from '../../../zfs/send-progress.ts';
 import {faultOfTransfer, type TransferFault} from '../../../zfs/transfer-faults.ts';
-import type {RunResult} from '../../host/run.ts';
+import type {RunResult} from '../../../base/host/run.ts';
 import {sentence} from '../../outcome.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
 import {callAt, nameOf, type Place} from '../place.ts';

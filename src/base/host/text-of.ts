@@ -1,0 +1,1 @@
+export {textOf} from '../os/linux/file-text.ts';

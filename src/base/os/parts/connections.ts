@@ -1,0 +1,38 @@
+/** The TCP connections of this host, and segments that belong to none of its sockets. */
+
+import type {Connection} from '../../common/connection.ts';
+import type {IpAddress} from '../../common/ip-address.ts';
+
+export interface Segment {
+  /** The 4 or 16 bytes of the receiver's address. */
+  readonly to: Uint8Array;
+  /** With its TCP header and checksum, without an IP header. */
+  readonly bytes: Buffer;
+}
+
+export interface Sent {
+  readonly count: number;
+  /** Why the others were not sent. It names no receiver. */
+  readonly fault: string | null;
+}
+
+/** No function makes the event loop wait. */
+export interface Connections {
+  /**
+   * Passes each connection on these addresses to `take`, until that returns false. It includes
+   * those whose end the client has not confirmed. Returns null, or why the list is incomplete.
+   */
+  list(
+    addresses: readonly IpAddress[],
+    take: (connection: Connection) => boolean,
+  ): Promise<string | null>;
+  /** The same for listeners, on any address. */
+  listeners(take: (listener: Connection) => boolean): Promise<string | null>;
+  /** Ends the connections on addresses that this host no longer has. Returns as `list` does. */
+  end(addresses: readonly IpAddress[]): Promise<string | null>;
+  /** Sends at most 128 segments. `address` must be one of this host. */
+  send(
+    from: {readonly address: IpAddress; readonly device: string},
+    segments: readonly Segment[],
+  ): Promise<Sent>;
+}

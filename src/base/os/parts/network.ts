@@ -1,0 +1,56 @@
+/** Interfaces and addresses. */
+
+import type {IpAddress} from '../../common/ip-address.ts';
+import type {Interface, InterfaceAddress, KnownPlacement, Placement} from './interfaces.ts';
+import type {Connections} from './connections.ts';
+import type {Holds} from './holds.ts';
+import type {IcmpSocket, KernelAddresses, Packets} from './sockets.ts';
+
+export type {Interface, InterfaceAddress, KnownPlacement, Placement};
+
+export interface Network {
+  readonly listCommand: readonly string[];
+  /** Null if any part of the output is not understood. */
+  parseList(text: string): readonly Interface[] | null;
+  addCommand(place: Placement): readonly string[];
+  deleteCommand(place: Omit<Placement, 'label'>): readonly string[];
+  /** Sends one ping, and ends after `seconds` at most. Exit code 0 means that a host answered. */
+  pingCommand(address: Pick<IpAddress, 'family' | 'text'>, seconds: number): readonly string[];
+  /** Null if ha can not filter packets here, so that no client is held back. */
+  readonly holds: Holds | null;
+  /** True if the kernel tells the neighbours about a new address. */
+  readonly announcesItself: boolean;
+  /** Null if only `listCommand` shows interfaces and carrier. Node.js then ignores the carrier. */
+  readonly files: {
+    names(): Promise<readonly string[] | null>;
+    carrier(): CarrierWatch;
+    /** Also looks at the cards below a virtual interface. */
+    uplink(device: string): UplinkWatch;
+    /** The ARP table. Empty if it can not be read. */
+    neighbours(): Promise<string>;
+    boundUdpPorts(): Promise<readonly number[]>;
+  } | null;
+  /** Null if ha can not send and watch the packets of one interface here. */
+  readonly packets: Packets | null;
+  /** Null if ha can not list TCP connections here, so that no client is woken. */
+  readonly connections: Connections | null;
+  /** Null without koffi, or a message if the system refuses the socket. */
+  openIcmp(): Promise<IcmpSocket | string | null>;
+  /** The same for IPv6. Also null where only ping(8) is used for it. */
+  openIcmp6(): Promise<IcmpSocket | string | null>;
+  /** Null if only programs can list, add and remove addresses. */
+  openAddresses(): Promise<KernelAddresses | null>;
+}
+
+/** What is wrong with an interface. Null if it has carrier, undefined if this is unknown. */
+export type CarrierFault = string | null | undefined;
+
+export interface CarrierWatch {
+  look(iface: string | null): Promise<CarrierFault>;
+  close(): void;
+}
+
+export interface UplinkWatch {
+  look(nowMs: number): Promise<CarrierFault>;
+  close(): void;
+}

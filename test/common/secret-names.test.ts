@@ -1,0 +1,38 @@
+import {expect, test} from 'vitest';
+import {hideInOutput, hideSecretWords} from '../../src/base/common/secret-names.ts';
+
+test.each([
+  ['smtp_password=ab,cdefgh to=ops', 'smtp_password=*** to=ops'],
+  ['user=web;password=a;b;port=25', 'user=web;password=***;port=25'],
+  ['password="a b",port=25', 'password=***,port=25'],
+  ['list=a,b;c', 'list=a,b;c'],
+])('%s is shown as %s', (text, shown) => {
+  expect(hideSecretWords(text, '***')).toBe(shown);
+});
+
+test.each([
+  'postgres://app:SECRET@db/x',
+  'redis://:SECRET@db',
+  'url=jdbc:postgresql://db/x?user=app&password=SECRET&ssl=true',
+  'dsn="host=db password=SECRET"',
+  '+ PGPASSWORD=SECRET psql',
+  'client --token SECRET get',
+  '> Authorization: Bearer SECRET',
+  '  db_password: SECRET',
+])('a line of output loses only its secret: %s', (line) => {
+  expect(hideInOutput(line)).toBe(line.replace('SECRET', '***'));
+});
+
+test('a password in JSON, and one with an @ in a URL, are masked whole', () => {
+  expect(hideInOutput('{"password": "a b", "port": 1}')).toBe('{"password": ***, "port": 1}');
+  expect(hideInOutput('amqp://app:p@ss@mq/x')).toBe('amqp://app:***@mq/x');
+});
+
+test.each([
+  "mount: can't find UUID=0a1b-2c3d",
+  'systemctl --no-ask-password start -- web.service',
+  'keylocation=prompt',
+  'wrong password: access denied',
+])('a line of output keeps what explains a fault: %s', (line) => {
+  expect(hideInOutput(line)).toBe(line);
+});
