@@ -78,6 +78,6 @@ export function buildPage(folder) {
     '--log-level=warning',
   ];
   const copied = ['--loader:.html=copy', '--loader:.svg=copy', '--entry-names=[name]'];
-  const paths = files.map((name) => `src/web/page/${name}`);
+  const paths = files.map((name) => `src/operator/web/page/${name}`);
   return run(['esbuild', ...paths, ...options, ...copied, `--outdir=${folder}`]);
 }

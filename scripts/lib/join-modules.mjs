@@ -6,7 +6,7 @@ import {readFileSync} from 'node:fs';
 import {dirname, join, relative} from 'node:path';
 
 /** What the first file holds beside the modules that `cli/main.js` always needs. */
-const joined = ['cli/verbs/status.js', 'status/json.js'];
+const joined = ['cli/verbs/status.js', 'operator/status/json.js'];
 
 /** Keeps each other module that a command loads later in its own file. */
 function keepOthers(dist) {

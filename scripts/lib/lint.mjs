@@ -4,7 +4,7 @@ import {run, say} from './process.mjs';
 
 const checks = [
   ['tsc', '-p', 'tsconfig.json'],
-  ['tsc', '-p', 'src/web/page/tsconfig.json'],
+  ['tsc', '-p', 'src/operator/web/page/tsconfig.json'],
   ['oxlint', '--type-aware', '--deny-warnings'],
   ['prettier', '--check', '--log-level=warn', '--cache', '.'],
   ['knip', '--no-progress'],

@@ -5,10 +5,10 @@
  */
 
 import type {WebConfig} from '../config/web.ts';
-import {followServing} from '../control/io/serving-file.ts';
+import {followServing} from '../operator/control/io/serving-file.ts';
 import {apart} from '../base/host/faults.ts';
 import {beginPulse} from '../base/host/kept-servant.ts';
-import {linger, mark, retireOthers} from '../web/io/succession.ts';
+import {linger, mark, retireOthers} from '../operator/web/io/succession.ts';
 import {program} from './command-table/run-command.ts';
 import type {Paths} from './terminal/paths.ts';
 import type {Output, World} from './terminal/process-context.ts';

@@ -3,10 +3,10 @@
  * makes all decisions, and this class carries them out.
  */
 
-import type {DaemonView} from '../control/daemon-view.ts';
+import type {DaemonView} from '../operator/control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {Watchdog} from '../arbitration/io/watchdog.ts';
-import type {UnixServer} from '../control/io/unix-server.ts';
+import type {UnixServer} from '../operator/control/io/unix-server.ts';
 import {renamesBetween} from '../config/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../base/host/faults.ts';

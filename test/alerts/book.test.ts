@@ -1,11 +1,11 @@
 /** Who tells what, played with the books of several nodes. */
 
 import {expect, test} from 'vitest';
-import {observe, type Entry} from '../../src/alerts/book.ts';
-import {causesOf, type Cause} from '../../src/alerts/causes.ts';
-import {afterTry, dueNow, type What} from '../../src/alerts/due.ts';
-import {heed} from '../../src/alerts/heed.ts';
-import {linesOf, notesOf, reportIn} from '../../src/alerts/notes.ts';
+import {observe, type Entry} from '../../src/operator/alerts/book.ts';
+import {causesOf, type Cause} from '../../src/operator/alerts/causes.ts';
+import {afterTry, dueNow, type What} from '../../src/operator/alerts/due.ts';
+import {heed} from '../../src/operator/alerts/heed.ts';
+import {linesOf, notesOf, reportIn} from '../../src/operator/alerts/notes.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
 import {healthy, own, service} from '../status/views.ts';

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {causesOf} from '../../src/alerts/causes.ts';
+import {causesOf} from '../../src/operator/alerts/causes.ts';
 import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
 import {dualActive, healthy, jeopardy, takeoverWaiting} from '../status/views.ts';
 

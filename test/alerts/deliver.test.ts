@@ -9,7 +9,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {SMTPServer, type SMTPServerOptions} from 'smtp-server';
 import {afterAll, afterEach, beforeAll, expect, test} from 'vitest';
-import {deliver} from '../../src/alerts/io/deliver.ts';
+import {deliver} from '../../src/operator/alerts/io/deliver.ts';
 import type {AlertConfig, MailWay} from '../../src/config/alert.ts';
 import {naming} from '../naming.ts';
 import {alertOf, causeOf, messageOf} from './support.ts';
@@ -148,7 +148,7 @@ console.log(JSON.stringify(await deliver(JSON.parse(alert), JSON.parse(message),
 
 function bySendmail(port: number, to = ['ops@example.com']): Promise<unknown> {
   const alert = alertOf({way: {kind: 'mail', to, from: null, smtp: null}});
-  const path = new URL('../../src/alerts/io/deliver.ts', import.meta.url).href;
+  const path = new URL('../../src/operator/alerts/io/deliver.ts', import.meta.url).href;
   const node = [process.execPath, '--input-type=module', '-e', delivering, path];
   const own = mkdtempSync(inFolder('etc-'));
   const shell = ['--mount', 'sh', '-ec', inOwnEtc, own, ...node];

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {fullName, greetingName} from '../../src/alerts/mail-names.ts';
+import {fullName, greetingName} from '../../src/operator/alerts/mail-names.ts';
 
 test.each([
   ['127.0.1.1\tnode1.example.com node1\n', 'node1.example.com'],

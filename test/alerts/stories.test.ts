@@ -3,14 +3,14 @@
 import {mkdirSync, mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {expect, onTestFinished, test} from 'vitest';
-import type {Answer} from '../../src/alerts/answer.ts';
-import {bookPath, readBook, writeBook} from '../../src/alerts/io/book-file.ts';
-import {Watch} from '../../src/alerts/io/watch.ts';
-import {textOf, titleOf, type Message} from '../../src/alerts/message.ts';
-import {untold} from '../../src/alerts/book.ts';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {Answer} from '../../src/operator/alerts/answer.ts';
+import {bookPath, readBook, writeBook} from '../../src/operator/alerts/io/book-file.ts';
+import {Watch} from '../../src/operator/alerts/io/watch.ts';
+import {textOf, titleOf, type Message} from '../../src/operator/alerts/message.ts';
+import {untold} from '../../src/operator/alerts/book.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {AlarmView} from '../../src/engine/state/view.ts';
-import {incidentsOf} from '../../src/status/history/incidents.ts';
+import {incidentsOf} from '../../src/operator/status/history/incidents.ts';
 import {Stage} from '../sim/stage.ts';
 import {alertOf, causeOf} from './support.ts';
 

@@ -1,8 +1,8 @@
 /** Causes, alerts and messages for tests. */
 
 import type {AlertConfig} from '../../src/config/alert.ts';
-import type {Cause} from '../../src/alerts/causes.ts';
-import type {Message} from '../../src/alerts/message.ts';
+import type {Cause} from '../../src/operator/alerts/causes.ts';
+import type {Message} from '../../src/operator/alerts/message.ts';
 
 export function causeOf(more: Partial<Cause> = {}): Cause {
   return {

@@ -3,11 +3,11 @@
 import {mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import type {Answer} from '../../src/alerts/answer.ts';
-import {Watch} from '../../src/alerts/io/watch.ts';
-import type {Message} from '../../src/alerts/message.ts';
-import {linesOf, reportIn, type Note} from '../../src/alerts/notes.ts';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {Answer} from '../../src/operator/alerts/answer.ts';
+import {Watch} from '../../src/operator/alerts/io/watch.ts';
+import type {Message} from '../../src/operator/alerts/message.ts';
+import {linesOf, reportIn, type Note} from '../../src/operator/alerts/notes.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {healthy, other, own} from '../status/views.ts';
 import {alertOf} from './support.ts';
 

@@ -3,7 +3,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {naming} from '../naming.ts';
 import {healthy, node, peerNode} from '../status/views.ts';
 import {Place, serve, type Outcome} from './cli.ts';

@@ -3,7 +3,7 @@
  * world whose output is kept. `serve` is the daemon's side: the real server of the control room.
  */
 
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
@@ -11,12 +11,12 @@ import {onTestFinished} from 'vitest';
 import type {Question} from '../../src/cli/ask-daemon/ask.ts';
 import {run} from '../../src/cli/run.ts';
 import type {World} from '../../src/cli/terminal/process-context.ts';
-import {listenUnix} from '../../src/control/io/unix-server.ts';
-import type {Exchange} from '../../src/control/io/session.ts';
-import {controlSocketPath} from '../../src/control/paths.ts';
-import type {Request} from '../../src/control/types.ts';
-import {narrowView} from '../../src/control/view-parts.ts';
-import type {Machine} from '../../src/forecast/guard-known.ts';
+import {listenUnix} from '../../src/operator/control/io/unix-server.ts';
+import type {Exchange} from '../../src/operator/control/io/session.ts';
+import {controlSocketPath} from '../../src/operator/control/paths.ts';
+import type {Request} from '../../src/operator/control/types.ts';
+import {narrowView} from '../../src/operator/control/view-parts.ts';
+import type {Machine} from '../../src/operator/forecast/guard-known.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 
 export const nowMs = Date.parse('2026-11-20T22:15:29.120Z');

@@ -10,7 +10,7 @@ import {fateOf, judgeDrill} from '../../src/cli/drill/verdict.ts';
 import type {Fault} from '../../src/cli/drill/fault-options.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import type {Tallied} from '../../src/sim/tally.ts';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {ServiceState} from '../../src/base/common/words.ts';
 import {accept, webService, withDisk} from '../config/support.ts';
 import {naming} from '../naming.ts';

@@ -1,6 +1,6 @@
 import {expect, onTestFinished, test} from 'vitest';
-import {listenUnix} from '../../src/control/io/unix-server.ts';
-import {controlSocketPath} from '../../src/control/paths.ts';
+import {listenUnix} from '../../src/operator/control/io/unix-server.ts';
+import {controlSocketPath} from '../../src/operator/control/paths.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {healthy} from '../status/views.ts';
 import {Place} from './cli.ts';

@@ -1,9 +1,9 @@
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {frozen, healthy, jeopardy, other, own, service, takeoverWaiting} from '../status/views.ts';
-import {firstLine} from '../../src/status/overview.ts';
+import {firstLine} from '../../src/operator/status/overview.ts';
 import {Place, serve} from './cli.ts';
 
 /** As the daemon leaves it behind: the view of four minutes ago. */

@@ -3,7 +3,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {withoutSecrets} from '../../src/status/without-secrets.ts';
+import {withoutSecrets} from '../../src/operator/status/without-secrets.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {twoLinks} from '../config/support.ts';
 import {healthy} from '../status/views.ts';

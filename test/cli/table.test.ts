@@ -13,8 +13,8 @@ import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
-import {treeStates} from '../../src/status/merge.ts';
-import {remediesFor} from '../../src/status/remedies.ts';
+import {treeStates} from '../../src/operator/status/merge.ts';
+import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {Place} from './cli.ts';
 
 const page = (name: string): string =>

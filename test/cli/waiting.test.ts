@@ -3,7 +3,7 @@
 import {describe, expect, test} from 'vitest';
 import {silenceOf} from '../../src/cli/ask-daemon/ask.ts';
 import {limitOf} from '../../src/cli/ask-daemon/wait-options.ts';
-import type {Exchange} from '../../src/control/io/session.ts';
+import type {Exchange} from '../../src/operator/control/io/session.ts';
 import {eventually} from '../eventually.ts';
 import {healthy} from '../status/views.ts';
 import {answerDone, orders, Place, serve} from './cli.ts';

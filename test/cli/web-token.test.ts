@@ -2,7 +2,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
-import {holderOf} from '../../src/web/io/token-list.ts';
+import {holderOf} from '../../src/operator/web/io/token-list.ts';
 import {Place} from './cli.ts';
 
 async function place(): Promise<{ha: Place['ha']; file: string}> {

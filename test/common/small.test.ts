@@ -116,7 +116,7 @@ describe('reasons', () => {
   });
 
   it('are each given somewhere', () => {
-    const describing = ['src/base/common/reasons.ts', 'src/status/remedies.ts'];
+    const describing = ['src/base/common/reasons.ts', 'src/operator/status/remedies.ts'];
     const givers = readFiles('src').filter(({path}) => !describing.includes(path));
     const source = givers.map(({text}) => text).join('\n');
     expect(Object.keys(reasons).filter((code) => !source.includes(`'${code}'`))).toEqual([]);

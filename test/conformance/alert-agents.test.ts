@@ -4,7 +4,7 @@ import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, describe, expect, test} from 'vitest';
-import {deliver} from '../../src/alerts/io/deliver.ts';
+import {deliver} from '../../src/operator/alerts/io/deliver.ts';
 import {alertOf, causeOf, messageOf} from '../alerts/support.ts';
 
 const agent = '/usr/share/pacemaker/alerts/alert_file.sh.sample';

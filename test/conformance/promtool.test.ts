@@ -6,7 +6,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {metrics, metricsText} from '../../src/status/metrics.ts';
+import {metrics, metricsText} from '../../src/operator/status/metrics.ts';
 import {healthy, jeopardy, takeoverWaiting} from '../status/views.ts';
 
 const conf = fileURLToPath(new URL('../../conf/', import.meta.url));

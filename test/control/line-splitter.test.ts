@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {LineSplitter} from '../../src/control/line-splitter.ts';
+import {LineSplitter} from '../../src/operator/control/line-splitter.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 

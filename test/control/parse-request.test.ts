@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {parseRequest} from '../../src/control/parse-request.ts';
+import {parseRequest} from '../../src/operator/control/parse-request.ts';
 import {naming} from '../naming.ts';
 
 const base = {v: 1, id: 7, node: null, actor: 'root@pts/1'};

@@ -9,7 +9,7 @@ import {closeSync, openSync, readFileSync, writeFileSync, writeSync} from 'node:
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
-import {controlSocketPath} from '../../src/control/paths.ts';
+import {controlSocketPath} from '../../src/operator/control/paths.ts';
 import {Chance} from '../../src/base/common/chance.ts';
 import {forge} from '../../src/sim/forgery.ts';
 import {eventually, until} from '../eventually.ts';

@@ -4,7 +4,7 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
-import type {PeerClient} from '../../src/control/io/peer-client.ts';
+import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
 import type {AlarmView} from '../../src/engine/state/view.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';

@@ -1,6 +1,6 @@
 /** Whole daemons as processes on loopback, with a script of OpenHA's kind as their service. */
 
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {spawn} from 'node:child_process';
 import type {ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
@@ -11,10 +11,10 @@ import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {expect} from 'vitest';
-import {call} from '../../src/control/io/client.ts';
-import type {CallEnd} from '../../src/control/io/client.ts';
-import {controlSocketPath} from '../../src/control/paths.ts';
-import type {Request} from '../../src/control/types.ts';
+import {call} from '../../src/operator/control/io/client.ts';
+import type {CallEnd} from '../../src/operator/control/io/client.ts';
+import {controlSocketPath} from '../../src/operator/control/paths.ts';
+import type {Request} from '../../src/operator/control/types.ts';
 import type {Command} from '../../src/engine/state/types.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
 import {endGuards} from '../end-guards.ts';

@@ -3,9 +3,9 @@
 import {describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {ZpoolResource} from '../../src/config/resources/disk-zpool.ts';
-import type {PeerClient} from '../../src/control/io/peer-client.ts';
-import type {Reply} from '../../src/control/io/session.ts';
-import type {Request} from '../../src/control/types.ts';
+import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
+import type {Reply} from '../../src/operator/control/io/session.ts';
+import type {Request} from '../../src/operator/control/types.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
 import {hostIdAlarms} from '../../src/daemon/sync/host-ids.ts';
 import {hostIdHere} from '../../src/base/host/host-id.ts';

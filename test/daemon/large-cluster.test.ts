@@ -3,7 +3,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {lineBytesMax} from '../../src/control/types.ts';
+import {lineBytesMax} from '../../src/operator/control/types.ts';
 import {servicesMax} from '../../src/base/common/limits.ts';
 import {Place} from '../cli/cli.ts';
 import type {Outcome} from '../cli/cli.ts';

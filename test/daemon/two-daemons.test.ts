@@ -1,11 +1,11 @@
 /** Two daemons on loopback: orders that cross the peer channel. */
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import type {FreezeInfo} from '../../src/engine/state/saved-state.ts';
 import type {Command} from '../../src/engine/state/types.ts';
-import type {LogRecord} from '../../src/status/log-line.ts';
+import type {LogRecord} from '../../src/operator/status/log-line.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';

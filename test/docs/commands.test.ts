@@ -68,7 +68,7 @@ function shortFault(line: string): string | null {
 
 describe('what status, explain and the alarms tell to type', () => {
   test('are whole lines that the command table knows', () => {
-    expect(checkRemedies(readFiles('src/status', 'src/engine'))).toEqual([]);
+    expect(checkRemedies(readFiles('src/operator/status', 'src/engine'))).toEqual([]);
   });
 
   test.each([

@@ -5,7 +5,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {reasons, type ReasonCode} from '../../src/base/common/reasons.ts';
-import {remediesFor} from '../../src/status/remedies.ts';
+import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
 import {page} from './pages.ts';

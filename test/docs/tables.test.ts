@@ -18,7 +18,7 @@ import {
 import {ocfCodes} from '../../src/drivers/ocf-codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
-import {metrics} from '../../src/status/metrics.ts';
+import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
 const code = (text: string): string => `\`${text}\``;

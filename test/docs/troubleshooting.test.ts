@@ -1,8 +1,8 @@
 /** docs/troubleshooting.md answers for every word that a status can show. */
 
 import {describe, expect, test} from 'vitest';
-import {levels} from '../../src/status/headline.ts';
-import {peerTones} from '../../src/status/links.ts';
+import {levels} from '../../src/operator/status/headline.ts';
+import {peerTones} from '../../src/operator/status/links.ts';
 import {readFiles} from '../tidy/files.ts';
 import {page} from './pages.ts';
 

@@ -1,10 +1,10 @@
 import {describe, expect, test} from 'vitest';
 import {configCodes} from '../../src/config/codes.ts';
 import {timeline} from '../../src/config/timeline.ts';
-import {checkGuard} from '../../src/forecast/guard-check.ts';
-import type {Machine} from '../../src/forecast/guard-known.ts';
-import {longestStops} from '../../src/forecast/measured-stops.ts';
-import {forecastService} from '../../src/forecast/play.ts';
+import {checkGuard} from '../../src/operator/forecast/guard-check.ts';
+import type {Machine} from '../../src/operator/forecast/guard-known.ts';
+import {longestStops} from '../../src/operator/forecast/measured-stops.ts';
+import {forecastService} from '../../src/operator/forecast/play.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, render, twoLinks, webService, withDisk} from '../config/support.ts';
 import {naming} from '../naming.ts';

@@ -2,8 +2,8 @@ import {describe, expect, it} from 'vitest';
 import {takeoverOf} from '../../src/config/takeover.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
-import {forecastService} from '../../src/forecast/play.ts';
-import type {FaultForecast} from '../../src/forecast/types.ts';
+import {forecastService} from '../../src/operator/forecast/play.ts';
+import type {FaultForecast} from '../../src/operator/forecast/types.ts';
 import {page} from '../docs/pages.ts';
 import {accept, twoLinks, webService, withDisk, wrap} from '../config/support.ts';
 

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {questionVersion} from '../../src/arbitration/question.ts';
-import {replayVerdict} from '../../src/forecast/replay.ts';
-import type {VerdictRecord} from '../../src/forecast/replay.ts';
+import {replayVerdict} from '../../src/operator/forecast/replay.ts';
+import type {VerdictRecord} from '../../src/operator/forecast/replay.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
 import type {ClusterShape} from '../../src/sim/shape.ts';

@@ -2,8 +2,8 @@
 
 import {describe, expect, it} from 'vitest';
 import {serviceClasses} from '../../src/config/types.ts';
-import {forecastService} from '../../src/forecast/play.ts';
-import {scenariosOf, type Scenario} from '../../src/forecast/scenarios.ts';
+import {forecastService} from '../../src/operator/forecast/play.ts';
+import {scenariosOf, type Scenario} from '../../src/operator/forecast/scenarios.ts';
 import {accept, twoLinks, webService, withDisk, wrap, type Texts} from '../config/support.ts';
 
 const ofClass = (name: string): string => webService.replace('[app#1]', `class = ${name}\n[app#1]`);

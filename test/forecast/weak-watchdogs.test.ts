@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import type {HostFacts} from '../../src/config/host-facts.ts';
-import {weakWatchdogs} from '../../src/forecast/weak-watchdogs.ts';
+import {weakWatchdogs} from '../../src/operator/forecast/weak-watchdogs.ts';
 import {accept, filesOf, withDisk} from '../config/support.ts';
 
 type Watchdog = NonNullable<HostFacts['watchdog']>;

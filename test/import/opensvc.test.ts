@@ -5,9 +5,9 @@ import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {afterAll, describe, expect, it} from 'vitest';
 import {importLines} from '../../src/cli/output/import-lines.ts';
-import {readOpensvc} from '../../src/import/io/read-opensvc.ts';
-import {writeImported} from '../../src/import/io/write-files.ts';
-import type {Imported} from '../../src/import/types.ts';
+import {readOpensvc} from '../../src/operator/import/io/read-opensvc.ts';
+import {writeImported} from '../../src/operator/import/io/write-files.ts';
+import type {Imported} from '../../src/operator/import/types.ts';
 import {naming} from '../naming.ts';
 
 const made: string[] = [];

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {codeAlphabet, codeOf, codeRandomChars, readCode} from '../../src/join/code.ts';
+import {codeAlphabet, codeOf, codeRandomChars, readCode} from '../../src/operator/join/code.ts';
 
 const numbers = Array.from({length: codeRandomChars}, (_, index) => (index * 7) % 23);
 const code = codeOf(numbers);

@@ -14,10 +14,10 @@ import {
 } from 'node:fs';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, it, onTestFinished, vi} from 'vitest';
-import {codeOf, codeRandomChars} from '../../src/join/code.ts';
-import {accept} from '../../src/join/io/sessions.ts';
-import {knock} from '../../src/join/io/tls.ts';
-import {joinProtocol} from '../../src/join/messages.ts';
+import {codeOf, codeRandomChars} from '../../src/operator/join/code.ts';
+import {accept} from '../../src/operator/join/io/sessions.ts';
+import {knock} from '../../src/operator/join/io/tls.ts';
+import {joinProtocol} from '../../src/operator/join/messages.ts';
 import {Place, type Circumstances, type Outcome} from '../cli/cli.ts';
 import {hasSshd, prepareSshd} from '../sshd.ts';
 import {naming} from '../naming.ts';

@@ -1,8 +1,8 @@
 /** What fits into the message with the files of the cluster. */
 
 import {expect, test} from 'vitest';
-import {inPortions, joinFilesMax, joinLineCharsMax} from '../../src/join/messages.ts';
-import {parseMessage, whyTooMuch} from '../../src/join/messages.ts';
+import {inPortions, joinFilesMax, joinLineCharsMax} from '../../src/operator/join/messages.ts';
+import {parseMessage, whyTooMuch} from '../../src/operator/join/messages.ts';
 
 const file = (name: string, chars = 4) => ({name, mode: 0o600, base64: 'A'.repeat(chars)});
 const many = (count: number) => Array.from({length: count}, (_, index) => file(`password${index}`));

@@ -6,11 +6,11 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {PassThrough} from 'node:stream';
 import {expect, it, onTestFinished} from 'vitest';
-import {Channel} from '../../src/join/io/channel.ts';
-import {stageFiles} from '../../src/join/io/place-files.ts';
-import {accept, welcome, type Admission} from '../../src/join/io/sessions.ts';
-import {knock} from '../../src/join/io/tls.ts';
-import {joinProtocol, parseMessage, type Introduction} from '../../src/join/messages.ts';
+import {Channel} from '../../src/operator/join/io/channel.ts';
+import {stageFiles} from '../../src/operator/join/io/place-files.ts';
+import {accept, welcome, type Admission} from '../../src/operator/join/io/sessions.ts';
+import {knock} from '../../src/operator/join/io/tls.ts';
+import {joinProtocol, parseMessage, type Introduction} from '../../src/operator/join/messages.ts';
 import {naming} from '../naming.ts';
 
 const files = [

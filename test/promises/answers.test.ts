@@ -3,7 +3,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {chainOrigin, linkRecord} from '../../src/journal/chain.ts';
 import {sha256Text} from '../../src/journal/io/journal-directory.ts';
-import {metricsText} from '../../src/status/metrics.ts';
+import {metricsText} from '../../src/operator/status/metrics.ts';
 import {Place, serve} from '../cli/cli.ts';
 import {writeVerdicts} from '../cli/journal.ts';
 import {PathTypes} from './path-types.ts';

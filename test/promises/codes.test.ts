@@ -22,9 +22,9 @@ const alarmCode = /'([A-Z]+(?:_[A-Z]+)*)'/g;
 const alarmFiles = [
   'src/engine/status/alarms',
   'src/daemon/sync/late-copies',
-  'src/status/headline',
-  'src/status/levels',
-  'src/status/abnormal-services',
+  'src/operator/status/headline',
+  'src/operator/status/levels',
+  'src/operator/status/abnormal-services',
 ];
 
 const words: Readonly<Record<string, readonly string[]>> = {

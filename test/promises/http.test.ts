@@ -1,10 +1,10 @@
 /** What load balancers, dashboards and programs ask the HTTP port, and what alerts tell them. */
 
-import {agentVariables} from '../../src/alerts/agent-variables.ts';
-import {bodyOf} from '../../src/alerts/forms.ts';
-import {openapi} from '../../src/web/openapi.ts';
-import {lineOf, orderBody} from '../../src/web/orders.ts';
-import {routeOf} from '../../src/web/route.ts';
+import {agentVariables} from '../../src/operator/alerts/agent-variables.ts';
+import {bodyOf} from '../../src/operator/alerts/forms.ts';
+import {openapi} from '../../src/operator/web/openapi.ts';
+import {lineOf, orderBody} from '../../src/operator/web/orders.ts';
+import {routeOf} from '../../src/operator/web/route.ts';
 import {causeOf, messageOf} from '../alerts/support.ts';
 import {PathTypes} from './path-types.ts';
 import {keepPromises} from './promised.ts';

@@ -3,7 +3,7 @@
  * of itself: its view at many moments, and the records that it writes.
  */
 
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {daemonView} from '../../src/daemon/requests/daemon-view.ts';
 import {view, type Engine, type EngineView, type RecordEntry} from '../../src/engine/index.ts';
 import type {CopyView} from '../../src/base/common/copy-view.ts';

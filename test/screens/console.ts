@@ -3,9 +3,9 @@
  * daemons, and time passes there while an order is waited for.
  */
 
-import type {DaemonView} from '../../src/control/daemon-view.ts';
-import type {Exchange} from '../../src/control/io/session.ts';
-import type {Request} from '../../src/control/types.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import type {Exchange} from '../../src/operator/control/io/session.ts';
+import type {Request} from '../../src/operator/control/types.ts';
 import {ownChecks} from '../../src/engine/index.ts';
 import {onPeerChecks} from '../../src/engine/readiness/tell.ts';
 import type {Command} from '../../src/engine/state/types.ts';

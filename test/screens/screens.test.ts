@@ -7,7 +7,7 @@
 import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {reasons, type ReasonCode} from '../../src/base/common/reasons.ts';
-import {remediesFor} from '../../src/status/remedies.ts';
+import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {playSituation, readSituation} from './situation.ts';
 
 const directory = new URL('./situations/', import.meta.url);

@@ -17,8 +17,8 @@
 import type {Input} from '../../src/engine/state/types.ts';
 import {findCommand} from '../../src/cli/command-table/commands.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
-import {levels} from '../../src/status/headline.ts';
-import {conditionOf} from '../../src/status/condition.ts';
+import {levels} from '../../src/operator/status/headline.ts';
+import {conditionOf} from '../../src/operator/status/condition.ts';
 import {Stage} from '../sim/stage.ts';
 import {changes} from './changes.ts';
 import {Console} from './console.ts';

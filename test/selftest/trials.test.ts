@@ -6,9 +6,9 @@ import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {shareable} from '../../src/cli/verbs/report-platform.ts';
 import {system} from '../../src/base/os/system.ts';
-import {programTrials} from '../../src/selftest/programs.ts';
-import {systemTrials} from '../../src/selftest/system.ts';
-import {ask, tryOne, verdict, type Host, type Trial} from '../../src/selftest/trial.ts';
+import {programTrials} from '../../src/operator/selftest/programs.ts';
+import {systemTrials} from '../../src/operator/selftest/system.ts';
+import {ask, tryOne, verdict, type Host, type Trial} from '../../src/operator/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';
 
 /** The beginning of a command, and its answer. The first match counts. */

@@ -1,8 +1,8 @@
 /** Rule L16 finds an alert process that keeps something to itself. */
 
 import {expect, onTestFinished, test, vi} from 'vitest';
-import * as hidden from '../../src/status/hidden.ts';
-import {Teller} from '../../src/alerts/teller.ts';
+import * as hidden from '../../src/operator/status/hidden.ts';
+import {Teller} from '../../src/operator/alerts/teller.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
 
 const story = `cluster links=2 disks=1

@@ -25,7 +25,7 @@ import {parseScenario} from '../../src/sim/scenario.ts';
 import {configOf} from '../../src/sim/shape.ts';
 import {Transcript} from '../../src/sim/transcript.ts';
 import {World} from '../../src/sim/world.ts';
-import type {EventRecord} from '../../src/status/events.ts';
+import type {EventRecord} from '../../src/operator/status/events.ts';
 
 /** Orders that were given to a daemon directly have numbers above those of the scenario. */
 const idsFrom = 1_000_000;

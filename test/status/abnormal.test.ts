@@ -2,9 +2,9 @@
 
 import {describe, expect, test} from 'vitest';
 import type {ServiceView} from '../../src/engine/state/view.ts';
-import {abnormal} from '../../src/status/abnormal.ts';
-import {toText} from '../../src/status/lines.ts';
-import {matrix, servicesShownMax} from '../../src/status/matrix.ts';
+import {abnormal} from '../../src/operator/status/abnormal.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {matrix, servicesShownMax} from '../../src/operator/status/matrix.ts';
 import {healthy, node, other, own, peerNode, service} from './views.ts';
 
 describe('a node that was never heard', () => {

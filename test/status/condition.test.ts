@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {conditionOf} from '../../src/status/condition.ts';
-import {itemLines} from '../../src/status/item.ts';
-import {toText} from '../../src/status/lines.ts';
-import {remediesFor} from '../../src/status/remedies.ts';
+import {conditionOf} from '../../src/operator/status/condition.ts';
+import {itemLines} from '../../src/operator/status/item.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {projectRoot} from '../tidy/files.ts';

@@ -1,11 +1,11 @@
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {explain} from '../../src/status/explain.ts';
-import type {Explanation} from '../../src/status/explain.ts';
-import {toText} from '../../src/status/lines.ts';
+import {explain} from '../../src/operator/status/explain.ts';
+import type {Explanation} from '../../src/operator/status/explain.ts';
+import {toText} from '../../src/operator/status/lines.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';
-import {remediesFor} from '../../src/status/remedies.ts';
+import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {
   cause,
   frozen,

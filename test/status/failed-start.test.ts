@@ -2,9 +2,9 @@
 
 import {describe, expect, it} from 'vitest';
 import type {LocalInstanceView} from '../../src/engine/state/view.ts';
-import {statusJson} from '../../src/status/json.ts';
-import {abnormalLines} from '../../src/status/abnormal.ts';
-import {toText} from '../../src/status/lines.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
+import {abnormalLines} from '../../src/operator/status/abnormal.ts';
+import {toText} from '../../src/operator/status/lines.ts';
 import {cause, healthy, local, other, own, service} from './views.ts';
 
 function seen(change: Partial<LocalInstanceView>): {text: string; json: unknown} {

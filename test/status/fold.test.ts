@@ -1,6 +1,6 @@
 import {expect, it} from 'vitest';
-import {fold} from '../../src/status/fold.ts';
-import {bad, textOf, type Line} from '../../src/status/lines.ts';
+import {fold} from '../../src/operator/status/fold.ts';
+import {bad, textOf, type Line} from '../../src/operator/status/lines.ts';
 
 const texts = (lines: readonly Line[]): readonly string[] =>
   lines.map((line) => line.map(textOf).join(''));

@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
-import {abnormal} from '../../src/status/abnormal.ts';
-import {guardText, holdSentences} from '../../src/status/guard.ts';
-import {headline} from '../../src/status/headline.ts';
-import {metricsText} from '../../src/status/metrics.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import {abnormal} from '../../src/operator/status/abnormal.ts';
+import {guardText, holdSentences} from '../../src/operator/status/guard.ts';
+import {headline} from '../../src/operator/status/headline.ts';
+import {metricsText} from '../../src/operator/status/metrics.ts';
 import {naming} from '../naming.ts';
 import {healthy, holding, local, node, other, own, peerNode, service} from './views.ts';
 

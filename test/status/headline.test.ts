@@ -1,8 +1,8 @@
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {firstLine} from '../../src/status/overview.ts';
-import {headline} from '../../src/status/headline.ts';
-import {check, checkUnreachable} from '../../src/status/nagios.ts';
+import {firstLine} from '../../src/operator/status/overview.ts';
+import {headline} from '../../src/operator/status/headline.ts';
+import {check, checkUnreachable} from '../../src/operator/status/nagios.ts';
 import {
   cause,
   dualActive,

@@ -2,8 +2,8 @@
 
 import {expect, test} from 'vitest';
 import type {LagTrace} from '../../src/base/common/lag-trace.ts';
-import {lagPlot, lagSvg} from '../../src/status/lag-plot.ts';
-import {toText} from '../../src/status/lines.ts';
+import {lagPlot, lagSvg} from '../../src/operator/status/lag-plot.ts';
+import {toText} from '../../src/operator/status/lines.ts';
 
 const noon = Date.UTC(2026, 10, 20, 12) / 3_600_000;
 const nowMs = (noon + 10) * 3_600_000 - 1_000;

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
-import {toText} from '../../src/status/lines.ts';
-import {links} from '../../src/status/links.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {links} from '../../src/operator/status/links.ts';
 import {healthy, jeopardy, multicast, peerLink} from './views.ts';
 
 test('the links page shows both directions, the ages and the path in full', () => {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest';
-import {toText} from '../../src/status/lines.ts';
-import {isLogRecord, logLine, type LogRecord} from '../../src/status/log-line.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {isLogRecord, logLine, type LogRecord} from '../../src/operator/status/log-line.ts';
 
 const record: LogRecord = {
   kind: 'log',

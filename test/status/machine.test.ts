@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest';
-import {compact} from '../../src/status/compact.ts';
-import {eventLine, isEventRecord} from '../../src/status/events.ts';
-import {statusJson} from '../../src/status/json.ts';
-import {toText} from '../../src/status/lines.ts';
-import {metricsText} from '../../src/status/metrics.ts';
+import {compact} from '../../src/operator/status/compact.ts';
+import {eventLine, isEventRecord} from '../../src/operator/status/events.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {metricsText} from '../../src/operator/status/metrics.ts';
 import {frozen, healthy, jeopardy, stale, starting, takeoverWaiting} from './views.ts';
 
 describe('the JSON form', () => {

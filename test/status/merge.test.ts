@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {mergeStates, overallState, treeStates} from '../../src/status/merge.ts';
-import type {TreeState} from '../../src/status/merge.ts';
+import {mergeStates, overallState, treeStates} from '../../src/operator/status/merge.ts';
+import type {TreeState} from '../../src/operator/status/merge.ts';
 
 const anyState = fc.constantFrom(...treeStates);
 

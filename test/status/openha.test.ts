@@ -1,7 +1,12 @@
 /** To the byte: scripts that read OpenHA's output must not notice the difference. */
 
 import {describe, expect, test} from 'vitest';
-import {openhaColumns, openhaInfo, openhaLinks, openhaServices} from '../../src/status/openha.ts';
+import {
+  openhaColumns,
+  openhaInfo,
+  openhaLinks,
+  openhaServices,
+} from '../../src/operator/status/openha.ts';
 import {
   disk,
   healthy,

@@ -1,11 +1,11 @@
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {abnormal, itemsPerKindMax} from '../../src/status/abnormal.ts';
+import {abnormal, itemsPerKindMax} from '../../src/operator/status/abnormal.ts';
 import {resourceId} from '../../src/base/common/ids.ts';
-import {toText} from '../../src/status/lines.ts';
-import {servicesShownMax} from '../../src/status/matrix.ts';
-import {overview} from '../../src/status/overview.ts';
-import {tree} from '../../src/status/tree.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {servicesShownMax} from '../../src/operator/status/matrix.ts';
+import {overview} from '../../src/operator/status/overview.ts';
+import {tree} from '../../src/operator/status/tree.ts';
 import {
   cause,
   disk,

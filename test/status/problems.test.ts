@@ -1,10 +1,10 @@
 import {expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
-import {headline} from '../../src/status/headline.ts';
-import {isHidden} from '../../src/status/hidden.ts';
-import {statusJson} from '../../src/status/json.ts';
-import {metricsText} from '../../src/status/metrics.ts';
-import {problemsOf} from '../../src/status/problems.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import {headline} from '../../src/operator/status/headline.ts';
+import {isHidden} from '../../src/operator/status/hidden.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
+import {metricsText} from '../../src/operator/status/metrics.ts';
+import {problemsOf} from '../../src/operator/status/problems.ts';
 import {checked, missing, passed} from './ready-views.ts';
 import {healthy, node, other, own, peerNode, service, starting, takeoverWaiting} from './views.ts';
 

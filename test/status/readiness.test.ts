@@ -1,20 +1,20 @@
 /** What an operator reads about a node that is not ready for a service. */
 
 import {describe, expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {InstanceView, NodeView, ServiceView} from '../../src/engine/state/view.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
-import {abnormal, abnormalLines} from '../../src/status/abnormal.ts';
-import {explain} from '../../src/status/explain.ts';
-import {headline, type Level} from '../../src/status/headline.ts';
-import {statusJson} from '../../src/status/json.ts';
-import {toText} from '../../src/status/lines.ts';
-import {matrix} from '../../src/status/matrix.ts';
-import {metricsText} from '../../src/status/metrics.ts';
-import {check} from '../../src/status/nagios.ts';
-import {firstLine} from '../../src/status/overview.ts';
-import {servicePage} from '../../src/status/service-page.ts';
+import {abnormal, abnormalLines} from '../../src/operator/status/abnormal.ts';
+import {explain} from '../../src/operator/status/explain.ts';
+import {headline, type Level} from '../../src/operator/status/headline.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {matrix} from '../../src/operator/status/matrix.ts';
+import {metricsText} from '../../src/operator/status/metrics.ts';
+import {check} from '../../src/operator/status/nagios.ts';
+import {firstLine} from '../../src/operator/status/overview.ts';
+import {servicePage} from '../../src/operator/status/service-page.ts';
 import {behind, checked, missing, passed, unasked} from './ready-views.ts';
 import {healthy, jeopardy, node, node1, node2, other, own, peerNode, service} from './views.ts';
 

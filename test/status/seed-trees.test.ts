@@ -4,14 +4,14 @@
  */
 
 import {describe, expect, test} from 'vitest';
-import type {ResourceLabel} from '../../src/control/daemon-view.ts';
+import type {ResourceLabel} from '../../src/operator/control/daemon-view.ts';
 import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {MediumView} from '../../src/engine/state/view.ts';
 import {linkId, nodeName, resourceId} from '../../src/base/common/ids.ts';
-import {toText} from '../../src/status/lines.ts';
-import {treeJson} from '../../src/status/tree-model.ts';
-import {tree} from '../../src/status/tree.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {treeJson} from '../../src/operator/status/tree-model.ts';
+import {tree} from '../../src/operator/status/tree.ts';
 import {accept, gettingStarted, twoLinks} from '../config/support.ts';
 import {healthy, local, own, service} from './views.ts';
 

@@ -2,10 +2,10 @@
 
 import {expect, test} from 'vitest';
 import {resourceId} from '../../src/base/common/ids.ts';
-import {toText} from '../../src/status/lines.ts';
-import {servicePage} from '../../src/status/service-page.ts';
-import {tree} from '../../src/status/tree.ts';
-import {treeJson} from '../../src/status/tree-model.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {servicePage} from '../../src/operator/status/service-page.ts';
+import {tree} from '../../src/operator/status/tree.ts';
+import {treeJson} from '../../src/operator/status/tree-model.ts';
 import type {ResourceState} from '../../src/base/common/words.ts';
 import {healthy, local, other, own, service} from './views.ts';
 

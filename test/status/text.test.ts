@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {dim, good, paint, strong, toText, wantsColour} from '../../src/status/lines.ts';
-import {table} from '../../src/status/table.ts';
-import {clipMiddle, displayWidth, padTo, printable, wrap} from '../../src/status/text.ts';
+import {dim, good, paint, strong, toText, wantsColour} from '../../src/operator/status/lines.ts';
+import {table} from '../../src/operator/status/table.ts';
+import {clipMiddle, displayWidth, padTo, printable, wrap} from '../../src/operator/status/text.ts';
 import {anyText} from '../any-text.ts';
 
 describe('printable text', () => {

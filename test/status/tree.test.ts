@@ -1,10 +1,10 @@
-import type {ResourceLabel} from '../../src/control/daemon-view.ts';
+import type {ResourceLabel} from '../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
 import {resourceId} from '../../src/base/common/ids.ts';
 import type {ResourceState} from '../../src/base/common/words.ts';
-import {toText} from '../../src/status/lines.ts';
-import {servicePage} from '../../src/status/service-page.ts';
-import {tree} from '../../src/status/tree.ts';
+import {toText} from '../../src/operator/status/lines.ts';
+import {servicePage} from '../../src/operator/status/service-page.ts';
+import {tree} from '../../src/operator/status/tree.ts';
 import {healthy, jeopardy, local, other, own, service, stale, takeoverWaiting} from './views.ts';
 
 const label = (rid: string, text: string, change: Partial<ResourceLabel> = {}): ResourceLabel => ({

@@ -1,6 +1,6 @@
 /** Hand-made views for the rendering tests: a healthy pair, and the ways in which it goes wrong. */
 
-import type {DaemonView} from '../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {
   InstanceView,
   LocalInstanceView,
@@ -13,7 +13,7 @@ import type {PlanProgress} from '../../src/failover/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import type {Cause, ServiceState} from '../../src/base/common/words.ts';
-import type {Stale} from '../../src/status/model.ts';
+import type {Stale} from '../../src/operator/status/model.ts';
 
 export const node1 = nodeName('node1');
 export const node2 = nodeName('node2');

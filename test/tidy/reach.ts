@@ -11,7 +11,7 @@ import {importsOf} from './imports.ts';
 export const entries: readonly string[] = [
   'src/cli/main.ts',
   'src/daemon/main.ts',
-  'src/web/page/page.tsx',
+  'src/operator/web/page/page.tsx',
 ];
 
 /** `new URL('./disk-child.js', import.meta.url)`: a file that is started rather than imported. */

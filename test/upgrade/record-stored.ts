@@ -17,9 +17,9 @@ import {
 import {join} from 'node:path';
 import {gzipSync} from 'node:zlib';
 import {viewOf} from '../../src/cli/ask-daemon/ask.ts';
-import {call} from '../../src/control/io/client.ts';
-import {controlSocketPath} from '../../src/control/paths.ts';
-import {protocolVersion} from '../../src/control/types.ts';
+import {call} from '../../src/operator/control/io/client.ts';
+import {controlSocketPath} from '../../src/operator/control/paths.ts';
+import {protocolVersion} from '../../src/operator/control/types.ts';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';

@@ -5,9 +5,9 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, expect, test} from 'vitest';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
-import {Answerer} from '../../src/web/io/answerer.ts';
-import {sumOf} from '../../src/web/io/token-list.ts';
-import {tokensText} from '../../src/web/tokens.ts';
+import {Answerer} from '../../src/operator/web/io/answerer.ts';
+import {sumOf} from '../../src/operator/web/io/token-list.ts';
+import {tokensText} from '../../src/operator/web/tokens.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ha-answerer-'));
 const tokens = join(folder, 'web-tokens');

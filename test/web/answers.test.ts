@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import type {NodeName} from '../../src/base/common/ids.ts';
-import {serviceAnswer} from '../../src/web/answers.ts';
+import {serviceAnswer} from '../../src/operator/web/answers.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';
 import * as views from '../status/views.ts';
 

@@ -1,7 +1,7 @@
 /** Requests that a page of another site makes a browser send. */
 
 import {expect, test} from 'vitest';
-import {strangerFault, type CallerHeaders} from '../../src/web/callers.ts';
+import {strangerFault, type CallerHeaders} from '../../src/operator/web/callers.ts';
 
 const settings = {names: ['node1', 'ha.example.net']};
 const statusOf = (headers: CallerHeaders): number | null =>

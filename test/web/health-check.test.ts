@@ -4,10 +4,10 @@ import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
-import {leftServing, writeServing} from '../../src/control/io/serving-file.ts';
+import {leftServing, writeServing} from '../../src/operator/control/io/serving-file.ts';
 import type {ServingList} from '../../src/base/common/serving.ts';
-import {word} from '../../src/web/answers.ts';
-import {checkService} from '../../src/web/io/health-check.ts';
+import {word} from '../../src/operator/web/answers.ts';
+import {checkService} from '../../src/operator/web/io/health-check.ts';
 
 function list(leftMs: number, names = ['web']): ServingList {
   const untilMs = performance.now() + leftMs;

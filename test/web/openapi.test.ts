@@ -2,10 +2,10 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {expect, test} from 'vitest';
-import type {DaemonView} from '../../src/control/daemon-view.ts';
-import {statusJson} from '../../src/status/json.ts';
-import {openapi} from '../../src/web/openapi.ts';
-import {event, status} from '../../src/web/schema.ts';
+import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import {statusJson} from '../../src/operator/status/json.ts';
+import {openapi} from '../../src/operator/web/openapi.ts';
+import {event, status} from '../../src/operator/web/schema.ts';
 import * as views from '../status/views.ts';
 
 const file = new URL('../../conf/openapi.json', import.meta.url);

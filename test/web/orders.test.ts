@@ -1,9 +1,9 @@
 /** Orders over HTTP: who may give them, and what the journal says of them. */
 
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {sumOf} from '../../src/web/io/token-list.ts';
-import {outcome} from '../../src/web/schema.ts';
-import {roles, tokenFile, tokensText} from '../../src/web/tokens.ts';
+import {sumOf} from '../../src/operator/web/io/token-list.ts';
+import {outcome} from '../../src/operator/web/schema.ts';
+import {roles, tokenFile, tokensText} from '../../src/operator/web/tokens.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {naming} from '../naming.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';

@@ -2,7 +2,7 @@
 
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
-import * as schema from '../../src/web/schema.ts';
+import * as schema from '../../src/operator/web/schema.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';

@@ -4,10 +4,10 @@ import {once} from 'node:events';
 import {createServer, get, type ServerResponse} from 'node:http';
 import type {AddressInfo} from 'node:net';
 import {expect, test} from 'vitest';
-import type {Answer} from '../../src/web/messages.ts';
-import {GateClient} from '../../src/web/io/gate-client.ts';
-import {send} from '../../src/web/io/respond.ts';
-import {Streams} from '../../src/web/io/streams.ts';
+import type {Answer} from '../../src/operator/web/messages.ts';
+import {GateClient} from '../../src/operator/web/io/gate-client.ts';
+import {send} from '../../src/operator/web/io/respond.ts';
+import {Streams} from '../../src/operator/web/io/streams.ts';
 
 const question = {kind: 'events', service: null, node: null, since: 0, limit: 10} as const;
 const record = {

@@ -14,9 +14,9 @@ import {
   extended,
   newAuthority,
   ownIdentity,
-} from '../../src/web/io/own-certificate.ts';
-import {tlsTexts, watchTls} from '../../src/web/io/tls-source.ts';
-import type {TlsTexts} from '../../src/web/messages.ts';
+} from '../../src/operator/web/io/own-certificate.ts';
+import {tlsTexts, watchTls} from '../../src/operator/web/io/tls-source.ts';
+import type {TlsTexts} from '../../src/operator/web/messages.ts';
 import {Site} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';

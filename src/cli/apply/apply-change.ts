@@ -4,10 +4,10 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import {pieceCharsMax, whatCharsMax} from '../../control/apply-types.ts';
-import type {ApplyReport, Edits, WrittenFile} from '../../control/apply-types.ts';
+import {pieceCharsMax, whatCharsMax} from '../../operator/control/apply-types.ts';
+import type {ApplyReport, Edits, WrittenFile} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, type Question} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';

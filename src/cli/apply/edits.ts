@@ -1,11 +1,11 @@
 /** What the commands have in common that change the files of all nodes. */
 
 import type {Refusal} from '../../config/edit-services.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {Finding} from '../../config/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {isPresent} from '../../status/model.ts';
-import {printable} from '../../status/text.ts';
+import {isPresent} from '../../operator/status/model.ts';
+import {printable} from '../../operator/status/text.ts';
 import {ask, askView, viewOf} from '../ask-daemon/ask.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {takesOrders} from '../ask-daemon/older-nodes.ts';

@@ -1,6 +1,6 @@
 /** `ha config history`, `ha config diff [N [M]]` and `ha config rollback [N]`. */
 
-import type {Comparison, GenerationView} from '../../control/apply-types.ts';
+import type {Comparison, GenerationView} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';

@@ -1,7 +1,7 @@
 /** The text of `ha apply` and `ha config diff`. */
 
-import type {ApplyReport, FileChange, NodeOutcome} from '../../control/apply-types.ts';
-import {printable} from '../../status/text.ts';
+import type {ApplyReport, FileChange, NodeOutcome} from '../../operator/control/apply-types.ts';
+import {printable} from '../../operator/status/text.ts';
 
 /** The most files that one line about files that are not carried names. */
 const namesMax = 5;

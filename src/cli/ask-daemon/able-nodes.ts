@@ -3,10 +3,10 @@
  * what happens to a service after `ha stop --node`.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../status/model.ts';
+import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
 
 /**
  * Returns the nodes that could run the service, in configuration order. Such a node is alive, is

@@ -3,12 +3,12 @@
  * last stored status and its age.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {call} from '../../control/io/client.ts';
-import type {CallEnd} from '../../control/io/client.ts';
-import {controlSocketPath} from '../../control/paths.ts';
-import type {Request} from '../../control/types.ts';
-import {aboutCharsMax, protocolVersion} from '../../control/types.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {call} from '../../operator/control/io/client.ts';
+import type {CallEnd} from '../../operator/control/io/client.ts';
+import {controlSocketPath} from '../../operator/control/paths.ts';
+import type {Request} from '../../operator/control/types.ts';
+import {aboutCharsMax, protocolVersion} from '../../operator/control/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
@@ -136,7 +136,7 @@ export function viewOf(end: CallEnd): DaemonView | null {
 }
 
 async function refuse(world: World, end: CallEnd): Promise<Failed> {
-  const {printable} = await import('../../status/text.ts');
+  const {printable} = await import('../../operator/status/text.ts');
   world.stderr.write(`ha: ${printable(end.text)}\n`);
   return end.exit === exitCodes.done ? exitCodes.failed : end.exit;
 }

@@ -2,13 +2,13 @@
  * Shows which data would be lost if a service started on a given node, and asks for a confirmation.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isPresent} from '../../status/model.ts';
-import {printableLines} from '../../status/text.ts';
+import {isPresent} from '../../operator/status/model.ts';
+import {printableLines} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {ask, explainFailure} from './ask.ts';
 import {confirm} from './confirm.ts';

@@ -3,8 +3,8 @@
  * asked only once.
  */
 
-import type {CallEnd} from '../../control/io/client.ts';
-import {partsOfView} from '../../control/view-parts.ts';
+import type {CallEnd} from '../../operator/control/io/client.ts';
+import {partsOfView} from '../../operator/control/view-parts.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Result} from '../../base/common/result.ts';
 import {viewOf} from './ask.ts';

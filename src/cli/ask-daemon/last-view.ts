@@ -1,11 +1,11 @@
 /** Reads the status that the daemon last wrote into its state directory. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {open} from 'node:fs/promises';
-import {answerCharsMax} from '../../control/types.ts';
+import {answerCharsMax} from '../../operator/control/types.ts';
 import {readNotes} from '../../guard/io/notes.ts';
 import type {HaError} from '../../base/common/result.ts';
-import {unattendedSentences} from '../../status/unattended.ts';
+import {unattendedSentences} from '../../operator/status/unattended.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {replaceHung, unreachable} from './unreachable.ts';

@@ -3,9 +3,9 @@
  * and how to start the daemon.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

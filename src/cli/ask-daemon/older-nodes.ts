@@ -1,6 +1,6 @@
 /** One request gives an order to the whole cluster. Only release 0.2 needs one for each node. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 
 /** False if the daemon of this node is of release 0.2. */

@@ -4,7 +4,7 @@
  */
 
 import type {Command} from '../../engine/state/types.ts';
-import {formatWait, isMoving} from '../../status/model.ts';
+import {formatWait, isMoving} from '../../operator/status/model.ts';
 import {askPart, viewOf} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

@@ -3,7 +3,7 @@
  * Other outputs get only the messages, without the bar.
  */
 
-import {clipMiddle, printableLines} from '../../status/text.ts';
+import {clipMiddle, printableLines} from '../../operator/status/text.ts';
 import type {World} from '../terminal/process-context.ts';
 
 const eraseLine = '\r\u001b[K';

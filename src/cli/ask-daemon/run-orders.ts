@@ -7,7 +7,7 @@
 import type {Command} from '../../engine/state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {limitOf, patienceOf, type Patience} from './wait-options.ts';

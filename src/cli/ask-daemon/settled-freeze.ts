@@ -4,12 +4,12 @@
  * until the move is complete.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {Scope} from '../../engine/state/types.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isMoving, isRestingOnPurpose, runningNodes} from '../../status/model.ts';
+import {isMoving, isRestingOnPurpose, runningNodes} from '../../operator/status/model.ts';
 import {askView} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from './need-daemon.ts';

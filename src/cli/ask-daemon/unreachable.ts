@@ -1,12 +1,12 @@
 /** Explains why the daemon does not answer, and suggests commands to fix that. */
 
 import {statSync} from 'node:fs';
-import {controlSocketPath} from '../../control/paths.ts';
-import {importCommand} from '../../import/io/places.ts';
+import {controlSocketPath} from '../../operator/control/paths.ts';
+import {importCommand} from '../../operator/import/io/places.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {HaError} from '../../base/common/result.ts';
 import {shellWord} from '../../base/common/shell-word.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Paths} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
 import {habitsOf} from '../../base/os/habits.ts';

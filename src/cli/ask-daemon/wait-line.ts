@@ -7,9 +7,9 @@
  */
 
 import {formatAge} from '../../base/common/duration.ts';
-import {toText} from '../../status/lines.ts';
-import {isLogRecord, logLine} from '../../status/log-line.ts';
-import {clipMiddle, printable} from '../../status/text.ts';
+import {toText} from '../../operator/status/lines.ts';
+import {isLogRecord, logLine} from '../../operator/status/log-line.ts';
+import {clipMiddle, printable} from '../../operator/status/text.ts';
 import {ownNames} from '../terminal/own-names.ts';
 import {colourOf} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';

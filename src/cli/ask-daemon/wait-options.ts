@@ -5,7 +5,7 @@
 
 import {parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printableLines} from '../../status/text.ts';
+import {printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, type Question} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';

@@ -3,7 +3,7 @@
  */
 
 import {nearest} from '../../config/nearest.ts';
-import {wrap} from '../../status/text.ts';
+import {wrap} from '../../operator/status/text.ts';
 import {groups} from './command-spec.ts';
 import type {CommandSpec} from './command-spec.ts';
 import {globalOptions, options} from './options.ts';

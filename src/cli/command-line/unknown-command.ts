@@ -1,7 +1,7 @@
 /** Handles a command name that `ha` does not know. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {CommandSpec} from './command-spec.ts';
 import {suggestion} from './help.ts';
 import type {World} from '../terminal/process-context.ts';

@@ -1,7 +1,7 @@
 /** Says which part of a command line is wrong, and what to type instead. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {NamedCommand} from './invocation.ts';
 import type {World} from '../terminal/process-context.ts';
 

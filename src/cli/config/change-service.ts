@@ -6,7 +6,7 @@ import {readIni, unquote} from '../../config/ini.ts';
 import {assignedValue, parseAssignment, parseKeyPath} from '../../config/key-path.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {install} from './install-file.ts';
 import {openServiceFile} from './service-file.ts';

@@ -5,7 +5,7 @@
 
 import {serviceFileName, serviceOfFile} from '../../config/service-names.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from './load-config.ts';
 import {misuse} from '../command-line/usage.ts';

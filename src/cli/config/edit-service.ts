@@ -9,7 +9,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {splitWords} from '../../config/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {accepts, installAccepted} from './install-file.ts';

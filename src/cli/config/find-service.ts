@@ -3,7 +3,7 @@
 import {nearest} from '../../config/nearest.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /** Maximum number of names in the error. */

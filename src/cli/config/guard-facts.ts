@@ -1,13 +1,13 @@
 /** Collects what `ha check` and the forecasts must know about the guards. */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {caveatsOf, type GuardFacts, type Reported} from '../../forecast/guard-known.ts';
-import {longestStops, stopRecordKinds} from '../../forecast/measured-stops.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {caveatsOf, type GuardFacts, type Reported} from '../../operator/forecast/guard-known.ts';
+import {longestStops, stopRecordKinds} from '../../operator/forecast/measured-stops.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {guardlessNodes} from '../../status/guard.ts';
-import {printable} from '../../status/text.ts';
+import {guardlessNodes} from '../../operator/status/guard.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

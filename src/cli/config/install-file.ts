@@ -7,7 +7,7 @@
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors, newFindings} from '../../config/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';

@@ -6,14 +6,14 @@
 
 import {poolsOn} from '../../config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import {lastUser} from '../../base/host/pool-label.ts';
 import {run} from '../../base/host/run.ts';
 import {hostIdFault} from '../../base/common/host-id.ts';
 import {isSameHost, type NodeName} from '../../base/common/ids.ts';
 import {system} from '../../base/os/system.ts';
-import {blank, paragraph, type Line} from '../../status/lines.ts';
+import {blank, paragraph, type Line} from '../../operator/status/lines.ts';
 
 const askMs = 10_000;
 

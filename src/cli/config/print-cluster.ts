@@ -10,7 +10,7 @@ import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../.
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {hideSecretWords, isHiddenName, isPath} from '../../base/common/secret-names.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {usableConfig} from './usable-config.ts';

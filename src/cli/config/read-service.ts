@@ -15,7 +15,7 @@ import {
   type EvaluatedSection,
 } from '../../config/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {findingLines} from './config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from './load-config.ts';

@@ -4,7 +4,7 @@ import {nearest} from '../../config/nearest.ts';
 import {serviceFileName, serviceFileNames} from '../../config/service-names.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from './load-config.ts';
 import type {LoadedConfig} from '../../config/io/read-directory.ts';

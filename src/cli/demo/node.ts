@@ -1,8 +1,8 @@
 /** One node of the demo. Runs the node's daemon, and sends requests to it. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {call} from '../../control/io/client.ts';
-import {controlSocketPath} from '../../control/paths.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {call} from '../../operator/control/io/client.ts';
+import {controlSocketPath} from '../../operator/control/paths.ts';
 import type {Command, RecordEntry} from '../../engine/state/types.ts';
 import {run} from '../../base/host/run.ts';
 import {startProgram} from '../../base/host/start-program.ts';

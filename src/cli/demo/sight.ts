@@ -3,7 +3,7 @@
  * status of both nodes.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {InstanceView, NodeView} from '../../engine/state/view.ts';
 import type {HttpSeen} from './http-watch.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';

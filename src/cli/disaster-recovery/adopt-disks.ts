@@ -6,7 +6,7 @@
 
 import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {disksOfComstar} from './adopt-comstar.ts';
 import {disksOfCtl} from './adopt-ctl.ts';
 import {disksOfLio} from './adopt-lio.ts';

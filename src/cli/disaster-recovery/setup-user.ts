@@ -5,13 +5,13 @@
  */
 
 import {hostname} from 'node:os';
-import type {SshKeys} from '../../control/types.ts';
+import type {SshKeys} from '../../operator/control/types.ts';
 import {run} from '../../base/host/run.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {remoteOptions} from '../../base/common/remote-shell.ts';
-import {bad, dim, good, type Line, type Piece} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import {bad, dim, good, type Line, type Piece} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 import {faultOfTransfer} from '../../zfs/transfer-faults.ts';
 import {checkLine} from './account-faults.ts';
 import {ask} from '../ask-daemon/ask.ts';

@@ -1,13 +1,13 @@
 /** Causes the fault, and watches every node until the cluster is stable again. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Tallied} from '../../sim/tally.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {ask, explainFailure, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {Lookout} from './lookout.ts';

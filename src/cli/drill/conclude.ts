@@ -4,7 +4,7 @@ import {writeFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
 import type {Tallied} from '../../sim/tally.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {judgeDrill, type Judged} from './verdict.ts';

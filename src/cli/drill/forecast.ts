@@ -1,6 +1,6 @@
 /** Simulates what a drill would do to the services, from the current state of the cluster. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {rehearse, type Rehearsal} from '../../sim/rehearsal.ts';
 import {timedActions} from './fault-options.ts';

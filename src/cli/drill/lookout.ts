@@ -3,7 +3,7 @@
  * answer, its services count as running until the deadline that its guard had for them.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

@@ -2,7 +2,7 @@
 
 import {writeFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {isPassed, reportHtml, reportText, type DrillReport} from './series-report.ts';

@@ -1,9 +1,9 @@
 /** The state of the cluster before the drill. The forecast begins with this state. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Standing, StandingOrder} from '../../sim/rehearsal.ts';
-import {isFrozenInstance} from '../../status/model.ts';
+import {isFrozenInstance} from '../../operator/status/model.ts';
 
 /** Returns which node runs which service, and which freezes, drains and stops are in force. */
 export function standingOf({services, nodes, clusterFrozen}: DaemonView): Standing {

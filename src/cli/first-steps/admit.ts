@@ -11,10 +11,15 @@ import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/apply/carried.ts';
 import {partsOf} from '../../daemon/apply/marks.ts';
 import {listTree} from '../../daemon/apply/tree.ts';
-import type {Admission} from '../../join/io/sessions.ts';
-import {whyTooMuch, type Introduction, type JoinEntry, type JoinFile} from '../../join/messages.ts';
+import type {Admission} from '../../operator/join/io/sessions.ts';
+import {
+  whyTooMuch,
+  type Introduction,
+  type JoinEntry,
+  type JoinFile,
+} from '../../operator/join/messages.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {applyChange} from '../apply/apply-change.ts';
 import {reachesAll, writesOf} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';

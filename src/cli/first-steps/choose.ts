@@ -6,7 +6,7 @@
 import type {InitialChoice} from '../../config/initial.ts';
 import {isName} from '../../base/common/ids.ts';
 import {nodesMax} from '../../base/common/limits.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Flags} from '../command-line/parse.ts';
 import type {World} from '../terminal/process-context.ts';
 import {whyNotEmpty} from './empty-disk.ts';

@@ -5,11 +5,11 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {CallEnd} from '../../control/io/client.ts';
+import type {CallEnd} from '../../operator/control/io/client.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {copyFates, hostCharsMax, isCopyFate} from '../../base/common/copy-fate.ts';
 import type {Result} from '../../base/common/result.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {ask, type Question} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';

@@ -4,7 +4,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {hookFiles, InstalledHook} from './hook-files.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

@@ -11,7 +11,7 @@ import {newErrors} from '../../config/service-values.ts';
 import type {Finding} from '../../config/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Result} from '../../base/common/result.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import {findingLines} from '../config/config-lines.ts';
 import {loadConfiguration} from '../config/load-config.ts';

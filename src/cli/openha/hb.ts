@@ -3,8 +3,8 @@
 import {unknownHost} from '../../config/host-facts.ts';
 import {parseConfig} from '../../config/parse.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {openhaLinks} from '../../status/openha.ts';
-import {printable} from '../../status/text.ts';
+import {openhaLinks} from '../../operator/status/openha.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askPart, explainFailure, viewOf} from '../ask-daemon/ask.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {editFile} from './edit-file.ts';

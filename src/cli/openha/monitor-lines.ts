@@ -7,7 +7,7 @@ import {readMonitor} from '../../config/openha-lines.ts';
 import type {MonitorLine} from '../../config/openha-lines.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {OpenhaLine} from '../../status/openha.ts';
+import type {OpenhaLine} from '../../operator/status/openha.ts';
 
 export function monitorLines(
   config: ClusterConfig,

@@ -1,8 +1,8 @@
 /** `openha ps` lists the daemon and its disk heartbeat processes. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {toText} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import {toText} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import type {OpenhaLine} from './openha-line.ts';

@@ -1,7 +1,7 @@
 /** OpenSVC's `om`, `nodemgr` and `svcmon`, and OpenHA's `ezha.init`. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {program} from '../command-table/run-command.ts';
 import {pathsOf} from '../terminal/paths.ts';

@@ -6,9 +6,9 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {toText} from '../../status/lines.ts';
-import {logLine} from '../../status/log-line.ts';
-import {printable} from '../../status/text.ts';
+import {toText} from '../../operator/status/lines.ts';
+import {logLine} from '../../operator/status/log-line.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import {act} from '../openha/service.ts';
 import {pathsOf} from '../terminal/paths.ts';

@@ -4,7 +4,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {findCommand} from '../command-table/commands.ts';
 import {opensvcVerbs, ownLine} from './opensvc-verbs.ts';
 import {commandIndex} from '../command-line/parse.ts';

@@ -6,8 +6,8 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {EngineView, InstanceView, NodeView} from '../../engine/state/view.ts';
-import {isMoving, isRunning} from '../../status/model.ts';
-import {printable} from '../../status/text.ts';
+import {isMoving, isRunning} from '../../operator/status/model.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {findCommand} from '../command-table/commands.ts';
 import {findService} from '../config/find-service.ts';

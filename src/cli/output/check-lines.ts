@@ -6,13 +6,13 @@
 import type {Inequality, RuleStatus} from '../../config/inequalities.ts';
 import type {AbsentRule} from '../../config/rules.ts';
 import type {ServiceGrade, Timeline} from '../../config/timeline.ts';
-import type {Guarded} from '../../forecast/guard-check.ts';
-import type {Scenario} from '../../forecast/scenarios.ts';
-import type {WeakWatchdog} from '../../forecast/weak-watchdogs.ts';
+import type {Guarded} from '../../operator/forecast/guard-check.ts';
+import type {Scenario} from '../../operator/forecast/scenarios.ts';
+import type {WeakWatchdog} from '../../operator/forecast/weak-watchdogs.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import type {Line, Piece, Tone} from '../../status/lines.ts';
-import {blank, dim, paragraph, strong} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import type {Line, Piece, Tone} from '../../operator/status/lines.ts';
+import {blank, dim, paragraph, strong} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and every node has a watchdog',

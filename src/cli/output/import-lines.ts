@@ -4,11 +4,11 @@
  */
 
 import type {Finding} from '../../config/place.ts';
-import type {Written} from '../../import/io/write-files.ts';
-import type {Imported, ImportNote} from '../../import/types.ts';
-import {blank, dim, paragraph, strong, type Line} from '../../status/lines.ts';
+import type {Written} from '../../operator/import/io/write-files.ts';
+import type {Imported, ImportNote} from '../../operator/import/types.ts';
+import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
 import {findingLines} from '../config/config-lines.ts';
-import {withoutSecrets} from '../../status/without-secrets.ts';
+import {withoutSecrets} from '../../operator/status/without-secrets.ts';
 
 interface Report {
   readonly imported: Imported;

@@ -1,10 +1,10 @@
 /** Collects the events for `ha monitor` and `ha history` from all reachable nodes. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {byTime, isEventRecord, type EventRecord} from '../../status/events.ts';
-import {isPresent} from '../../status/model.ts';
+import {byTime, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
+import {isPresent} from '../../operator/status/model.ts';
 import {ask, type AskOptions} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

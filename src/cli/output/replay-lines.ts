@@ -3,14 +3,14 @@
  * line per decision.
  */
 
-import type {Decided, Replayed} from '../../forecast/replay.ts';
+import type {Decided, Replayed} from '../../operator/forecast/replay.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
-import {servicesText} from '../../status/events.ts';
-import type {Line, Piece} from '../../status/lines.ts';
-import {bad, blank, dim, good, paragraph, strong, warn} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import {servicesText} from '../../operator/status/events.ts';
+import type {Line, Piece} from '../../operator/status/lines.ts';
+import {bad, blank, dim, good, paragraph, strong, warn} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 
 /** A recorded decision, and what the current code decides. */
 export interface ReplayRow {

@@ -5,11 +5,11 @@
 
 import type {Takeover} from '../../config/takeover.ts';
 import type {ServiceGrade} from '../../config/timeline.ts';
-import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../forecast/types.ts';
+import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../operator/forecast/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import type {Line, Piece, Tone} from '../../status/lines.ts';
-import {blank, dim, paragraph, strong, textOf} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import type {Line, Piece, Tone} from '../../operator/status/lines.ts';
+import {blank, dim, paragraph, strong, textOf} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 
 const outcomeTones: Readonly<Record<Outcome, Tone>> = {
   moves: 'good',

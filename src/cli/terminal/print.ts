@@ -1,7 +1,7 @@
 /** Prints the output of commands as JSON or as text, optionally in colour. */
 
-import {toText, wantsColour} from '../../status/lines.ts';
-import type {Line} from '../../status/lines.ts';
+import {toText, wantsColour} from '../../operator/status/lines.ts';
+import type {Line} from '../../operator/status/lines.ts';
 import type {Output, World} from './process-context.ts';
 
 export function colourOf(world: World, output: Output = world.stdout): boolean {

@@ -3,7 +3,7 @@
  * this as a parameter, so that tests can replace it. No command reads the environment directly.
  */
 
-import type {Machine} from '../../forecast/guard-known.ts';
+import type {Machine} from '../../operator/forecast/guard-known.ts';
 import type {ViewMemory} from './seen-view.ts';
 
 export interface Output {

@@ -3,11 +3,11 @@
  * share one response.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
-import type {CallEnd} from '../../control/io/client.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import type {CallEnd} from '../../operator/control/io/client.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Result} from '../../base/common/result.ts';
-import type {Stale} from '../../status/model.ts';
+import type {Stale} from '../../operator/status/model.ts';
 
 export interface SeenView {
   readonly view: DaemonView;

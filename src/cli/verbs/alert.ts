@@ -5,16 +5,16 @@
 
 import {randomUUID} from 'node:crypto';
 import {hostname} from 'node:os';
-import {bookPath, readBook} from '../../alerts/io/book-file.ts';
-import {deliver} from '../../alerts/io/deliver.ts';
-import {askForTest} from '../../alerts/io/test-socket.ts';
-import type {Entry, Telling} from '../../alerts/book.ts';
-import type {Message} from '../../alerts/message.ts';
+import {bookPath, readBook} from '../../operator/alerts/io/book-file.ts';
+import {deliver} from '../../operator/alerts/io/deliver.ts';
+import {askForTest} from '../../operator/alerts/io/test-socket.ts';
+import type {Entry, Telling} from '../../operator/alerts/book.ts';
+import type {Message} from '../../operator/alerts/message.ts';
 import type {AlertConfig} from '../../config/alert.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {usableConfig} from '../config/usable-config.ts';

@@ -14,7 +14,7 @@ import {clusterFile} from '../../config/cluster-file.ts';
 import {nearest} from '../../config/nearest.ts';
 import {fingerprintOf, readHostKey} from '../../base/host/ssh.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {replaced} from '../config/install-file.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';

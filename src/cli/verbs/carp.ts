@@ -11,7 +11,7 @@ import {run} from '../../base/host/run.ts';
 import {readSecret} from '../../base/host/secret-file.ts';
 import {parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {CarpReport} from '../output/carp-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';

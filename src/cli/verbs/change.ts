@@ -1,10 +1,10 @@
 /** The commands start, stop, restart, switch, takeover and clear. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
-import {isFailed, isFrozenInstance, isPresent} from '../../status/model.ts';
+import {isFailed, isFrozenInstance, isPresent} from '../../operator/status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {changesSite, confirmLoss, confirmSite} from '../ask-daemon/confirm-loss.ts';

@@ -6,16 +6,16 @@
 import type {Inequality} from '../../config/inequalities.ts';
 import type {Finding} from '../../config/place.ts';
 import {timeline, type Timeline} from '../../config/timeline.ts';
-import {checkGuard} from '../../forecast/guard-check.ts';
-import type {Guarded, GuardQuestion} from '../../forecast/guard-check.ts';
-import {asKnown} from '../../forecast/guard-known.ts';
-import {scenariosOf, type Scenario} from '../../forecast/scenarios.ts';
-import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {importCommand} from '../../import/io/places.ts';
+import {checkGuard} from '../../operator/forecast/guard-check.ts';
+import type {Guarded, GuardQuestion} from '../../operator/forecast/guard-check.ts';
+import {asKnown} from '../../operator/forecast/guard-known.ts';
+import {scenariosOf, type Scenario} from '../../operator/forecast/scenarios.ts';
+import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {importCommand} from '../../operator/import/io/places.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {blank, paragraph, type Line} from '../../status/lines.ts';
+import {blank, paragraph, type Line} from '../../operator/status/lines.ts';
 import {
   gradeLines,
   guardLines,

@@ -4,7 +4,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {bashScript, fishScript, zshScript} from '../command-line/completion-scripts.ts';
 import type {CommandSpec, Program} from '../command-line/command-spec.ts';

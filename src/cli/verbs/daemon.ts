@@ -5,7 +5,7 @@
 
 import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printableLines} from '../../status/text.ts';
+import {printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -4,11 +4,11 @@
  * with the forecast, and saves a report.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {asKnown} from '../../forecast/guard-known.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {guardFacts, noteCaveats} from '../config/guard-facts.ts';

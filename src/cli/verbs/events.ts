@@ -6,11 +6,11 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {byTime, eventLine, isEventRecord} from '../../status/events.ts';
-import type {EventRecord} from '../../status/events.ts';
-import {presentOf} from '../../status/history/lanes.ts';
-import {storyLines} from '../../status/history/story.ts';
-import {isPresent} from '../../status/model.ts';
+import {byTime, eventLine, isEventRecord} from '../../operator/status/events.ts';
+import type {EventRecord} from '../../operator/status/events.ts';
+import {presentOf} from '../../operator/status/history/lanes.ts';
+import {storyLines} from '../../operator/status/history/story.ts';
+import {isPresent} from '../../operator/status/model.ts';
 import {ask, askPart, explainFailure, nodeFlag, viewOf} from '../ask-daemon/ask.ts';
 import type {Question} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

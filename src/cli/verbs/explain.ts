@@ -3,12 +3,12 @@
  * nodes, because only a node's own daemon knows why it acts or waits.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
-import {explain as explanation} from '../../status/explain.ts';
-import {statusJson} from '../../status/json.ts';
+import {explain as explanation} from '../../operator/status/explain.ts';
+import {statusJson} from '../../operator/status/json.ts';
 import {askPart, askView, viewOf} from '../ask-daemon/ask.ts';
 import {findService} from '../config/find-service.ts';
 import type {Invocation} from '../command-line/invocation.ts';

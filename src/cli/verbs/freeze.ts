@@ -2,7 +2,7 @@
  * Freezes a service, a node or the cluster. A service can also be frozen on one node only.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {FreezeInfo} from '../../engine/state/saved-state.ts';
 import type {Command, Scope} from '../../engine/state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

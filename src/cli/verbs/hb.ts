@@ -4,10 +4,10 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {blank, faded} from '../../status/lines.ts';
-import {links} from '../../status/links.ts';
-import {aged} from '../../status/model.ts';
-import {staleLines} from '../../status/overview.ts';
+import {blank, faded} from '../../operator/status/lines.ts';
+import {links} from '../../operator/status/links.ts';
+import {aged} from '../../operator/status/model.ts';
+import {staleLines} from '../../operator/status/overview.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';

@@ -1,7 +1,7 @@
 /** `ha help [COMMAND]`. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {commandNamed, type Program} from '../command-line/command-spec.ts';
 import {commandHelp, overviewHelp, suggestion} from '../command-line/help.ts';
 import type {Verb} from '../command-line/invocation.ts';

@@ -12,7 +12,7 @@ import {initialClusterConf, type InitialChoice} from '../../config/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
 import {readNodes} from '../../config/openha-lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {askForRest, chooseByOptions} from '../first-steps/choose.ts';

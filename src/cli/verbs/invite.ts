@@ -5,13 +5,13 @@
 
 import {hostname} from 'node:os';
 import {run} from '../../base/host/run.ts';
-import {Channel} from '../../join/io/channel.ts';
-import {welcome, type Joined} from '../../join/io/sessions.ts';
-import {joinPort, newCode, openInvitation} from '../../join/io/tls.ts';
-import {joinProtocol} from '../../join/messages.ts';
+import {Channel} from '../../operator/join/io/channel.ts';
+import {welcome, type Joined} from '../../operator/join/io/sessions.ts';
+import {joinPort, newCode, openInvitation} from '../../operator/join/io/tls.ts';
+import {joinProtocol} from '../../operator/join/messages.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';

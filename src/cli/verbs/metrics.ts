@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {metricsText} from '../../status/metrics.ts';
+import {metricsText} from '../../operator/status/metrics.ts';
 import {askPart, explainFailure, nodeFlag, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 

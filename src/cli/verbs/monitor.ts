@@ -4,17 +4,17 @@
  * was on the terminal returns at the end.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {fold} from '../../status/fold.ts';
-import {laneLines, presentOf} from '../../status/history/lanes.ts';
-import {stretchesOf, usefulHours} from '../../status/history/stretches.ts';
-import {blank, dim, toText} from '../../status/lines.ts';
-import type {Line} from '../../status/lines.ts';
+import {fold} from '../../operator/status/fold.ts';
+import {laneLines, presentOf} from '../../operator/status/history/lanes.ts';
+import {stretchesOf, usefulHours} from '../../operator/status/history/stretches.ts';
+import {blank, dim, toText} from '../../operator/status/lines.ts';
+import type {Line} from '../../operator/status/lines.ts';
 import {ask, askView, nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {Journals} from '../output/journals.ts';
-import {overview} from '../../status/overview.ts';
+import {overview} from '../../operator/status/overview.ts';
 import {colourOf} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 import {giveOrder, isOrderKey, keyHelp} from './monitor-orders.ts';

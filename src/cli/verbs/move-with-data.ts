@@ -7,11 +7,11 @@
  * service to the other nodes.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isPresent} from '../../status/model.ts';
+import {isPresent} from '../../operator/status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {findService} from '../config/find-service.ts';

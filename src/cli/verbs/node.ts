@@ -1,10 +1,10 @@
 /** The commands for nodes: drain, undrain, fence and confirm-dead. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isPresent} from '../../status/model.ts';
-import {printable} from '../../status/text.ts';
+import {isPresent} from '../../operator/status/model.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {freezeInfo} from '../ask-daemon/freeze-info.ts';

@@ -5,7 +5,7 @@
 
 import {statSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {PatchRequest} from '../../control/parse-patch.ts';
+import type {PatchRequest} from '../../operator/control/parse-patch.ts';
 import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from '../../base/common/patch.ts';
 import {patchText, stateOf} from '../../base/common/patch.ts';
 import type {Patch, PatchOrder, PatchReport} from '../../base/common/patch.ts';
-import {printableLines} from '../../status/text.ts';
+import {printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, nodeFlag} from '../ask-daemon/ask.ts';
 import {limitOf, patienceOf, type Patience} from '../ask-daemon/wait-options.ts';
 import type {Invocation} from '../command-line/invocation.ts';

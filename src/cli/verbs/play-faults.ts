@@ -3,13 +3,13 @@
  * what happens to the services.
  */
 
-import {asKnown} from '../../forecast/guard-known.ts';
+import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {rehearse} from '../../sim/rehearsal.ts';
 import type {Rehearsal, ServiceOutcome} from '../../sim/rehearsal.ts';
-import {printable, printableLines} from '../../status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {daemonView, guardFacts, noteCaveats} from '../config/guard-facts.ts';
 import {fateOf, isWell} from '../drill/verdict.ts';
 import {readDuring, readFaults, timedActions} from '../drill/fault-options.ts';

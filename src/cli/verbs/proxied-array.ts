@@ -9,7 +9,7 @@ import {arrayQuestions} from '../../arrays/io/array-questions.ts';
 import type {ArrayConfig} from '../../config/array.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 

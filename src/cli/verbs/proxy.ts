@@ -14,7 +14,7 @@ import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {writerSentence} from '../../base/common/foreign-writer.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';

@@ -5,7 +5,7 @@
  */
 
 import {stat} from 'node:fs/promises';
-import {replayVerdict} from '../../forecast/replay.ts';
+import {replayVerdict} from '../../operator/forecast/replay.ts';
 import {readJournal} from '../../journal/io/read-journal.ts';
 import {verifyJournal} from '../../journal/io/verify-journal.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

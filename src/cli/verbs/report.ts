@@ -13,7 +13,7 @@ import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {loadConfiguration} from '../config/load-config.ts';
-import {leftOut, withoutSecrets} from '../../status/without-secrets.ts';
+import {leftOut, withoutSecrets} from '../../operator/status/without-secrets.ts';
 import type {Output, World} from '../terminal/process-context.ts';
 
 /** Maximum length of one section. If a section is longer, its middle is left out. */

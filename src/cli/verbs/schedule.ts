@@ -3,12 +3,12 @@
  * task now.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {resourceId, serviceName} from '../../base/common/ids.ts';
-import {bad, blank, dim, good, warn, type Line, type Piece} from '../../status/lines.ts';
-import {table} from '../../status/table.ts';
+import {bad, blank, dim, good, warn, type Line, type Piece} from '../../operator/status/lines.ts';
+import {table} from '../../operator/status/table.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {findService} from '../config/find-service.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -4,7 +4,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import type {SeenView} from '../terminal/seen-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {overview} from '../../status/overview.ts';
+import {overview} from '../../operator/status/overview.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 
@@ -26,10 +26,10 @@ async function show(invocation: Invocation, seen: SeenView): Promise<number> {
   const [name] = operands;
   if (name !== undefined) return showService(invocation, seen, name);
   if (flags['json'] === true) {
-    const {statusJson} = await import('../../status/json.ts');
+    const {statusJson} = await import('../../operator/status/json.ts');
     printJson(world, statusJson(view, stale));
   } else if (flags['compact'] === true) {
-    const {compact} = await import('../../status/compact.ts');
+    const {compact} = await import('../../operator/status/compact.ts');
     printLines(world, compact(view, stale));
   } else printLines(world, overview(seen.view, {stale: seen.stale, all: flags['all'] === true}));
   return exitCodes.done;
@@ -44,14 +44,14 @@ async function showService(invocation: Invocation, seen: SeenView, name: string)
   const narrowed = {...view, services: [service]};
   const {askProcesses} = await import('../ask-daemon/processes.ts');
   if (flags['json'] === true) {
-    const {statusJson} = await import('../../status/json.ts');
+    const {statusJson} = await import('../../operator/status/json.ts');
     const processes = await askProcesses(invocation, seen, service);
     printJson(world, {...statusJson(narrowed, stale), processes});
   } else if (flags['compact'] === true) {
-    const {compact} = await import('../../status/compact.ts');
+    const {compact} = await import('../../operator/status/compact.ts');
     printLines(world, compact(narrowed, stale).slice(1));
   } else {
-    const {servicePage} = await import('../../status/service-page.ts');
+    const {servicePage} = await import('../../operator/status/service-page.ts');
     const processes = await askProcesses(invocation, seen, service);
     printLines(world, servicePage(view, service, stale, processes));
   }
@@ -74,7 +74,7 @@ async function only(world: World, seen: SeenView, name: string): Promise<SeenVie
  * read only that line and the exit code.
  */
 async function checkStatus(invocation: Invocation): Promise<number> {
-  const {check, checkUnreachable} = await import('../../status/nagios.ts');
+  const {check, checkUnreachable} = await import('../../operator/status/nagios.ts');
   const {world, operands} = invocation;
   const complaints: string[] = [];
   const stderr = {...world.stderr, write: (text: string) => void complaints.push(text)};

@@ -1,9 +1,9 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
 import {timeline as timelineOf} from '../../config/timeline.ts';
-import {asKnown, caveatsOf} from '../../forecast/guard-known.ts';
-import {forecastService} from '../../forecast/play.ts';
-import {weakWatchdogs} from '../../forecast/weak-watchdogs.ts';
+import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
+import {forecastService} from '../../operator/forecast/play.ts';
+import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {daemonView, guardFacts} from '../config/guard-facts.ts';

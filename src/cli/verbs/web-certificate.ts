@@ -3,9 +3,9 @@
 import {defaultWeb} from '../../config/web.ts';
 import type {Certified} from '../../base/host/certificates.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
-import {extended, newAuthority, uncovered} from '../../web/io/own-certificate.ts';
-import {authorityFile, readAuthority} from '../../web/io/tls-source.ts';
+import {printable} from '../../operator/status/text.ts';
+import {extended, newAuthority, uncovered} from '../../operator/web/io/own-certificate.ts';
+import {authorityFile, readAuthority} from '../../operator/web/io/tls-source.ts';
 import {applyChange} from '../apply/apply-change.ts';
 import {say} from '../apply/edits.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

@@ -4,9 +4,16 @@ import {randomBytes} from 'node:crypto';
 import {resolve} from 'node:path';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName} from '../../base/common/ids.ts';
-import {printable} from '../../status/text.ts';
-import {holdersIn, sumOf} from '../../web/io/token-list.ts';
-import {isRole, readTokens, roles, tokenFile, tokensText, type Holder} from '../../web/tokens.ts';
+import {printable} from '../../operator/status/text.ts';
+import {holdersIn, sumOf} from '../../operator/web/io/token-list.ts';
+import {
+  isRole,
+  readTokens,
+  roles,
+  tokenFile,
+  tokensText,
+  type Holder,
+} from '../../operator/web/tokens.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {replaceFile} from '../terminal/replace-file.ts';

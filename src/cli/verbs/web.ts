@@ -6,14 +6,14 @@
 
 import {hostname} from 'node:os';
 import {defaultWeb, type WebConfig} from '../../config/web.ts';
-import {controlSocketPath} from '../../control/paths.ts';
+import {controlSocketPath} from '../../operator/control/paths.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {printable} from '../../status/text.ts';
-import {Answerer, type Printed} from '../../web/io/answerer.ts';
-import {Gate, type GatePorts} from '../../web/io/gate.ts';
-import {tlsTexts, watchTls} from '../../web/io/tls-source.ts';
-import type {TlsTexts} from '../../web/messages.ts';
-import {tokenFile} from '../../web/tokens.ts';
+import {printable} from '../../operator/status/text.ts';
+import {Answerer, type Printed} from '../../operator/web/io/answerer.ts';
+import {Gate, type GatePorts} from '../../operator/web/io/gate.ts';
+import {tlsTexts, watchTls} from '../../operator/web/io/tls-source.ts';
+import type {TlsTexts} from '../../operator/web/messages.ts';
+import {tokenFile} from '../../operator/web/tokens.ts';
 import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
@@ -50,7 +50,7 @@ export interface WebSettings extends WebConfig {
 
 /** Prints the OpenAPI description of the HTTP port. conf/openapi.json is this output. */
 async function printOpenapi(world: World): Promise<number> {
-  const {openapi} = await import('../../web/openapi.ts');
+  const {openapi} = await import('../../operator/web/openapi.ts');
   const {ownVersion} = await import('./version.ts');
   printJson(world, openapi(ownVersion()));
   return exitCodes.done;

@@ -2,8 +2,8 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
-import {table} from '../../status/table.ts';
-import {printable} from '../../status/text.ts';
+import {table} from '../../operator/status/table.ts';
+import {printable} from '../../operator/status/text.ts';
 import {askPort, type PortAnswer} from '../../witness/io/ask-port.ts';
 import {WitnessStore} from '../../witness/io/store.ts';
 import {survey} from '../../witness/io/survey.ts';

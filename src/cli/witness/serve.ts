@@ -5,7 +5,7 @@ import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {familyOf, isLinkLocal} from '../../base/common/ip-address.ts';
 import {plural} from '../../base/common/plural.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {codeOf} from '../../witness/code.ts';
 import {clusterIdentity, newAuthority} from '../../witness/io/certificates.ts';
 import {

@@ -22,7 +22,7 @@ import type {ArbiterFiles} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {ok, type Result} from '../../base/common/result.ts';
-import {printable} from '../../status/text.ts';
+import {printable} from '../../operator/status/text.ts';
 import {accessText, readCode, type Grant} from '../../witness/code.ts';
 import {prefixOf, witnessPort} from '../../witness/record.ts';
 import {applyChange} from '../apply/apply-change.ts';

@@ -1,6 +1,6 @@
 /** The door to `ha apply` and the generations for the rest of the daemon. */
 
-import type {ApplyRequest, Edits} from '../../control/apply-types.ts';
+import type {ApplyRequest, Edits} from '../../operator/control/apply-types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import type {EngineView} from '../../engine/state/view.ts';
 import {unreachable} from '../../base/common/assert.ts';

@@ -1,6 +1,6 @@
 /** Answers `ha config diff`. */
 
-import type {Comparison} from '../../control/apply-types.ts';
+import type {Comparison} from '../../operator/control/apply-types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';

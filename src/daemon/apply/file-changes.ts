@@ -1,8 +1,8 @@
 /** Shows how two sets of files differ. Nothing that may be a secret is shown. */
 
 import {isConfigFile} from '../../config/io/read-directory.ts';
-import type {FileChange} from '../../control/apply-types.ts';
-import {withoutSecrets} from '../../status/without-secrets.ts';
+import type {FileChange} from '../../operator/control/apply-types.ts';
+import {withoutSecrets} from '../../operator/status/without-secrets.ts';
 import {changesBetween, isFolder, partsOf, type Contents, type Mark, type Marks} from './marks.ts';
 
 /** The most lines that are shown for one file, and for all files together. */

@@ -4,7 +4,7 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import type {GenerationView} from '../../control/apply-types.ts';
+import type {GenerationView} from '../../operator/control/apply-types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {changesBetween, digestOf, isChange, isMark, isPlainPath, keyFile} from './marks.ts';
 import {sumsIn, withChanges, type Change, type Contents, type Mark, type Marks} from './marks.ts';

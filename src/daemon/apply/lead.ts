@@ -6,7 +6,12 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {ApplyReport, ApplyRequest, Edits, NodeOutcome} from '../../control/apply-types.ts';
+import type {
+  ApplyReport,
+  ApplyRequest,
+  Edits,
+  NodeOutcome,
+} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';

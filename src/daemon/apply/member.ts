@@ -7,7 +7,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {settled} from '../../base/host/faults.ts';
-import type {ServiceChange} from '../../control/apply-types.ts';
+import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';

@@ -1,7 +1,7 @@
 /** What `ha apply` needs from the rest of the daemon, and how its parts refuse a change. */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import type {ApplyCode} from '../../control/apply-types.ts';
+import type {ApplyCode} from '../../operator/control/apply-types.ts';
 import type {NodeState} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

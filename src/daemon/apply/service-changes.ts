@@ -2,7 +2,7 @@
 
 import {alikeBetween, renamesBetween, type Rename} from '../../config/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {ServiceChange} from '../../control/apply-types.ts';
+import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ApplyPorts} from './ports.ts';
 

@@ -1,6 +1,6 @@
 /** Fetches generations, and the contents of their files, from the node that has them. */
 
-import {sumsMax, type ApplyRequest} from '../../control/apply-types.ts';
+import {sumsMax, type ApplyRequest} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';

@@ -1,6 +1,6 @@
 /** Carries out one step of a change on one node, which may be this one. */
 
-import type {ApplyStep, ServiceChange} from '../../control/apply-types.ts';
+import type {ApplyStep, ServiceChange} from '../../operator/control/apply-types.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';

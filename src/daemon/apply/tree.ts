@@ -9,7 +9,7 @@ import {isBackup} from '../../config/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import {fileBytesMax} from '../../config/limits.ts';
-import type {Edits} from '../../control/apply-types.ts';
+import type {Edits} from '../../operator/control/apply-types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';
 

@@ -4,7 +4,7 @@ import {clusterFile} from '../../config/cluster-file.ts';
 import {silent} from '../../config/findings.ts';
 import {readHead} from '../../config/draft.ts';
 import {unknownHost} from '../../config/host-facts.ts';
-import type {Edits} from '../../control/apply-types.ts';
+import type {Edits} from '../../operator/control/apply-types.ts';
 import {readMarks, snapshotOf, type Snapshot} from './carried.ts';
 import type {Parts} from './catch-up.ts';
 import {filesOf, type Generation, type History, type Overwrite} from './history.ts';

@@ -1,6 +1,6 @@
 /** Reports running transfers to clients that follow the events. The reports are not stored. */
 
-import type {EventRecord} from '../../status/events.ts';
+import type {EventRecord} from '../../operator/status/events.ts';
 
 export interface CopyNews {
   readonly service: string;

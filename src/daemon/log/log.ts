@@ -5,9 +5,9 @@
 
 import {pino} from 'pino';
 import type {DestinationStream, Logger} from 'pino';
-import {toText, wantsColour} from '../../status/lines.ts';
-import {logLine} from '../../status/log-line.ts';
-import type {LogLevel, LogRecord} from '../../status/log-line.ts';
+import {toText, wantsColour} from '../../operator/status/lines.ts';
+import {logLine} from '../../operator/status/log-line.ts';
+import type {LogLevel, LogRecord} from '../../operator/status/log-line.ts';
 
 /** The levels, from the fewest to the most messages. */
 export const logLevels = ['error', 'warn', 'info', 'debug'] as const satisfies readonly LogLevel[];

@@ -5,7 +5,7 @@
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {LogRecord} from '../../status/log-line.ts';
+import type {LogRecord} from '../../operator/status/log-line.ts';
 
 /**
  * The maximum number of lines kept for all services together. It is enough for one service start.

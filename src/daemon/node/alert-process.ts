@@ -68,6 +68,6 @@ export class AlertProcess {
 }
 
 function alertScript(): URL {
-  const built = new URL('../../alerts/io/main.js', import.meta.url);
+  const built = new URL('../../operator/alerts/io/main.js', import.meta.url);
   return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }

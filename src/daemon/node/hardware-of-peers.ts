@@ -1,7 +1,7 @@
 /** The hardware addresses of a node, by which its answers differ from those of other hosts. */
 
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import {protocolVersion} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import {readInterfaces} from '../../drivers/ip/read-interfaces.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';

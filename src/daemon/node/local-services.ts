@@ -3,7 +3,7 @@
  * that starts, stops and probes them. The engine gets the progress and the result of each plan.
  */
 
-import type {PeerClient} from '../../control/io/peer-client.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import {arrayIn} from '../../config/array.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';

@@ -4,11 +4,11 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import {PeerClient} from '../../control/io/peer-client.ts';
-import type {PeerAddress} from '../../control/io/peer-path.ts';
-import {listenPeers} from '../../control/io/peer-server.ts';
-import type {PeerServer, PeerServerOptions} from '../../control/io/peer-server.ts';
-import type {PeerIdentity} from '../../control/io/peer-tls.ts';
+import {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {PeerAddress} from '../../operator/control/io/peer-path.ts';
+import {listenPeers} from '../../operator/control/io/peer-server.ts';
+import type {PeerServer, PeerServerOptions} from '../../operator/control/io/peer-server.ts';
+import type {PeerIdentity} from '../../operator/control/io/peer-tls.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';

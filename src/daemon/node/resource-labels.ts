@@ -1,7 +1,7 @@
 /** Builds the labels with which the status shows each configured resource. */
 
 import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
-import type {ResourceLabel} from '../../control/daemon-view.ts';
+import type {ResourceLabel} from '../../operator/control/daemon-view.ts';
 
 /** The resource labels of each service, keyed by service name. */
 export type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;

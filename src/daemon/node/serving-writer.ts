@@ -2,7 +2,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterConfig} from '../../config/types.ts';
-import {leftServing, removeServing, writeServing} from '../../control/io/serving-file.ts';
+import {leftServing, removeServing, writeServing} from '../../operator/control/io/serving-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import type {Effect, Engine} from '../../engine/index.ts';
 import {keepEndMs, servingNow, shortestDeadMs} from '../../engine/serving.ts';

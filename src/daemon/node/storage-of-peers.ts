@@ -1,7 +1,7 @@
 /** Asks another node for the UUIDs of a service's storage (drivers/own-storage.ts). */
 
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import {protocolVersion} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import type {StorageIds} from '../../base/common/disk-source.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

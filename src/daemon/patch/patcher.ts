@@ -4,7 +4,7 @@
  * connections, never in heartbeats or disk slots, because it has the command.
  */
 
-import type {PatchEcho, PatchRequest} from '../../control/parse-patch.ts';
+import type {PatchEcho, PatchRequest} from '../../operator/control/parse-patch.ts';
 import {patchOrder, patchRefusal, servicesOn} from '../../engine/orders/patch-obstacles.ts';
 import type {PatchScene} from '../../engine/orders/patch-obstacles.ts';
 import {nextMove, resume, type Job} from '../../engine/orders/patch-steps.ts';

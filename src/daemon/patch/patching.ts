@@ -2,8 +2,8 @@
 
 import {randomBytes} from 'node:crypto';
 import {readFileSync} from 'node:fs';
-import {parseEcho, parsePatch, type PatchRequest} from '../../control/parse-patch.ts';
-import {protocolVersion} from '../../control/types.ts';
+import {parseEcho, parsePatch, type PatchRequest} from '../../operator/control/parse-patch.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {settled} from '../../base/host/faults.ts';
 import {LastingCommand} from '../../base/host/lasting-command.ts';

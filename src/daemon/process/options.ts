@@ -6,7 +6,7 @@ import {isName} from '../../base/common/ids.ts';
 import {err, ok} from '../../base/common/result.ts';
 import type {Result} from '../../base/common/result.ts';
 import {logLevels} from '../log/log.ts';
-import type {LogLevel} from '../../status/log-line.ts';
+import type {LogLevel} from '../../operator/status/log-line.ts';
 import {habitsOf} from '../../base/os/habits.ts';
 
 export interface DaemonOptions {

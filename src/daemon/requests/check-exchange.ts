@@ -5,8 +5,8 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import {checkedServicesMax, readChecks, withinLimits} from '../../control/parse-checks.ts';
-import {protocolVersion} from '../../control/types.ts';
+import {checkedServicesMax, readChecks, withinLimits} from '../../operator/control/parse-checks.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {ownChecks} from '../../engine/index.ts';
 import {isAlive} from '../../engine/state/peer.ts';

@@ -3,7 +3,7 @@
  * streamed to the client while it waits.
  */
 
-import type {Exchange} from '../../control/io/session.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Answer, Command} from '../../engine/state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

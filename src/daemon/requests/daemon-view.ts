@@ -1,11 +1,11 @@
 /** Adds the data from other parts of the daemon to the engine's status. */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {readFileSync} from 'node:fs';
 import {gradeOf} from '../../config/takeover.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
-import {isPresent} from '../../status/model.ts';
+import {isPresent} from '../../operator/status/model.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';

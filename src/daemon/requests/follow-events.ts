@@ -5,8 +5,8 @@
  */
 
 import type {ActionNews} from '../log/action-news.ts';
-import type {Exchange} from '../../control/io/session.ts';
-import type {Request} from '../../control/types.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
+import type {Request} from '../../operator/control/types.ts';
 import type {JournalFile} from '../../journal/io/journal-file.ts';
 import {concerns} from '../../journal/concerns.ts';
 import type {JournalRecord} from '../../journal/types.ts';

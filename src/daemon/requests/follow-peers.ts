@@ -4,11 +4,11 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {Reply} from '../../control/io/session.ts';
-import {protocolVersion, type Request} from '../../control/types.ts';
+import type {Reply} from '../../operator/control/io/session.ts';
+import {protocolVersion, type Request} from '../../operator/control/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {isLogRecord, type LogRecord} from '../../status/log-line.ts';
+import {isLogRecord, type LogRecord} from '../../operator/status/log-line.ts';
 
 export interface PeerLogs {
   readonly service: ServiceName;

@@ -4,8 +4,8 @@
  * when it is needed, and is ended when nobody has read for a while.
  */
 
-import {LineSplitter} from '../../control/line-splitter.ts';
-import {lineBytesMax} from '../../control/types.ts';
+import {LineSplitter} from '../../operator/control/line-splitter.ts';
+import {lineBytesMax} from '../../operator/control/types.ts';
 import {startServant, type Servant} from '../../base/host/start-servant.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';

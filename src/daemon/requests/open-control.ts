@@ -3,8 +3,8 @@
  * daemon is starting.
  */
 
-import {listenUnix, type UnixServer} from '../../control/io/unix-server.ts';
-import {controlSocketPath} from '../../control/paths.ts';
+import {listenUnix, type UnixServer} from '../../operator/control/io/unix-server.ts';
+import {controlSocketPath} from '../../operator/control/paths.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {alreadyRunning, pidFilePath} from '../start/instance-lock.ts';

@@ -1,7 +1,7 @@
 /** Forwards a request to the node that it is for. */
 
-import type {Exchange, Reply} from '../../control/io/session.ts';
-import type {Request} from '../../control/types.ts';
+import type {Exchange, Reply} from '../../operator/control/io/session.ts';
+import type {Request} from '../../operator/control/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {End, RequestPorts} from './request-ports.ts';

@@ -3,7 +3,7 @@
  * slices, and the loop is left to the heartbeats and the engine between two slices.
  */
 
-import type {Exchange} from '../../control/io/session.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
 
 /** `quick` work concerns one service, such as a health check. It never waits behind `slow` work. */
 export type Lane = 'quick' | 'slow';

@@ -1,8 +1,8 @@
-import type {DaemonView} from '../../control/daemon-view.ts';
-import type {Exchange, Reply, RequestHandler} from '../../control/io/session.ts';
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import type {PatchRequest} from '../../control/parse-patch.ts';
-import type {Request} from '../../control/types.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import type {Exchange, Reply, RequestHandler} from '../../operator/control/io/session.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {PatchRequest} from '../../operator/control/parse-patch.ts';
+import type {Request} from '../../operator/control/types.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';

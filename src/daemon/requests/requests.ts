@@ -4,14 +4,14 @@
  * loop.
  */
 
-import type {ApplyRequest} from '../../control/apply-types.ts';
-import type {PatchRequest} from '../../control/parse-patch.ts';
-import {isApplyOp} from '../../control/parse-apply.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
-import {answering} from '../../control/io/session.ts';
-import type {Exchange} from '../../control/io/session.ts';
-import type {Request} from '../../control/types.ts';
-import {protocolVersion} from '../../control/types.ts';
+import type {ApplyRequest} from '../../operator/control/apply-types.ts';
+import type {PatchRequest} from '../../operator/control/parse-patch.ts';
+import {isApplyOp} from '../../operator/control/parse-apply.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import {answering} from '../../operator/control/io/session.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
+import type {Request} from '../../operator/control/types.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {concerns} from '../../drivers/hinted-resources.ts';
 import {unreachable} from '../../base/common/assert.ts';
@@ -21,7 +21,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {ownHardware} from '../node/hardware-of-peers.ts';
 import {CopyFence} from '../sync/copy-fence.ts';
-import {narrowView} from '../../control/view-parts.ts';
+import {narrowView} from '../../operator/control/view-parts.ts';
 import {answerPlan} from './plan-answer.ts';
 import {readSshKeys} from '../sync/ssh-keys.ts';
 import {CheckExchange} from './check-exchange.ts';

@@ -6,10 +6,10 @@
  * the status is slow, it is rewritten less often.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {inGroups, jsonPieces} from '../../control/json-pieces.ts';
+import {inGroups, jsonPieces} from '../../operator/control/json-pieces.ts';
 
 export const viewFileName = 'last-view.json';
 

@@ -10,9 +10,9 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import type {Exchange, Reply} from '../../control/io/session.ts';
-import {protocolVersion, type Request} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {Exchange, Reply} from '../../operator/control/io/session.ts';
+import {protocolVersion, type Request} from '../../operator/control/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import type {Answer, Command} from '../../engine/state/types.ts';

@@ -11,7 +11,7 @@
 import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
 import type {RsyncResource} from '../../config/resources/sync-rsync.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {Request} from '../../control/types.ts';
+import type {Request} from '../../operator/control/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {Untimed} from '../../drivers/outcome.ts';
 import type {Copier, CopyOutcome} from '../../drivers/sync/copier.ts';

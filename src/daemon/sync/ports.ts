@@ -1,9 +1,9 @@
 /** The interface through which the replication code uses the rest of the daemon. */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import type {Reply} from '../../control/io/session.ts';
-import {protocolVersion, type Request} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {Reply} from '../../operator/control/io/session.ts';
+import {protocolVersion, type Request} from '../../operator/control/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

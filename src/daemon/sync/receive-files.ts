@@ -17,7 +17,7 @@ import {installBundle} from '../../config/io/install-bundle.ts';
 import {readConfigDirectory, reparseBundle} from '../../config/io/read-directory.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import type {Request} from '../../control/types.ts';
+import type {Request} from '../../operator/control/types.ts';
 import {run} from '../../base/host/run.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -7,7 +7,7 @@
 import {readdir, readFile, stat} from 'node:fs/promises';
 import {userInfo} from 'node:os';
 import {join} from 'node:path';
-import type {SshKeys} from '../../control/types.ts';
+import type {SshKeys} from '../../operator/control/types.ts';
 
 /** Maximum number of keys. A host usually has one of each type. */
 const keysMax = 8;

@@ -3,13 +3,13 @@
  * The other nodes are informed of each run, so that no task runs twice after its service has moved.
  */
 
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {AnyTask} from '../../config/resources/task.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import type {Reply} from '../../control/io/session.ts';
-import {protocolVersion, runDetailCharsMax} from '../../control/types.ts';
-import type {Request} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {Reply} from '../../operator/control/io/session.ts';
+import {protocolVersion, runDetailCharsMax} from '../../operator/control/types.ts';
+import type {Request} from '../../operator/control/types.ts';
 import {printable} from '../../base/host/output.ts';
 import {taskLabel, type TaskDriver} from '../../drivers/task.ts';
 import {unmetOf} from '../../failover/conditions.ts';

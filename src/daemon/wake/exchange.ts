@@ -4,9 +4,9 @@
  */
 
 import {setImmediate as nextTurn} from 'node:timers/promises';
-import type {PeerClient} from '../../control/io/peer-client.ts';
-import type {Exchange, Reply} from '../../control/io/session.ts';
-import {protocolVersion} from '../../control/types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
+import type {Exchange, Reply} from '../../operator/control/io/session.ts';
+import {protocolVersion} from '../../operator/control/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

@@ -4,7 +4,7 @@
  * connections of their services. No start or stop waits for any of this.
  */
 
-import type {Exchange} from '../../control/io/session.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
 import {apart} from '../../base/host/faults.ts';
 import type {Effect} from '../../engine/index.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

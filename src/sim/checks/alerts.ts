@@ -3,16 +3,16 @@
  * one receiver. They only read the engines, without timers or chance, so they change no run.
  */
 
-import type {Entry} from '../../alerts/book.ts';
-import {causesOf, type Cause} from '../../alerts/causes.ts';
-import type {Due} from '../../alerts/due.ts';
-import {Teller} from '../../alerts/teller.ts';
+import type {Entry} from '../../operator/alerts/book.ts';
+import {causesOf, type Cause} from '../../operator/alerts/causes.ts';
+import type {Due} from '../../operator/alerts/due.ts';
+import {Teller} from '../../operator/alerts/teller.ts';
 import type {AlertConfig} from '../../config/alert.ts';
-import type {DaemonView} from '../../control/daemon-view.ts';
+import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {aged, isPresent} from '../../status/model.ts';
-import {isProtected} from '../../status/unguarded.ts';
+import {aged, isPresent} from '../../operator/status/model.ts';
+import {isProtected} from '../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import type {Report} from './rule.ts';

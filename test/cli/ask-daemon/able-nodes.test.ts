@@ -1,6 +1,6 @@
 /** What `ha stop SVC --node N` says of the other nodes. */
 
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {expect, test} from 'vitest';
 import type {ServiceView} from '../../../src/engine/state/view.ts';
 import {healthy, node, other, own, peerNode, service} from '../../status/views.ts';

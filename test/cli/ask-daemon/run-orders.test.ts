@@ -1,4 +1,4 @@
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
 import {whereIsIt} from '../../../src/cli/ask-daemon/order-progress.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';

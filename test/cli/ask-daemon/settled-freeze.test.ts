@@ -1,7 +1,7 @@
 /** A freeze of a service between two nodes: it is told what that means, or lets it arrive first. */
 
 import {expect, test} from 'vitest';
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {healthy, other, own, service, takeoverWaiting} from '../../status/views.ts';
 import {orders, Place, serve} from '../cli.ts';
 import {naming} from '../../naming.ts';

@@ -1,11 +1,11 @@
 /** `ha status --json` of one node, as far as tests look at it. */
 
 import {viewOf} from '../../../src/cli/ask-daemon/ask.ts';
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
-import {call} from '../../../src/control/io/client.ts';
-import {controlSocketPath} from '../../../src/control/paths.ts';
-import {protocolVersion} from '../../../src/control/types.ts';
-import {statusJson} from '../../../src/status/json.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
+import {call} from '../../../src/operator/control/io/client.ts';
+import {controlSocketPath} from '../../../src/operator/control/paths.ts';
+import {protocolVersion} from '../../../src/operator/control/types.ts';
+import {statusJson} from '../../../src/operator/status/json.ts';
 import type {CommandResult} from '../harness/command.ts';
 import type {ClusterNode} from '../harness/node.ts';
 

@@ -7,7 +7,7 @@ import {loadConfig} from '../../../src/config/io/read-directory.ts';
 import {storedForms} from '../../../src/config/language/generations.ts';
 import {storedOf} from '../../../src/config/resources/table.ts';
 import {fitsPattern} from '../../../src/base/common/stored-values.ts';
-import {toText} from '../../../src/status/lines.ts';
+import {toText} from '../../../src/operator/status/lines.ts';
 import {makeFolder} from '../../drivers/scripts.ts';
 import {twoLinks} from '../support.ts';
 import {accepted, readService} from './read.ts';

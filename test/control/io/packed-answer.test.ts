@@ -1,7 +1,11 @@
 import {expect, test} from 'vitest';
-import {packAnswer, packingsMax, unpackAnswer} from '../../../src/control/io/packed-answer.ts';
-import {jsonPieces} from '../../../src/control/json-pieces.ts';
-import {answerCharsMax} from '../../../src/control/types.ts';
+import {
+  packAnswer,
+  packingsMax,
+  unpackAnswer,
+} from '../../../src/operator/control/io/packed-answer.ts';
+import {jsonPieces} from '../../../src/operator/control/json-pieces.ts';
+import {answerCharsMax} from '../../../src/operator/control/types.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 
 test.each([

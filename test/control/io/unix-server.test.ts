@@ -6,12 +6,12 @@ import type {Socket} from 'node:net';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {call} from '../../../src/control/io/client.ts';
-import {clientsMax, listenUnix} from '../../../src/control/io/unix-server.ts';
-import type {RequestHandler, SessionLimits} from '../../../src/control/io/session.ts';
-import type {UnixServer} from '../../../src/control/io/unix-server.ts';
-import {lineBytesMax} from '../../../src/control/types.ts';
-import type {ReplyLine, Request} from '../../../src/control/types.ts';
+import {call} from '../../../src/operator/control/io/client.ts';
+import {clientsMax, listenUnix} from '../../../src/operator/control/io/unix-server.ts';
+import type {RequestHandler, SessionLimits} from '../../../src/operator/control/io/session.ts';
+import type {UnixServer} from '../../../src/operator/control/io/unix-server.ts';
+import {lineBytesMax} from '../../../src/operator/control/types.ts';
+import type {ReplyLine, Request} from '../../../src/operator/control/types.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 

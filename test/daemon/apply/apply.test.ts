@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import type {ApplyReport} from '../../../src/control/apply-types.ts';
+import type {ApplyReport} from '../../../src/operator/control/apply-types.ts';
 import {eventually} from '../../eventually.ts';
 import {freePorts} from '../../free-port.ts';
 import {naming} from '../../naming.ts';

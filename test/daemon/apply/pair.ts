@@ -3,8 +3,12 @@
 import {cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import {expect} from 'vitest';
-import type {ApplyReport, Edits, GenerationView} from '../../../src/control/apply-types.ts';
-import type {CallEnd} from '../../../src/control/io/client.ts';
+import type {
+  ApplyReport,
+  Edits,
+  GenerationView,
+} from '../../../src/operator/control/apply-types.ts';
+import type {CallEnd} from '../../../src/operator/control/io/client.ts';
 import {Place, type Circumstances, type Outcome} from '../../cli/cli.ts';
 import {eventually} from '../../eventually.ts';
 import {Site, type TestDaemon} from '../harness.ts';

@@ -3,8 +3,8 @@ import {ActionNews} from '../../../src/daemon/log/action-news.ts';
 import {createLog} from '../../../src/daemon/log/log.ts';
 import type {PlanProgress} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {eventLine} from '../../../src/status/events.ts';
-import {toText} from '../../../src/status/lines.ts';
+import {eventLine} from '../../../src/operator/status/events.ts';
+import {toText} from '../../../src/operator/status/lines.ts';
 import {scriptResource, serviceOf} from '../../drivers/scripts.ts';
 
 const resource = scriptResource('/bin/true', {startMs: 300_000});

@@ -1,6 +1,10 @@
 /** Three nodes in memory with the real `Patcher`, and one service that starts on the first. */
 
-import {parseEcho, parsePatch, type PatchRequest} from '../../../src/control/parse-patch.ts';
+import {
+  parseEcho,
+  parsePatch,
+  type PatchRequest,
+} from '../../../src/operator/control/parse-patch.ts';
 import {Patcher, type PatchEnd, type PatcherPorts} from '../../../src/daemon/patch/patcher.ts';
 import type {Job} from '../../../src/engine/orders/patch-steps.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';

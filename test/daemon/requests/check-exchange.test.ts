@@ -2,8 +2,8 @@
 
 import {setImmediate as turn} from 'node:timers/promises';
 import {describe, expect, test} from 'vitest';
-import type {PeerClient} from '../../../src/control/io/peer-client.ts';
-import {readChecks} from '../../../src/control/parse-checks.ts';
+import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
+import {readChecks} from '../../../src/operator/control/parse-checks.ts';
 import {CheckExchange} from '../../../src/daemon/requests/check-exchange.ts';
 import {ownChecks, view} from '../../../src/engine/index.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';

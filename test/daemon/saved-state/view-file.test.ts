@@ -1,4 +1,4 @@
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {mkdtempSync, readFileSync, readdirSync, rmSync, statSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';

@@ -3,8 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
-import type {Reply} from '../../../src/control/io/session.ts';
-import type {Request} from '../../../src/control/types.ts';
+import type {Reply} from '../../../src/operator/control/io/session.ts';
+import type {Request} from '../../../src/operator/control/types.ts';
 import {CopyFence, type FenceRequest} from '../../../src/daemon/sync/copy-fence.ts';
 import type {PeerPart} from '../../../src/drivers/drbd/reading.ts';
 import type {CopyFate} from '../../../src/base/common/copy-fate.ts';

@@ -6,9 +6,9 @@
 import {mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
-import type {PeerClient} from '../../../src/control/io/peer-client.ts';
-import type {Reply} from '../../../src/control/io/session.ts';
-import type {Request} from '../../../src/control/types.ts';
+import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
+import type {Reply} from '../../../src/operator/control/io/session.ts';
+import type {Request} from '../../../src/operator/control/types.ts';
 import {DataCopies} from '../../../src/daemon/sync/data-copies.ts';
 import {LastRuns} from '../../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';

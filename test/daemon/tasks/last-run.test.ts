@@ -1,8 +1,8 @@
 /** The record of a run that comes back from another node does not hide the result of that run. */
 
 import {expect, onTestFinished, test} from 'vitest';
-import type {PeerClient} from '../../../src/control/io/peer-client.ts';
-import type {Request} from '../../../src/control/types.ts';
+import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
+import type {Request} from '../../../src/operator/control/types.ts';
 import {Tasks} from '../../../src/daemon/tasks/tasks.ts';
 import {createTaskDriver} from '../../../src/drivers/task.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';

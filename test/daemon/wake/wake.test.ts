@@ -2,7 +2,7 @@
 
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import {describe, expect, test} from 'vitest';
-import type {Reply} from '../../../src/control/io/session.ts';
+import type {Reply} from '../../../src/operator/control/io/session.ts';
 import type {Source} from '../../../src/daemon/wake/exchange.ts';
 import type {Phase, WakePorts} from '../../../src/daemon/wake/ports.ts';
 import {createWake, type Wake} from '../../../src/daemon/wake/wake.ts';

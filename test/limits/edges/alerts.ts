@@ -1,7 +1,7 @@
 /** Limits of the alerts. */
 
-import {observe} from '../../../src/alerts/book.ts';
-import {linesOf} from '../../../src/alerts/notes.ts';
+import {observe} from '../../../src/operator/alerts/book.ts';
+import {linesOf} from '../../../src/operator/alerts/notes.ts';
 import type {limits} from '../../../src/base/common/limit-table.ts';
 import {causeOf} from '../../alerts/support.ts';
 import {repeat, type Edge} from '../edge.ts';

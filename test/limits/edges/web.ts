@@ -3,10 +3,10 @@
 import {Readable} from 'node:stream';
 import type {ServerResponse} from 'node:http';
 import type {limits} from '../../../src/base/common/limit-table.ts';
-import {Door} from '../../../src/web/door.ts';
-import {readBody} from '../../../src/web/io/body.ts';
-import {Streams} from '../../../src/web/io/streams.ts';
-import {readTokens, tokensText} from '../../../src/web/tokens.ts';
+import {Door} from '../../../src/operator/web/door.ts';
+import {readBody} from '../../../src/operator/web/io/body.ts';
+import {Streams} from '../../../src/operator/web/io/streams.ts';
+import {readTokens, tokensText} from '../../../src/operator/web/tokens.ts';
 import {repeat, type Edge} from '../edge.ts';
 
 type Name = Extract<keyof typeof limits.running, `web${string}`>;

@@ -9,7 +9,7 @@ const key = {test: 'test/heartbeat/io/key-file.test.ts'};
 export const requests: readonly Defect[] = [
   {
     name: 'every user may talk to the daemon',
-    file: 'control/io/unix-server.ts',
+    file: 'operator/control/io/unix-server.ts',
     find: 'await chmod(path, 0o600);',
     replace: 'await chmod(path, 0o666);',
     by: socket,
@@ -17,35 +17,35 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'the socket of a living daemon is taken away',
-    file: 'control/io/unix-server.ts',
+    file: 'operator/control/io/unix-server.ts',
     find: 'if (await answers(path)) return busy(path);\n    if (!(await removeStale(path)))',
     replace: 'await unlink(path);\n    if (!(await removeStale(path)))',
     by: socket,
   },
   {
     name: 'a byte now and then keeps a connection for ever',
-    file: 'control/io/session.ts',
+    file: 'operator/control/io/session.ts',
     find: 'if (fresh && this.#lineTimer !== null) {',
     replace: 'if (this.#lineTimer !== null) {',
     by: socket,
   },
   {
     name: 'a client that reads nothing is waited for without a limit',
-    file: 'control/io/session.ts',
+    file: 'operator/control/io/session.ts',
     find: 'if (queued > this.#limits.queueBytesMax || crowded) this.#stream.destroy();',
     replace: 'if (crowded) this.#stream.destroy();',
     by: socket,
   },
   {
     name: 'who is no member is let in with the key',
-    file: 'control/io/peer-server.ts',
+    file: 'operator/control/io/peer-server.ts',
     find: ' || !options.isMember(claimed.node)',
     replace: '',
     by: channel,
   },
   {
     name: 'a node that was taken out keeps its connection',
-    file: 'control/io/peer-server.ts',
+    file: 'operator/control/io/peer-server.ts',
     find: "if (keyFor(identities.get(socket) ?? '', options) === null) socket.destroy();",
     replace: "keyFor(identities.get(socket) ?? '', options);",
     by: channel,
@@ -105,7 +105,7 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'an answer that fills more than a line goes out in one',
-    file: 'control/io/session.ts',
+    file: 'operator/control/io/session.ts',
     find: 'while (bytes <= lineBytesMax) {',
     replace: 'while (bytes <= 2 * lineBytesMax) {',
     by: {test: 'test/control/io/unix-server.test.ts', title: 'in parts where a line'},

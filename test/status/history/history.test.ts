@@ -2,11 +2,11 @@
 
 import {expect, test} from 'vitest';
 import {reasons} from '../../../src/base/common/reasons.ts';
-import type {EventRecord} from '../../../src/status/events.ts';
-import {laneLines, presentOf} from '../../../src/status/history/lanes.ts';
-import {momentsOf} from '../../../src/status/history/moments.ts';
-import {stretchesOf} from '../../../src/status/history/stretches.ts';
-import {textOf} from '../../../src/status/lines.ts';
+import type {EventRecord} from '../../../src/operator/status/events.ts';
+import {laneLines, presentOf} from '../../../src/operator/status/history/lanes.ts';
+import {momentsOf} from '../../../src/operator/status/history/moments.ts';
+import {stretchesOf} from '../../../src/operator/status/history/stretches.ts';
+import {textOf} from '../../../src/operator/status/lines.ts';
 import {afterCrash, crashJournal} from '../../web/page/scenes.ts';
 import {healthy, own, service} from '../views.ts';
 

@@ -2,15 +2,15 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {byTime, type EventRecord} from '../../../src/status/events.ts';
+import {byTime, type EventRecord} from '../../../src/operator/status/events.ts';
 import {
   availabilityOf,
   periodMs,
   shareText,
   type Availability,
-} from '../../../src/status/history/availability.ts';
-import {incidentsOf, type Incident} from '../../../src/status/history/incidents.ts';
-import {stretchesOf} from '../../../src/status/history/stretches.ts';
+} from '../../../src/operator/status/history/availability.ts';
+import {incidentsOf, type Incident} from '../../../src/operator/status/history/incidents.ts';
+import {stretchesOf} from '../../../src/operator/status/history/stretches.ts';
 import {bootMs, play, type Played} from './played.ts';
 
 /** web runs on node1 from 0.5 s on, and the story begins at 20 s. */

@@ -3,9 +3,9 @@
 import {view, type Engine} from '../../../src/engine/index.ts';
 import {parseScenario} from '../../../src/sim/scenario.ts';
 import {World} from '../../../src/sim/world.ts';
-import type {EventRecord} from '../../../src/status/events.ts';
-import {presentOf} from '../../../src/status/history/lanes.ts';
-import type {Present} from '../../../src/status/history/stretches.ts';
+import type {EventRecord} from '../../../src/operator/status/events.ts';
+import {presentOf} from '../../../src/operator/status/history/lanes.ts';
+import type {Present} from '../../../src/operator/status/history/stretches.ts';
 import {healthy} from '../views.ts';
 
 export const bootMs = Date.parse('2026-11-20T22:00:00Z');

@@ -6,13 +6,13 @@
 import {accessSync, constants} from 'node:fs';
 import {delimiter, join} from 'node:path';
 import {chromium, type Browser, type BrowserContextOptions, type Page} from 'playwright-core';
-import type {DaemonView} from '../../../src/control/daemon-view.ts';
-import type {EventRecord} from '../../../src/status/events.ts';
-import {statusJson} from '../../../src/status/json.ts';
-import {fault, json} from '../../../src/web/answers.ts';
-import {Front} from '../../../src/web/io/front.ts';
-import {readPage} from '../../../src/web/io/page-files.ts';
-import type {Answer, Question} from '../../../src/web/messages.ts';
+import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
+import type {EventRecord} from '../../../src/operator/status/events.ts';
+import {statusJson} from '../../../src/operator/status/json.ts';
+import {fault, json} from '../../../src/operator/web/answers.ts';
+import {Front} from '../../../src/operator/web/io/front.ts';
+import {readPage} from '../../../src/operator/web/io/page-files.ts';
+import type {Answer, Question} from '../../../src/operator/web/messages.ts';
 
 /** Chromium must not look for hosts of its maker. */
 const quiet = [

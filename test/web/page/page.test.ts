@@ -2,8 +2,8 @@
 
 import type {Browser} from 'playwright-core';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {readPage} from '../../../src/web/io/page-files.ts';
-import {firstLine} from '../../../src/status/overview.ts';
+import {readPage} from '../../../src/operator/web/io/page-files.ts';
+import {firstLine} from '../../../src/operator/status/overview.ts';
 import {healthy, service} from '../../status/views.ts';
 import {findChromium, pageTest, PageStage, startChromium} from './browser.ts';
 

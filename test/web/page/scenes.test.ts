@@ -6,7 +6,7 @@
 import {join} from 'node:path';
 import type {Browser, Page} from 'playwright-core';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {firstLine} from '../../../src/status/overview.ts';
+import {firstLine} from '../../../src/operator/status/overview.ts';
 import {findChromium, pageTest, PageStage, startChromium} from './browser.ts';
 import {readLooks} from './looks.ts';
 import {afterCrash, crashJournal, scenes} from './scenes.ts';

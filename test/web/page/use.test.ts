@@ -2,8 +2,8 @@
 
 import type {Browser, Page} from 'playwright-core';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {json} from '../../../src/web/answers.ts';
-import type {Order} from '../../../src/web/orders.ts';
+import {json} from '../../../src/operator/web/answers.ts';
+import type {Order} from '../../../src/operator/web/orders.ts';
 import {
   frozen,
   healthy,

@@ -1,0 +1,126 @@
+/** The problems of the status, as alerts tell them. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {NodeView} from '../../engine/state/view.ts';
+import {settleMs} from '../status/hidden.ts';
+import {bySeverity, type Item} from '../status/item.ts';
+import {isFailed, isFrozenInstance, isPresent} from '../status/model.ts';
+import {problemsOf, type Problem} from '../status/problems.ts';
+import {ableNodes} from '../status/readiness.ts';
+
+export interface Cause {
+  /** The id of the problem, which is the same on all nodes. */
+  readonly key: string;
+  /**
+   * The kind of the fault, such as `DOWN`. Programs that receive alerts rely on these names, so
+   * they never change.
+   */
+  readonly kind: string;
+  readonly severity: Item['severity'];
+  readonly node: string | null;
+  readonly service: string | null;
+  /** The fault as one sentence, without a full stop. */
+  readonly sentence: string;
+  readonly proof: readonly string[];
+  /** Commands that are safe to type, best first. */
+  readonly commands: readonly string[];
+  /** The alert is delayed by this many ms, to give the cluster time to correct the fault. */
+  readonly graceMs: number;
+}
+
+/** The worst-case takeover time in ms that is assumed if the daemon reports none. */
+const takeoverMsDefault = 60_000;
+
+/** After a boot or a move a node needs time to check itself, and its copy to catch up. */
+const readyGraceMs: Readonly<Record<string, number>> = {
+  'NOT_READY not-ready': 30_000,
+  'NOT_READY behind': 120_000,
+  'NOT_READY unknown': 120_000,
+};
+
+/**
+ * Returns the current faults. Returns null just after the daemon has started, while it does not
+ * know yet which other nodes are alive. The caller then leaves its list of faults unchanged.
+ */
+export function causesOf(view: DaemonView): readonly Cause[] | null {
+  if (view.joining) return null;
+  // A service that waits for the end of damping is down, and people must hear of it.
+  const {worstMs, damping} = view.takeover;
+  const undampedMs = (worstMs ?? takeoverMsDefault) - (damping?.leftMs ?? 0);
+  const takeover = view.nodes.some(isLost) ? undampedMs : 0;
+  const takeable = takeableServices(view);
+  const unprobed = unprobedServices(view);
+  const causes = new Map<string, Cause>();
+  for (const problem of problemsOf(view)) {
+    const waitMs = takeable.has(problem.service) ? takeover : 0;
+    const cause = causeOf(problem, Math.max(waitMs, unprobed.has(problem.service) ? settleMs : 0));
+    const known = causes.get(cause.key);
+    causes.set(cause.key, known === undefined ? cause : joined(known, cause));
+  }
+  return withJeopardy([...causes.values()]);
+}
+
+/**
+ * Avoids two alerts for one link failure. If the failure leaves only one working link, the daemon
+ * reports both a LINK fault (the link is down) and a JEOPARDY fault (no redundancy is left). This
+ * function merges them: it drops the JEOPARDY fault, adds its text to each LINK fault, and makes
+ * each LINK fault critical.
+ */
+function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
+  const jeopardy = causes.filter(({kind}) => kind === 'JEOPARDY');
+  if (jeopardy.length === 0 || causes.every(({kind}) => kind !== 'LINK')) return causes;
+  const more = jeopardy.map(({sentence}) => `${sentence}.`);
+  return causes
+    .filter((cause) => !jeopardy.includes(cause))
+    .map((cause) =>
+      cause.kind === 'LINK'
+        ? {...cause, severity: 'critical', proof: [...more, ...cause.proof]}
+        : cause,
+    );
+}
+
+/** The services that some living node may start. The others have no takeover to wait for. */
+function takeableServices(view: DaemonView): ReadonlySet<string | null> {
+  const able = ableNodes(view);
+  const takeable = view.services.filter(({instances}) =>
+    instances.some((one) => able.has(one.node) && !isFrozenInstance(one) && !isFailed(one)),
+  );
+  return new Set(takeable.map(({name}) => name));
+}
+
+/** These may well run: the new daemon of their last node has not probed them yet. */
+function unprobedServices({nodes, services}: DaemonView): ReadonlySet<string | null> {
+  const living = new Set(nodes.filter(isPresent).map(({name}) => name));
+  const unprobed = services.filter(({instances}) =>
+    instances.some(({node, state, owner}) => owner && state === 'UNKNOWN' && living.has(node)),
+  );
+  return new Set(unprobed.map(({name}) => name));
+}
+
+const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';
+
+function causeOf(problem: Problem, takeoverMs: number): Cause {
+  const {id, code, kind, severity, node, service, title, sentences, commands} = problem;
+  return {
+    key: id,
+    kind: code,
+    severity,
+    node,
+    service,
+    sentence: title,
+    proof: sentences,
+    commands,
+    // When a node is lost, its services are down until the takeover. The node has an alert of its
+    // own, so the alert for a service is sent only if the takeover does not happen in time.
+    graceMs: code === 'DOWN' ? takeoverMs : (readyGraceMs[kind] ?? 0),
+  };
+}
+
+/** Combines two faults with the same key, such as one link that is down towards two nodes. */
+function joined(known: Cause, other: Cause): Cause {
+  return {...known, proof: [...new Set([...known.proof, other.sentence, ...other.proof])]};
+}
+
+export function isAtLeast(severity: Item['severity'], least: Item['severity']): boolean {
+  return bySeverity({severity}, {severity: least}) <= 0;
+}

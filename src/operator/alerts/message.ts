@@ -1,0 +1,73 @@
+/** Builds the text of an alert: the fault, its evidence, recent events, and commands to run. */
+
+import {formatAge} from '../../base/common/duration.ts';
+import {printable} from '../status/text.ts';
+import type {Cause} from './causes.ts';
+import type {What} from './due.ts';
+
+export interface Message {
+  readonly what: What | 'test';
+  readonly id: string;
+  /** The ids of all faults in this message. The first one is `id`. */
+  readonly ids: readonly string[];
+  readonly cluster: string;
+  /** The node that sends the alert. */
+  readonly teller: string;
+  /** The position in `nodes`, from 1, of the node with the fault, or else of the teller. */
+  readonly nodeId?: number;
+  readonly cause: Cause;
+  /** The other services or nodes with this fault, if they share one alert. */
+  readonly others: readonly string[];
+  readonly sinceMs: number;
+  readonly nowMs: number;
+  /** Since when the fault is gone, if its first alert comes only after that. */
+  readonly goneMs?: number | undefined;
+  /**
+   * The events around the beginning of the fault, or around its end if the fault is over. Each
+   * event is a line of `ha events`.
+   */
+  readonly events: readonly string[];
+}
+
+/** The maximum number of names in one message. */
+const namesMax = 20;
+
+export function titleOf({what, cluster, cause, others}: Message): string {
+  const words = {problem: '', event: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[
+    what
+  ];
+  const more = others.length === 0 || what === 'event' ? '' : ` (and ${others.length} more)`;
+  return printable(`[${cluster}] ${words}${cause.sentence}${more}`);
+}
+
+export function textOf(message: Message): string {
+  const {what, cause, others, sinceMs, nowMs, goneMs, teller, events} = message;
+  const began = new Date(sinceMs).toISOString();
+  const lasted = formatAge(Math.max(0, (goneMs ?? nowMs) - sinceMs));
+  const span = goneMs === undefined ? `${lasted} so far` : `for ${lasted}, and gone for now`;
+  const isOver = what === 'clear';
+  const rest = others.length > namesMax ? ` and ${others.length - namesMax} more` : '';
+  const shown = others.slice(0, namesMax).join(', ');
+  const blocks = [
+    [`${cause.sentence}.`],
+    isOver ? [] : cause.proof,
+    others.length === 0
+      ? []
+      : [`${what === 'event' ? 'Also moved:' : 'The same fault affects'} ${shown}${rest}.`],
+    [
+      isOver
+        ? `The fault is over. It lasted ${lasted}.`
+        : what === 'event'
+          ? `It began at ${began}. Sent by ${teller}.`
+          : `Since ${began} (${span}). Sent by ${teller}.`,
+    ],
+    isOver || cause.commands.length === 0
+      ? []
+      : ['Next:', ...cause.commands.slice(0, 2).map((command) => `  ${command}`)],
+    events.length === 0 ? [] : [`Events on ${teller}:`, ...events.map((line) => `  ${line}`)],
+  ];
+  return blocks
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.map(printable).join('\n'))
+    .join('\n\n');
+}

@@ -1,0 +1,143 @@
+/**
+ * All that one node decides about alerts, without input or output. The alert process and the
+ * simulator both run it.
+ */
+
+import type {AlertConfig} from '../../config/alert.ts';
+import type {DaemonView} from '../control/daemon-view.ts';
+import {isHidden, settleMs} from '../status/hidden.ts';
+import {isPresent} from '../status/model.ts';
+import {problemsOf} from '../status/problems.ts';
+import type {Answer} from './answer.ts';
+import {hasSaid, observe, resume, withEvents, withoutRefusals} from './book.ts';
+import type {Entry, Happening} from './book.ts';
+import {causesOf} from './causes.ts';
+import {afterTry, allDue, quietLeftMs, turnMsOf, type Due} from './due.ts';
+import {heed} from './heed.ts';
+import {linesOf, notesOf, reportIn, type Report} from './notes.ts';
+
+export interface Look {
+  readonly view: DaemonView;
+  /** The notes of each living peer that has answered. */
+  readonly heard: ReadonlyMap<string, readonly string[]>;
+  readonly moves: readonly Happening[];
+  readonly nowMs: number;
+}
+
+/** Notes that stay the same for so many ms were left by a process that hangs or has ended. */
+const staleMs = 120_000;
+
+export class Teller {
+  readonly #node: string;
+  readonly #newId: () => string;
+  readonly #stamps = new Map<string, {readonly stamp: number; readonly atMs: number}>();
+  /** The pauses for which receivers have asked other nodes. */
+  readonly #quiet = new Map<string, {readonly atMs: number; readonly leftMs: number}>();
+  #book: readonly Entry[];
+  /** True for a fault that this node sees, or can not rule out. */
+  #lasts = ({goneMs}: Entry): boolean => goneMs === null;
+  #living: readonly string[] = [];
+  #isUninformed = true;
+
+  constructor(node: string, saved: readonly Entry[], newId: () => string) {
+    this.#node = node;
+    this.#newId = newId;
+    this.#book = resume(saved);
+  }
+
+  get book(): readonly Entry[] {
+    return this.#book;
+  }
+
+  /** Returns false while the daemon does not know yet which nodes live. Nothing is due then. */
+  look({view, heard, moves, nowMs}: Look): boolean {
+    const causes = causesOf(view);
+    if (causes === null) return false;
+    this.#book = withEvents(this.#book, moves, {nowMs, newId: this.#newId});
+    const reports = this.#hear(heard, nowMs);
+    this.#living = view.nodes.filter(isPresent).map(({name}) => name);
+    const mute = this.#living.filter((name) => name !== this.#node && !heard.has(name));
+    this.#isUninformed =
+      mute.length > 0 && view.nodes.some(({local, stateAgeMs}) => local && stateAgeMs < settleMs);
+    const listed = new Set(problemsOf(view).map(({id}) => id));
+    this.#lasts = ({cause: {key, kind, service, node}, seenBy}) =>
+      listed.has(key) || isHidden(view, {code: kind, service, node, seenBy}, mute);
+    const elsewhere = new Set(reports.flatMap(({sees}) => sees));
+    const open = reports.flatMap(({notes}) => notes.filter(({said}) => said === 'problem'));
+    const isWhole = heard.size === view.nodes.length - 1;
+    this.#book = observe(this.#book, {
+      causes,
+      nowMs,
+      newId: this.#newId,
+      mayLast: (entry) => elsewhere.has(entry.cause.key) || this.#lasts(entry),
+      isAwaited: ({id}) => !isWhole || open.some((note) => note.id === id),
+    });
+    // A fault that this node has only just seen may be one of those that were sent.
+    for (const one of reports) this.#book = heed(this.#book, {...one, nowMs});
+    return true;
+  }
+
+  #hear(heard: Look['heard'], nowMs: number): readonly (Report & {readonly node: string})[] {
+    const reports = [...heard]
+      .map(([node, lines]) => ({...reportIn(lines), node}))
+      .filter(({node, stamp}) => this.#isFresh(node, stamp, nowMs));
+    for (const {node, notes, quiet} of reports) {
+      this.#book = heed(this.#book, {notes, node, nowMs});
+      for (const {alert, leftMs} of quiet) this.#quiet.set(alert, {atMs: nowMs, leftMs});
+    }
+    return reports;
+  }
+
+  #isFresh(node: string, stamp: number | null, nowMs: number): boolean {
+    if (stamp === null) return true;
+    const last = this.#stamps.get(node);
+    if (last?.stamp === stamp) return Math.abs(nowMs - last.atMs) < staleMs;
+    this.#stamps.set(node, {stamp, atMs: nowMs});
+    return true;
+  }
+
+  /** What this node has to send to the receiver now. */
+  due(alert: AlertConfig, nowMs: number): readonly Due[] {
+    if (quietLeftMs(this.#book, alert.name, nowMs) > 0) return [];
+    const rank = this.#living.indexOf(this.#node);
+    // After a pause, the node that was asked for it goes first.
+    const {atMs = Infinity, leftMs = 0} = this.#quiet.get(alert.name) ?? {};
+    if (atMs <= nowMs && nowMs < atMs + leftMs + (rank + 1) * turnMsOf(alert)) return [];
+    // A new daemon first learns what the others have sent meanwhile.
+    if (this.#isUninformed) return [];
+    return allDue(this.#book, alert, {node: this.#node, nowMs, rank, living: this.#living});
+  }
+
+  /** Records the receiver's answer. */
+  sent(alert: AlertConfig, {entry: sent, what}: Due, answer: Answer, nowMs: number): void {
+    this.#book = this.#book.map((entry) => {
+      // While we were sending, the entry may have adopted another node's id. If our alert was
+      // delivered, go back to the id that we sent: the all-clear must carry it.
+      if (!isSameEntry(entry, sent) || (sent.id !== entry.id && !answer.ok)) return entry;
+      return afterTry({...entry, id: sent.id}, alert.name, {what, node: this.#node, answer, nowMs});
+    });
+  }
+
+  /** Call this when a section has changed: its receiver may now take what it has refused. */
+  retry(): void {
+    this.#book = this.#book.map(withoutRefusals);
+  }
+
+  /** The notes for the other nodes. */
+  lines(nowMs: number): readonly string[] {
+    const book = this.#book;
+    // What a node only has from others is left out, or two would keep a fault open for each other.
+    const sees = book
+      .filter((one) => one.seenBy === undefined && hasSaid(one, 'problem') && this.#lasts(one))
+      .map(({cause}) => cause.key);
+    const quiet = [...new Set(book.flatMap(({tellings}) => Object.keys(tellings)))]
+      .map((alert) => ({alert, leftMs: quietLeftMs(book, alert, nowMs)}))
+      .filter(({leftMs}) => leftMs > 0);
+    return linesOf(notesOf(book, nowMs), {sees, quiet, stamp: nowMs});
+  }
+}
+
+/** The id can not tell, because it changes when another node sends the first alert. */
+export function isSameEntry(one: Entry, other: Entry): boolean {
+  return one.sinceMs === other.sinceMs && one.cause.key === other.cause.key;
+}

@@ -1,0 +1,73 @@
+/**
+ * The file `serving` in the run directory, which the daemon writes for its HTTP port. Its first
+ * line is a checksum and JSON. It is overwritten in place, because the HTTP process can open it
+ * only while it is still root. Neighbouring releases read each other's file during an upgrade.
+ *
+ * Callers use the times of `performance.now()`. The file has the machine's monotonic time.
+ */
+
+import {constants, fstatSync, openSync, readSync} from 'node:fs';
+import {readFile, rm, truncate, writeFile} from 'node:fs/promises';
+import {crc32} from 'node:zlib';
+import type {ServingList} from '../../../base/common/serving.ts';
+
+type Stored = ServingList & {readonly bootId: string};
+
+const nothing: ServingList = {services: [], closeMs: -Infinity};
+const offsetMs = Number(process.hrtime.bigint() / 1_000n) / 1_000 - performance.now();
+/** A reader uses what it has read for this many ms. */
+const againMs = 20;
+
+const pathIn = (run: string): string => `${run}/serving`;
+
+/** If this fails, the file is emptied, so that it does not name a service that has stopped. */
+export async function writeServing(run: string, bootId: string, list: ServingList): Promise<void> {
+  const text = JSON.stringify({...shifted(list, offsetMs), bootId} satisfies Stored);
+  const flag = constants.O_WRONLY | constants.O_CREAT;
+  try {
+    await writeFile(pathIn(run), `${crc32(text)} ${text}\n`, {flag, mode: 0o600});
+  } catch (error) {
+    await truncate(pathIn(run)).catch(() => undefined);
+    throw error;
+  }
+}
+
+export function removeServing(run: string): Promise<void> {
+  return rm(pathIn(run), {force: true});
+}
+
+/** Returns what the previous daemon has left, unless the machine has booted since. */
+export async function leftServing(run: string, bootId: string): Promise<ServingList> {
+  const stored = storedIn(await readFile(pathIn(run), 'utf8').catch(() => ''));
+  return stored?.bootId === bootId ? shifted(stored, -offsetMs) : nothing;
+}
+
+/** Opens the file for the life of this process. Returns a function that reads it. */
+export function followServing(run: string): () => ServingList {
+  const file = openSync(pathIn(run), constants.O_RDONLY | constants.O_CREAT, 0o600);
+  let list = nothing;
+  let readMs = -Infinity;
+  return () => {
+    if (performance.now() - readMs < againMs) return list;
+    readMs = performance.now();
+    const {size, nlink} = fstatSync(file);
+    if (size === 0 || nlink === 0) return (list = nothing);
+    const bytes = Buffer.alloc(size);
+    const stored = storedIn(bytes.toString('utf8', 0, readSync(file, bytes, 0, size, 0)));
+    // The checksum is wrong while the daemon writes.
+    if (stored !== null) list = shifted(stored, -offsetMs);
+    return list;
+  };
+}
+
+function storedIn(content: string): Stored | null {
+  const [, sum, text] = /^(\d+) (\{.*\})\n/.exec(content) ?? [];
+  return text !== undefined && crc32(text) === Number(sum) ? (JSON.parse(text) as Stored) : null;
+}
+
+function shifted({services, closeMs}: ServingList, byMs: number): ServingList {
+  return {
+    services: services.map((one) => ({...one, untilMs: Math.floor(one.untilMs + byMs)})),
+    closeMs: Math.floor(closeMs + byMs),
+  };
+}

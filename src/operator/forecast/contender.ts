@@ -1,0 +1,138 @@
+/**
+ * Forecasts when, after a fault, another node decides to take over, and what it decides. That node
+ * is called the "contender": it is the one that would start the service next. The forecast runs the
+ * daemon's real decision function (`judge` in src/arbitration) for each point in time at which the
+ * verdict can change.
+ */
+
+import {judge} from '../../ownership/judge.ts';
+import type {Verdict} from '../../arbitration/types.ts';
+import {shotOf} from './fencing.ts';
+import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';
+import type {Phase} from './evidence.ts';
+import type {Ground, Moment, Signs, Span} from './types.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import {mainNodes} from '../../config/sites.ts';
+
+/** A takeover verdict, and the time after the fault at which it is reached. */
+interface Look {
+  readonly atMs: number;
+  readonly verdict: Verdict;
+}
+
+export interface ContenderForecast {
+  readonly moments: readonly Moment[];
+  /** The final verdict in the worst case, when every step takes as long as possible. */
+  readonly verdict: Verdict;
+  readonly start: Span | null;
+}
+
+/**
+ * The maximum number of calls to `judge` for one forecast; it only guards against an endless loop.
+ * `judge` is called once for each timeout that expires, and a link or disk has only a few timeouts.
+ */
+const looksMax = 512;
+
+export function forecastContender(ground: Ground, signs: Signs): ContenderForecast {
+  const early = looksOf(ground, signs, 'early');
+  const late = looksOf(ground, signs, 'late');
+  const last = late.at(-1)!;
+  const moments = late.map((look): Moment => {
+    const {reason} = look.verdict.cause;
+    const same = early.find(({verdict}) => verdict.cause.reason === reason);
+    const fromMs = same === undefined ? look.atMs : Math.min(same.atMs, look.atMs);
+    return {...spanOf(ground, fromMs, look.atMs), node: ground.contender, ...wordsOf(look)};
+  });
+  return {moments, verdict: last.verdict, start: startOf(ground, early.at(-1)!, last)};
+}
+
+function wordsOf({verdict}: Look): Pick<Moment, 'text' | 'reason'> {
+  const {reason} = verdict.cause;
+  return {text: `${verdict.decision}: ${reasons[reason]}`, reason};
+}
+
+/** Widens a time span by the maximum allowed clock drift (rule I5 in docs/safety.md). */
+function spanOf({config}: Ground, fromMs: number, untilMs: number): Span & {untilMs: number} {
+  const ratio = config.timing.clockErrorRatio;
+  return {
+    fromMs: Math.max(0, Math.floor(fromMs * (1 - ratio))),
+    untilMs: Math.ceil(untilMs * (1 + ratio)),
+  };
+}
+
+/**
+ * Returns the earliest and the latest time at which the contender begins to start the service, or
+ * null if it does not take over. The latest time includes two delays after the verdict. First the
+ * verdict is written to the journal. Then, if the service has more than two nodes, the contender
+ * waits for the acknowledgements of the other living nodes.
+ */
+function startOf(ground: Ground, early: Look, late: Look): Span | null {
+  if (late.verdict.decision !== 'take') return null;
+  const {timing} = ground.config;
+  const graceMs = mainNodes(ground.service).length > 2 ? timing.graceMs : 0;
+  return spanOf(ground, early.atMs, late.atMs + timing.stallMs + graceMs);
+}
+
+function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
+  const looks: Look[] = [];
+  const instants = [...instantsOf(ground, signs, phase)];
+  const shot = shotOf(ground, signs, phase);
+  let firedMs = Infinity;
+  let atMs = 0;
+  for (let asked = 0; asked < looksMax; asked += 1) {
+    const fence = shot === null ? null : fenceAt(atMs - firedMs, shot.agentMs);
+    const verdict = judge(questionAt(ground, signs, {phase, ms: atMs, fence}));
+    const last = looks.at(-1)?.verdict;
+    const isNews =
+      last?.cause.reason !== verdict.cause.reason || last.decision !== verdict.decision;
+    if (isNews) looks.push({atMs, verdict});
+    if (verdict.decision === 'take') break;
+    if (verdict.decision === 'fence' && shot !== null && firedMs === Infinity) {
+      firedMs = atMs + shot.turnMs;
+      instants.push(firedMs, firedMs + shot.agentMs);
+      if (firedMs + shot.agentMs <= atMs) continue;
+    }
+    const {waitMs} = verdict;
+    const dueMs = waitMs === null || waitMs <= 0 ? Infinity : atMs + waitMs;
+    const nextMs = Math.min(dueMs, ...instants.filter((instant) => instant > atMs));
+    if (nextMs === Infinity) break;
+    atMs = nextMs;
+  }
+  return looks;
+}
+
+/**
+ * Returns the fencing state at a given time. `sinceMs` is the time since the fence agent was
+ * called, and is negative before the call.
+ */
+function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confirmed' {
+  if (sinceMs < 0) return 'none';
+  return sinceMs < agentMs ? 'pending' : 'confirmed';
+}
+
+/**
+ * Returns the times after the fault at which the verdict can change. At each of them a timeout
+ * expires, such as a dead time or a lease.
+ */
+function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number[] {
+  const {config} = ground;
+  const silent = signs.links ? [] : config.links.map(({deadMs}) => heardMs(config, phase) + deadMs);
+  const {peer} = questionAt(ground, signs, {phase, ms: 0, fence: null});
+  const {arbiter} = peer;
+  if (config.arbiter !== null && arbiter !== null) {
+    const markMs = markedMs(config.arbiter, phase);
+    silent.push(...silent.map((ms) => ms + arbiter.stopMs));
+    if (!signs.arbiter) silent.push(markMs, markMs + arbiter.resetMs);
+  }
+  if (signs.disk) return silent;
+  const changed = config.disks.flatMap((disk, index) => {
+    const {waitMs, deadMs, stopMs} = peer.disks[index]!;
+    const changeMs = seenMs(disk, phase);
+    const ends = [changeMs + deadMs, changeMs + waitMs, ...silent.map((ms) => ms + stopMs)];
+    // The contender (the node that wants to take over) notices an expired disk timeout only at its
+    // next read of the disk. So return two times for each timeout: when it expires, and when that
+    // read happens.
+    return ends.flatMap((ms) => [ms, ms + againMs(disk, phase)]);
+  });
+  return [...silent, ...changed];
+}

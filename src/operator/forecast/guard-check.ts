@@ -1,0 +1,173 @@
+/** For `ha check`: how each service is guarded, and where that proves less than usual. */
+
+import {collectFindings, type Report} from '../../config/findings.ts';
+import {holdOf, type Hold, type Way} from '../../config/guard-hold.ts';
+import {resetBarrier, sharesMachine} from '../../config/guard.ts';
+import {leasesOf, stopBudgetMs, stopReserveMs} from '../../config/inequalities.ts';
+import type {Finding} from '../../config/place.ts';
+import {mainNodes} from '../../config/sites.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {formatDuration as time} from '../../base/common/duration.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {asKnown, guardlessText, type GuardFacts} from './guard-known.ts';
+import {lastSteps, unheldText} from './guard-words.ts';
+
+export interface GuardQuestion extends GuardFacts {
+  readonly config: ClusterConfig;
+  readonly weak: ReadonlySet<NodeName>;
+  /** The longest recent stop of each service on this node, ms. */
+  readonly stops: ReadonlyMap<string, number>;
+}
+
+/** How one service is guarded on the node where the guard can do the least. */
+export interface Guarded extends Hold {
+  readonly service: ServiceName;
+  readonly node: NodeName;
+  /** The time for the ordinary stop. Null for class `address`. */
+  readonly reserveMs: number | null;
+  readonly longestStopMs: number | null;
+  /** What the guard does at its deadline. */
+  readonly atDeadline: string;
+}
+
+/** The strongest first. */
+const ways: readonly Way[] = [
+  ...(['free', 'addresses', 'resets', 'ends'] as const),
+  ...(['measured', 'trusted', 'absent', 'unguarded'] as const),
+];
+
+export function checkGuard(question: GuardQuestion): {
+  readonly guarded: readonly Guarded[];
+  readonly findings: readonly Finding[];
+} {
+  const {report, list} = collectFindings();
+  const config = asKnown(question.config, question);
+  const guarded = config.services.flatMap((service) => {
+    const one = guardedOf({...question, config}, service);
+    if (one === null) return [];
+    checkStop({...question, config}, service, one, report);
+    return [{one, service}];
+  });
+  const leased = guarded.filter(({one}) => one.reserveMs !== null);
+  for (const node of config.guardless ?? []) {
+    report('HA_CONF_GUARD_OLDER_NODE', clusterFile, guardlessText(node));
+  }
+  checkMachine(question, leased, report);
+  checkReach(question, leased, report);
+  return {guarded: guarded.map(({one}) => one), findings: list()};
+}
+
+function guardedOf({config, weak, stops}: GuardQuestion, service: ServiceConfig): Guarded | null {
+  const [least] = mainNodes(service)
+    .map((node) => ({node, ...holdOf(config, service, node, weak)}))
+    .toSorted((left, right) => ways.indexOf(right.way) - ways.indexOf(left.way));
+  if (least === undefined || least.way === 'free') return null;
+  return {
+    service: service.name,
+    ...least,
+    reserveMs: least.way === 'addresses' ? null : stopReserveMs(service, leasesOf(config)),
+    longestStopMs: stops.get(service.name) ?? null,
+    atDeadline: lastSteps(least, service),
+  };
+}
+
+/** The suggested reserve is this much longer than the measured stop. */
+const headroom = 1.25;
+
+function checkStop(
+  {config, node, weak}: GuardQuestion,
+  service: ServiceConfig,
+  {reserveMs, longestStopMs}: Guarded,
+  report: Report,
+): void {
+  if (reserveMs === null || longestStopMs === null || longestStopMs <= reserveMs) return;
+  const wantedMs = Math.ceil((longestStopMs * headroom) / 1_000) * 1_000;
+  const keys = [
+    ...leaseKeys(config, 2 * wantedMs),
+    ...(stopBudgetMs(service) < wantedMs ? [`stop_timeout = ${time(wantedMs)}`] : []),
+  ];
+  report(
+    'HA_CONF_GUARD_SLOW_STOP',
+    service.place,
+    `a stop of ${service.name} took ${time(longestStopMs)} on ${node}, but only ` +
+      `${time(reserveMs)} are reserved for it at the end of a lease. The guard then ` +
+      lastSteps(holdOf(config, service, node, weak), service),
+    `Make the stop faster, or write ${keys.join(' and ')}. A longer lease delays every takeover.`,
+  );
+}
+
+/** The keys that make each lease at least this long. */
+function leaseKeys({disks, arbiter, quorum}: ClusterConfig, leaseMs: number): readonly string[] {
+  const isShort = (ms: number | null | undefined): boolean => (ms ?? Infinity) < leaseMs;
+  return [
+    ...disks
+      .filter((disk) => isShort(disk.leaseMs))
+      .map(({id}) => `lease = ${time(leaseMs)} in [${id}]`),
+    ...(isShort(arbiter?.ttlMs) ? [`ttl = ${time(leaseMs)} in [${arbiter!.id}]`] : []),
+    ...(isShort(quorum?.leaseMs) ? [`dead = ${time(leaseMs / 2)} in [cluster]`] : []),
+  ];
+}
+
+interface Leased {
+  readonly one: Guarded;
+  readonly service: ServiceConfig;
+}
+
+const clusterFile = {file: 'cluster.conf', line: 0};
+
+/** Warns of what weakens the guard for all services. */
+function checkMachine(question: GuardQuestion, leased: readonly Leased[], report: Report): void {
+  const {config, node, machine} = question;
+  if (leased.length === 0) return;
+  if (sharesMachine(config)) {
+    const message =
+      'the heartbeats stay on one machine, so the guard resets no node: a service whose stop ' +
+      'fails, and that the guard can not end, may run twice';
+    report('HA_CONF_GUARD_ONE_MACHINE', clusterFile, message);
+    return;
+  }
+  const nodes = new Set(leased.flatMap(({service}) => mainNodes(service)));
+  for (const [why, unable] of Map.groupBy(nodes, (one) => whyNoReset(question, one))) {
+    if (why === null) continue;
+    const message =
+      `the guard can not reset ${unable.join(', ')}, because ${why}: a process that survives ` +
+      'SIGKILL there outlives its lease';
+    report('HA_CONF_GUARD_NO_RESET', clusterFile, message);
+  }
+  if (machine.noCgroups === null || !nodes.has(node)) return;
+  const message =
+    `the services of ${node} get no cgroups, because ${machine.noCgroups}: the guard misses a ` +
+    'process that has left its session and cleared its environment';
+  report('HA_CONF_GUARD_NO_CGROUPS', clusterFile, message);
+}
+
+function whyNoReset({config, node, machine}: GuardQuestion, of: NodeName): string | null {
+  return resetBarrier(config, of) ?? (of === node ? machine.noReset : null);
+}
+
+/** Warns of services that the guard can not end. Class `data` relies on the watchdog instead. */
+function checkReach(question: GuardQuestion, leased: readonly Leased[], report: Report): void {
+  for (const {one, service} of leased) {
+    const {way, never, measured, node} = one;
+    if (service.serviceClass === 'data') continue;
+    const {name, place} = service;
+    const why = whyNoReset(question, node);
+    if (way === 'resets' && never.length > 0) {
+      const message =
+        `the guard can not end ${never.join(', ')} of ${name}, so it resets the node if the ` +
+        'stop has not ended with the lease';
+      report('HA_CONF_GUARD_RESETS', place, message);
+    } else if (way === 'unguarded' || way === 'measured') {
+      const lacks =
+        way === 'unguarded'
+          ? `: the guard can not end ${unheldText(one)}`
+          : ` while the daemon knows no process of ${measured.join(', ')}`;
+      const message = `an expired lease of ${node} permits no takeover of ${name}${lacks}`;
+      report(
+        'HA_CONF_GUARD_UNGUARDED',
+        place,
+        `${message}, and ${why ?? `${node} says that it can not reset itself`}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,119 @@
+/** Adds to a configuration what this machine and the running nodes tell about their guards. */
+
+import {holdOf, withoutReset} from '../../config/guard-hold.ts';
+import {leasedResources, needsCgroup, resetBarrier, sharesMachine} from '../../config/guard.ts';
+import {mainNodes} from '../../config/sites.ts';
+import type {ClusterConfig, Outliving, ServiceConfig} from '../../config/types.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+
+/** What this machine lacks. Each is a clause that says why, or null. */
+export interface Machine {
+  readonly noReset: string | null;
+  readonly noCgroups: string | null;
+}
+
+/** What the local daemon knows of the nodes. */
+export interface Reported {
+  /** The running services. `loose` is null if the guard of the node can end the service. */
+  readonly running: readonly (Omit<Outliving, 'loose'> & {
+    readonly loose: readonly string[] | null;
+  })[];
+  /** The other nodes that can not reset themselves. */
+  readonly unable: readonly NodeName[];
+  /** The nodes of an older release. */
+  readonly guardless: readonly NodeName[];
+}
+
+export interface GuardFacts {
+  /** The node on which the command runs. */
+  readonly node: NodeName;
+  readonly machine: Machine;
+  /** Absent if no daemon answers. */
+  readonly reported?: Reported;
+}
+
+/** The configuration as it works out with these facts. */
+export function asKnown(written: ClusterConfig, facts: GuardFacts): ClusterConfig {
+  const {node, machine, reported} = facts;
+  const unable = [...(machine.noReset === null ? [] : [node]), ...(reported?.unable ?? [])];
+  const config = unable.reduce(withoutReset, written);
+  const outliving = config.services.flatMap((service) =>
+    mainNodes(service).flatMap((on) => outlivingOn(config, facts, {service, on})),
+  );
+  const guardless = reported?.guardless ?? [];
+  return {
+    ...config,
+    ...(outliving.length > 0 && {outliving}),
+    ...(guardless.length > 0 && {guardless}),
+  };
+}
+
+interface Instance {
+  readonly service: ServiceConfig;
+  readonly on: NodeName;
+}
+
+function reportOf(
+  {reported}: GuardFacts,
+  {service, on}: Instance,
+): Reported['running'][number] | undefined {
+  return reported?.running.find((one) => one.service === service.name && one.node === on);
+}
+
+/** What a node has measured counts first. Without cgroups the result is certain beforehand. */
+function outlivingOn(
+  config: ClusterConfig,
+  facts: GuardFacts,
+  instance: Instance,
+): readonly Outliving[] {
+  const {service, on: node} = instance;
+  const resources = leasedResources(service);
+  const said = reportOf(facts, instance)?.loose;
+  if (said === null || sharesMachine(config)) return [];
+  if (said !== undefined) {
+    const loose = resources.map(({rid}) => rid).filter((rid) => said.includes(rid));
+    return [{service: service.name, node, loose}];
+  }
+  const isBlind = node === facts.node && facts.machine.noCgroups !== null;
+  if (!isBlind || resetBarrier(config, node) === null) return [];
+  const loose = resources.filter(needsCgroup).map(({rid}) => rid);
+  return loose.length === 0 ? [] : [{service: service.name, node, loose}];
+}
+
+export function guardlessText(node: NodeName): string {
+  return (
+    `${node} has no guard, because it runs an older release: if its daemon dies or hangs, or a ` +
+    'stop is slow, a service may run twice'
+  );
+}
+
+/** Sentences that say what a forecast assumes or leaves out. `config` comes from `asKnown`. */
+export function caveatsOf(config: ClusterConfig, facts: GuardFacts): readonly string[] {
+  const {node, machine, reported} = facts;
+  const instances = config.services.flatMap((service) =>
+    mainNodes(service).map((on) => ({
+      service,
+      on,
+      way: holdOf(config, service, on, new Set()).way,
+    })),
+  );
+  const open = instances.filter(
+    (one) => one.way === 'measured' && reportOf(facts, one) === undefined,
+  );
+  const isBound = instances.some(
+    ({on, way}) => on === node && (way === 'unguarded' || way === 'measured'),
+  );
+  const guess =
+    `No daemon answers, so this assumes that the guard can not reset ${node}, because ` +
+    `${machine.noReset}. Of the other nodes only the configuration is known.`;
+  return [
+    ...(config.guardless ?? []).map((one) => `${guardlessText(one)}. Upgrade ${one}.`),
+    ...(reported === undefined && machine.noReset !== null && isBound ? [guess] : []),
+    ...[...Map.groupBy(open, ({on}) => on)].map(
+      ([on, group]) =>
+        `This assumes that the daemon of ${on} knows the processes of ` +
+        `${group.map(({service}) => service.name).join(', ')}, which is measured only while a ` +
+        'service runs there. If it does not, an expired lease permits no takeover.',
+    ),
+  ];
+}

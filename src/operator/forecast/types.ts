@@ -1,0 +1,99 @@
+/**
+ * The types of a forecast. A forecast predicts what happens to a service after a fault, and gives
+ * the earliest and the latest time of each event, in ms.
+ */
+
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {ProofClass} from '../../base/common/proof.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
+
+/**
+ * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the node
+ * that would take it over. `weak` lists the nodes whose watchdog is configured, but is not reliable
+ * enough to prove a reset.
+ */
+export interface Ground {
+  readonly config: ClusterConfig;
+  readonly service: ServiceConfig;
+  readonly owner: NodeName;
+  readonly contender: NodeName;
+  readonly weak: ReadonlySet<NodeName>;
+}
+
+/**
+ * For an assumed fault: what the node that would take over can still see. Most fields say whether
+ * the service's current node still looks alive.
+ */
+export interface Signs {
+  readonly links: boolean;
+  /** True if the node that runs the service still writes to its slot on the shared disk. */
+  readonly disk: boolean;
+  /**
+   * True if the node that would take over the service can still hear enough other nodes to form a
+   * majority with them.
+   */
+  readonly others?: true;
+  /**
+   * True if this fault might have cut the power of the failed node. If that node's fence device can
+   * report the power state, the takeover node sees "off" and skips the fencing delay.
+   */
+  readonly powerless?: true;
+  /** True if the node that runs the service still renews its lease in the arbiter. */
+  readonly arbiter: boolean;
+}
+
+/**
+ * Times relative to the fault. The event happens between `fromMs` and `untilMs`. `untilMs` is null
+ * if the latest time is unknown.
+ */
+export interface Span {
+  readonly fromMs: number;
+  readonly untilMs: number | null;
+}
+
+export interface Moment extends Span {
+  readonly node: NodeName;
+  readonly text: string;
+  /** The reason of a verdict, or null for other events. */
+  readonly reason: ReasonCode | null;
+}
+
+/**
+ * `moves`: the service starts on the next node, and only there. `stays`: it continues where it is.
+ * `down`: it waits for an operator. `split`: it may run twice for some time. `absent`: the fault is
+ * not possible with this configuration.
+ */
+export type Outcome = 'moves' | 'stays' | 'down' | 'split' | 'absent';
+
+export interface FaultForecast {
+  readonly fault: string;
+  readonly title: string;
+  readonly outcome: Outcome;
+  /**
+   * What must happen in addition to the fault for the service to run twice, such as `a stop takes
+   * longer than 10s`. Null if there is no such condition. The outcome is `split` only if that can
+   * happen without a failure of the guard.
+   */
+  readonly condition: string | null;
+  /** Text that says what happens to the service. */
+  readonly summary: string;
+  /** When the takeover node begins to start the service. Null if there is no takeover. */
+  readonly start: Span | null;
+  readonly proof: ProofClass | null;
+  /** The events, sorted by their earliest time. */
+  readonly moments: readonly Moment[];
+}
+
+export interface ServiceForecast {
+  readonly service: ServiceName;
+  readonly owner: NodeName;
+  /** The node that could take the service over. Null if the service has no other node. */
+  readonly contender: NodeName | null;
+  /**
+   * The nodes at the disaster site of the service. They start the service only on an operator's
+   * command. Absent if there are none.
+   */
+  readonly byOrder?: readonly NodeName[];
+  readonly faults: readonly FaultForecast[];
+}

@@ -1,0 +1,181 @@
+/** Reads a configuration directory of OpenSVC, and converts it. The directory is not changed. */
+
+import {readdir, realpath} from 'node:fs/promises';
+import {join} from 'node:path';
+import {definingFile, type Bundle} from '../../../config/bundle.ts';
+import type {IniSection} from '../../../config/ini.ts';
+import {readBounded} from '../../../config/io/bounded.ts';
+import {decodeText} from '../../../config/io/decode-text.ts';
+import {readBundle} from '../../../config/io/service-bundle.ts';
+import {fileBytesMax} from '../../../config/limits.ts';
+import {serviceOfFile} from '../../../config/service-names.ts';
+import {isName} from '../../../base/common/ids.ts';
+import {plural} from '../../../base/common/plural.ts';
+import {IniView} from '../ini-view.ts';
+import {convertCluster} from '../opensvc/cluster.ts';
+import {namespaceNotes} from '../opensvc/namespace.ts';
+import {convertService, headOf} from '../opensvc/service.ts';
+import {storedNotes, type StoreUser} from '../opensvc/stored.ts';
+import {changed, missing, type Imported, type ImportNote} from '../types.ts';
+import {frozenFlag} from './frozen-flags.ts';
+import {withOwnLaunchers} from './launcher-links.ts';
+import {addressesOf, type SourceOptions} from './source.ts';
+
+/** Folders with objects that are not services. */
+const otherKinds = ['vol', 'cfg', 'sec', 'usr', 'nscfg', 'ccfg'];
+
+interface Found {
+  readonly directory: string;
+  /** The OpenSVC namespace. Null for a service at the top level of the configuration directory. */
+  readonly namespace: string | null;
+  readonly service: string;
+  /** The name of the service in understudy. */
+  readonly name: string;
+}
+
+/** `isManaged`: a cluster manager has moved the services, so they were automatic. */
+export async function readOpensvc(
+  options: SourceOptions,
+  {isManaged = false} = {},
+): Promise<Imported> {
+  const {path: directory, ownNode} = options;
+  const [ofCluster, node, auth] = await Promise.all(
+    ['cluster.conf', 'node.conf', 'auth.conf'].map((file) => iniOf(join(directory, file))),
+  );
+  const {found, notes} = await findServices(directory);
+  const cluster = withNodeSections(ofCluster!, node!, notes);
+  const services: Bundle[] = [];
+  const members: string[] = [];
+  const users: StoreUser[] = [];
+  const hadDaemon = cluster.sections.length > 0;
+  const prkey = node!.get('node', 'prkey');
+  for (const one of found) {
+    const read = await readBundle(one.directory, one.service);
+    const bundle = read.ok && read.value !== null ? withOneFile(read.value, notes) : null;
+    if (bundle === null) {
+      notes.push(missing(`${one.name}: ${read.ok ? 'its file is a folder' : read.error.message}`));
+      continue;
+    }
+    const own = await withOwnLaunchers(one.directory, bundle);
+    notes.push(...own.unread.map((text) => missing(`${one.name}: ${text}`)));
+    const named = renamed(own.bundle, one.name);
+    const text = textOf(named);
+    const past = {hadDaemon, isManaged, frozenBy: await frozenFlag(directory, one)};
+    const converted = convertService({bundle: named, text, ownNode, prkey, ...past});
+    services.push(converted.bundle);
+    notes.push(...converted.notes);
+    const {namespace} = one;
+    if (namespace !== null) notes.push(...namespaceNotes(text, {...one, namespace}));
+    members.push(...membersOf(text));
+    users.push({...one, text});
+  }
+  notes.push(...storedNotes(users));
+  const listed = [...cluster.words('cluster', 'nodes'), ...cluster.words('cluster', 'drpnodes')];
+  const nodes = [...new Set([...listed, ...members, ownNode])].filter(isName);
+  const addresses = await addressesOf(nodes);
+  const around = {nodes, addresses};
+  const converted = convertCluster({cluster, node: node!, auth: auth!, around, ownNode});
+  return {cluster: converted.text, services, notes: [...converted.notes, ...notes]};
+}
+
+/** OpenSVC 1.9 describes the cluster in node.conf, and later versions still read it there. */
+function withNodeSections(cluster: IniView, node: IniView, notes: ImportNote[]): IniView {
+  const sections = node.sections.filter(({name}) => /^(?:cluster$|hb#|stonith#)/.test(name));
+  const isTwice = ({name}: IniSection): boolean =>
+    cluster.sections.some((one) => one.name === name);
+  for (const {name} of sections.filter(isTwice)) {
+    notes.push(missing(`[${name}] of node.conf is left out, because cluster.conf has it too`));
+  }
+  return new IniView([...cluster.sections, ...sections.filter((one) => !isTwice(one))]);
+}
+
+async function iniOf(path: string): Promise<IniView> {
+  const read = await readBounded(path, fileBytesMax);
+  return new IniView('failure' in read ? null : decodeText(read.bytes).text);
+}
+
+/** Finds the services at the top level of the configuration directory and in its namespaces. */
+async function findServices(directory: string): Promise<{
+  readonly found: readonly Found[];
+  readonly notes: ImportNote[];
+}> {
+  const notes: ImportNote[] = [];
+  const found = new Map<string, Found>();
+  const add = async (folder: string, namespace: string | null): Promise<void> => {
+    const files = await namesIn(folder);
+    const services = new Set(files.flatMap((file) => serviceOfFile(file) ?? []));
+    for (const service of services) {
+      if (!isName(service)) {
+        notes.push(missing(`"${service}" is not a valid service name in ha: rename its file`));
+        continue;
+      }
+      const name = found.has(service) ? `${namespace ?? 'root'}-${service}` : service;
+      const old = `${namespace ?? 'root'}/svc/${service}`;
+      if (found.has(name)) {
+        notes.push(
+          missing(
+            `${old} is not imported, because the names ${service} and ${name} are both taken: ` +
+              "rename this service's file and import again",
+          ),
+        );
+        continue;
+      }
+      if (namespace !== null) notes.push(changed(`${old} is imported as ${name}`));
+      found.set(name, {directory: folder, namespace, service, name});
+    }
+  };
+  const count = async (folder: string, path: string): Promise<void> => {
+    const objects = (await namesIn(folder)).length;
+    const text = `${path}: ${plural(objects, 'object')}`;
+    if (objects > 0) notes.push(missing(text));
+  };
+  await add(directory, null);
+  for (const kind of otherKinds) await count(join(directory, kind), `root/${kind}`);
+  for (const namespace of await namesIn(join(directory, 'namespaces'))) {
+    const inside = join(directory, 'namespaces', namespace);
+    await add(join(inside, 'svc'), namespace);
+    for (const kind of (await namesIn(inside)).filter((one) => one !== 'svc')) {
+      await count(join(inside, kind), `${namespace}/${kind}`);
+    }
+  }
+  return {found: [...found.values()], notes};
+}
+
+async function namesIn(folder: string): Promise<readonly string[]> {
+  const real = await realpath(folder).catch(() => null);
+  const names: readonly string[] = real === null ? [] : await readdir(real).catch(() => []);
+  return names.toSorted();
+}
+
+/**
+ * Keeps one of the files that define the service. If there is a `.conf` and an `.env` file, `.conf`
+ * is used, as in newer versions of OpenSVC. Null if there is neither.
+ */
+function withOneFile(bundle: Bundle, notes: ImportNote[]): Bundle | null {
+  const {service, entries} = bundle;
+  const own = [`${service}.conf`, `${service}.env`];
+  const files = entries.filter(({path, kind}) => own.includes(path) && kind === 'file');
+  const [first, second] = files;
+  if (first === undefined) return null;
+  if (second === undefined) return bundle;
+  notes.push(changed(`${service}: ${first.path} is imported, and ${second.path} is ignored`));
+  return {service, entries: entries.filter((entry) => entry !== second)};
+}
+
+function renamed(bundle: Bundle, name: string): Bundle {
+  const entries = bundle.entries.map((entry) => ({
+    ...entry,
+    path: `${name}${entry.path.slice(bundle.service.length)}`,
+  }));
+  return {service: name, entries};
+}
+
+function textOf(bundle: Bundle): string {
+  const own = definingFile(bundle);
+  return own === null ? '' : decodeText(Buffer.from(own.content, 'base64')).text;
+}
+
+function membersOf(text: string): readonly string[] {
+  const file = new IniView(text);
+  return ['nodes', 'drpnode', 'drpnodes'].flatMap((key) => file.words(headOf(file), key));
+}

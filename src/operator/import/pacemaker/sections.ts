@@ -1,0 +1,300 @@
+/**
+ * Converts a primitive of Pacemaker to a section of a service, and the timeouts of its operations
+ * to keys.
+ */
+
+import type {Place} from '../../../config/place.ts';
+import {isResourceKey} from '../../../config/known-keys.ts';
+import {dayMs} from '../../../config/spans.ts';
+import {formatDuration, parseDuration} from '../../../base/common/duration.ts';
+import {quotedWord} from '../commands.ts';
+import type {Notes} from '../notes.ts';
+import type {Key, PlannedSection} from '../plan.ts';
+import {effectiveMeta, isFalse, type Operation, type Primitive, type Values} from './cib.ts';
+import {withOldNames} from './instance-names.ts';
+
+const cloneOption =
+  'ha does not coordinate clone instances across nodes, so it needs no clone options';
+
+/**
+ * Keys that are reserved in an `[ocf#N]` section. An agent parameter with one of these names can
+ * not be a separate key, so it is written into the value of `params`.
+ */
+const ownKeys = ['type', 'params', 'check_level', 'unpromoted', 'monitor'];
+
+/** Meta attributes that are not converted, and what to do instead. */
+const metaWays: ReadonlyMap<string, string> = new Map([
+  [
+    'allow-migrate',
+    'ha does not support live migration: it stops a service, then starts it on the peer',
+  ],
+  ['failure-timeout', 'use the key "failure_memory" instead'],
+  [
+    'multiple-active',
+    'ha raises an alarm if a service runs twice; "ha explain" then says what to do',
+  ],
+  [
+    'maintenance',
+    'to keep ha from starting or moving the service by itself, set orchestrate = no in the ' +
+      'service; remove that line after the maintenance',
+  ],
+  [
+    'remote-node',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
+  ],
+  [
+    'remote-addr',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
+  ],
+  [
+    'container',
+    'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
+  ],
+  ['requires', 'use the key "class" of the service, which sets the proof that a takeover needs'],
+]);
+/** Meta attributes that are not needed here. */
+const needlessMeta: ReadonlyMap<string, string> = new Map([
+  ['interleave', cloneOption],
+  ['notify', cloneOption],
+  ['clone-max', cloneOption],
+  ['clone-node-max', cloneOption],
+  ['ordered', cloneOption],
+  ['globally-unique', cloneOption],
+  ['promotable', cloneOption],
+  ['promoted-max', cloneOption],
+  ['promoted-node-max', cloneOption],
+  ['master-max', cloneOption],
+  ['master-node-max', cloneOption],
+  ['clone-min', cloneOption],
+  ['priority', 'ha never stops one service in favour of another'],
+  ['critical', 'use the key "optional" instead'],
+]);
+
+export const isDrbd = ({standard, provider, type}: Primitive): boolean =>
+  standard === 'ocf' && type === 'drbd' && /^(?:linbit|heartbeat)$/.test(provider);
+
+export const isPing = ({standard, type}: Primitive): boolean =>
+  standard === 'ocf' && /^pingd?$/.test(type);
+
+/**
+ * Returns the section for a resource. Null if the resource has no counterpart. A note then says so.
+ */
+export function sectionOf(
+  primitive: Primitive,
+  notes: Notes,
+):
+  | (Omit<PlannedSection, 'name'> & {
+      readonly family: string;
+    })
+  | null {
+  const {id, standard, type, provider} = primitive;
+  const agent = `${provider}:${type}`;
+  const common = [...timesOf(primitive, notes), ...metaOf(primitive, notes)];
+  const with_ = (family: string, keys: readonly Key[]): ReturnType<typeof sectionOf> => ({
+    family,
+    keys: [...keys, ...common],
+    comment: `${id} of Pacemaker`,
+  });
+  if (standard !== 'ocf' || isDrbd(primitive)) nameParameters(primitive, notes);
+  if (standard === 'systemd' || standard === 'service' || standard === 'upstart') {
+    return with_('systemd', [['unit', type]]);
+  }
+  if (standard === 'lsb') {
+    const verbs: readonly Key[] = ['start', 'stop', 'check'].map((verb) => [verb, 'yes']);
+    return with_('app', [
+      ['script', type.startsWith('/') ? type : `/etc/init.d/${type}`],
+      ...verbs,
+    ]);
+  }
+  if (isDrbd(primitive)) {
+    return with_('disk', [
+      ['type', 'drbd'],
+      ['res', primitive.parameters.all.get('drbd_resource') ?? id],
+    ]);
+  }
+  if (standard === 'ocf') {
+    const parameters = parametersOf(withOldNames(primitive, notes));
+    const levels = levelOf(primitive, notes);
+    for (const [name, value] of primitive.parameters.all) {
+      if (!/^\*{6}$/.test(value)) continue;
+      notes.missing(
+        primitive,
+        `${id}: crm hides the value of ${name} behind asterisks. Enter the real value in the ` +
+          'imported service file',
+      );
+    }
+    return with_('ocf', [['type', `ocf:${agent}`], ...parameters, ...levels]);
+  }
+  const why =
+    standard === ''
+      ? 'this resource names neither an agent nor an existing template'
+      : `resources of class ${standard} are not supported`;
+  notes.missing(primitive, `${id}: ${why}`);
+  return null;
+}
+
+/**
+ * Returns the `check_level` key. ha runs only one monitor per resource, so OCF_CHECK_LEVEL is taken
+ * from the monitor operation with the shortest interval.
+ */
+function levelOf({id, operations}: Primitive, notes: Notes): readonly Key[] {
+  const everyMs = ({values}: Operation): number =>
+    durationOf(values.get('interval')) || Number.MAX_SAFE_INTEGER;
+  const [first, ...others] = operations
+    .filter(({name}) => name === 'monitor')
+    .toSorted((left, right) => everyMs(left) - everyMs(right));
+  const level = first?.values.get('OCF_CHECK_LEVEL');
+  for (const other of others) {
+    const own = other.values.get('OCF_CHECK_LEVEL');
+    if (own === undefined || own === level) continue;
+    const text = `${id} monitor OCF_CHECK_LEVEL=${own}`;
+    notes.missing(
+      other,
+      `${text}: ha supports only one monitor per resource, so check_level was taken from ` +
+        'the monitor with the shortest interval',
+    );
+  }
+  return level === undefined ? [] : [['check_level', level]];
+}
+
+/**
+ * Warns about parameters that are dropped. In ha, systemd units and init scripts take no
+ * parameters, and DRBD takes only the name of its resource.
+ */
+function nameParameters({id, parameters, ...place}: Primitive, notes: Notes): void {
+  for (const [name, value] of parameters.all) {
+    if (name !== 'drbd_resource')
+      notes.missing(place, `${id} ${name}=${value}: ha has no such parameter`);
+  }
+}
+
+/**
+ * True if an agent parameter can be written as a plain `name = value` key. This requires a value
+ * that is not empty, and a valid name that is not reserved in the section. All other parameters are
+ * written into the value of `params`.
+ */
+function isKey([name, value]: readonly [string, string]): boolean {
+  const key = name.toLowerCase();
+  return value !== '' && /^[a-z_]/.test(key) && !isResourceKey(key) && !ownKeys.includes(key);
+}
+
+function parametersOf({all, on}: Values): readonly Key[] {
+  const paramsOf = (values: Iterable<readonly [string, string]>): readonly string[] =>
+    [...values].filter((one) => !isKey(one)).map((one) => quotedWord(one.join('=')));
+  const params = paramsOf(all);
+  const onNodes = on.flatMap(({node, values}): readonly Key[] => {
+    const keys = [...values].filter(isKey);
+    const own = paramsOf(values);
+    return [
+      ...keys.map(([name, value]) => [`${name}@${node}`, value] as const),
+      // If a node has a key `params@NODE`, it ignores the plain `params` key. So `params@NODE` must
+      // repeat the parameters that are common to all nodes.
+      ...(own.length === 0 ? [] : [[`params@${node}`, [...params, ...own].join(' ')] as const]),
+    ];
+  });
+  return [
+    ...[...all].filter(isKey),
+    ...onNodes,
+    ...(params.length === 0 ? [] : [['params', params.join(' ')] as const]),
+  ];
+}
+
+/** Reads a duration of Pacemaker, such as `10`, `10s`, `10sec`, `2min`, `500ms` or `PT1M30S`. */
+export function durationOf(text: string | undefined): number | null {
+  const iso = /^P((?:\d+[WD])*)(?:T((?:\d+[HMS])+))?$/.exec(text ?? '');
+  if (iso !== null) return parseDuration(iso.slice(1).join('').toLowerCase());
+  const short = (text ?? '')
+    .trim()
+    .replace(/(?<=\d)\s*(?:sec|s)$/i, 's')
+    .replace(/\s*min$/i, 'm')
+    .replace(/\s*hr$/i, 'h');
+  return short === '' ? null : parseDuration(short.replace(/\s*(?:msec|ms)$/i, 'ms'));
+}
+
+const timeouts: Readonly<Record<string, string>> = {
+  start: 'start_timeout',
+  stop: 'stop_timeout',
+  monitor: 'check_timeout',
+};
+
+function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly Key[] {
+  const keys = new Map<string, string>();
+  const defaultMs = durationOf(timeout);
+  for (const key of defaultMs === null || defaultMs < 100 ? [] : Object.values(timeouts)) {
+    keys.set(key, formatDuration(Math.min(dayMs, defaultMs!)));
+  }
+  for (const operation of operations) {
+    const {name, values} = operation;
+    const key = timeouts[name];
+    const timeoutMs = durationOf(values.get('timeout'));
+    const reaction = values.get('on-fail') ?? 'restart';
+    if (key === undefined)
+      notes.needless(operation, name, 'ha has only the operations start, stop and check');
+    else nameTimes(id, operation, notes);
+    if (key !== undefined && timeoutMs !== null && timeoutMs >= 100) {
+      keys.set(key, formatDuration(Math.min(dayMs, timeoutMs)));
+      if (timeoutMs > dayMs) {
+        const text = `${id} ${name} timeout=${values.get('timeout')}: ha allows at most 1d`;
+        notes.missing(operation, text);
+      }
+    }
+    if (reaction !== 'restart') {
+      notes.missing(
+        operation,
+        `${id} ${name} on-fail=${reaction}: not imported; in ha, the keys "monitor_action" and ` +
+          '"optional" decide what happens when a resource fails',
+      );
+    }
+  }
+  return [...keys];
+}
+
+/**
+ * Warns if the interval or the timeout of an operation can not be parsed, or if the interval is
+ * longer than a day.
+ */
+function nameTimes(id: string, operation: Operation, notes: Notes): void {
+  for (const word of ['interval', 'timeout']) {
+    const written = operation.values.get(word);
+    const timeMs = durationOf(written);
+    const text = `${id} ${operation.name} ${word}=${written}`;
+    if (written !== undefined && timeMs === null) {
+      notes.missing(operation, `${text}: expected a time such as 30s`);
+    } else if (word === 'interval' && (timeMs ?? 0) > dayMs) {
+      notes.missing(operation, `${text}: ha allows at most 1d`);
+    }
+  }
+}
+
+export function nameMeta(
+  meta: ReadonlyMap<string, string>,
+  {title, file, line}: Place & {readonly title: string},
+  notes: Notes,
+): void {
+  for (const [name, value] of meta) {
+    if (/^(?:allow-migrate|maintenance)$/.test(name) && isFalse(value)) continue;
+    const why = needlessMeta.get(name);
+    if (why !== undefined) notes.needless({file, line}, name, why);
+    else if (!effectiveMeta.includes(name)) {
+      const way = metaWays.get(name) ?? 'unknown setting';
+      notes.missing({file, line}, `${title} ${name}=${value}: ${way}`);
+    }
+  }
+}
+
+function metaOf(primitive: Primitive, notes: Notes): readonly Key[] {
+  const {id, meta} = primitive;
+  nameMeta(meta, {...primitive, title: id}, notes);
+  const threshold = Number(meta.get('migration-threshold') ?? Number.NaN);
+  if (!Number.isInteger(threshold) || threshold < 1) return [];
+  return [['restart', String(Math.min(100, threshold - 1))]];
+}
+
+/** Returns the shortest interval of a monitor operation, ms. Null if there is none. */
+export function intervalOf(primitives: readonly Primitive[]): number | null {
+  const found = primitives
+    .flatMap(({operations}) => operations.filter(({name}) => name === 'monitor'))
+    .flatMap(({values}) => durationOf(values.get('interval')) ?? [])
+    .filter((intervalMs) => intervalMs >= 1_000);
+  return found.length === 0 ? null : Math.min(dayMs, ...found);
+}

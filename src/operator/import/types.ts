@@ -1,0 +1,31 @@
+/** The result of a conversion: the new files, and what the user must know. */
+
+import type {Bundle} from '../../config/bundle.ts';
+
+export interface ImportNote {
+  /**
+   * `changed`: the setting works differently in understudy. `missing`: understudy has no
+   * equivalent. `needless`: understudy does not need the setting.
+   */
+  readonly kind: 'changed' | 'missing' | 'needless';
+  readonly text: string;
+  /** A command for the user to type. It contains no secret, and is printed as one line. */
+  readonly command?: string;
+}
+
+export interface Imported {
+  readonly cluster: string;
+  /** The files of the services. Their names are relative to the configuration directory. */
+  readonly services: readonly Bundle[];
+  /** Other files for the configuration directory, which the daemon reads as they are. */
+  readonly copies?: readonly {readonly name: string; readonly text: string}[];
+  readonly notes: readonly ImportNote[];
+  /**
+   * The text of the new files for display on a terminal, with possible passwords left out. Absent
+   * if the new files are plain copies of the old ones.
+   */
+  readonly shown?: readonly {readonly name: string; readonly text: string}[];
+}
+
+export const changed = (text: string): ImportNote => ({kind: 'changed', text});
+export const missing = (text: string): ImportNote => ({kind: 'missing', text});

@@ -1,0 +1,148 @@
+/**
+ * The messages between two machines when one of them joins the cluster. The guest is the machine
+ * that joins, and the host belongs to the cluster. Each message is a line of JSON.
+ * The messages in their order: `hello` from the guest, `files` from the host, `ready` from the
+ * guest, `go` from the host, and `done` from the guest. If the guest `takesMore`, the host sends
+ * the files of the services in any number of `more` before `files`. Release 0.2 does neither.
+ * The host changes its configuration only after `ready`. So if the guest can not write its files,
+ * nothing changes on the host.
+ */
+
+import {isName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
+
+/** The version of these messages. Both machines must have the same one. */
+export const joinProtocol = 1;
+
+export interface JoinFile {
+  readonly name: string;
+  readonly mode: number;
+  readonly base64: string;
+}
+
+/** A file, folder or link anywhere below the configuration directory. `name` is its path there. */
+export interface JoinEntry extends JoinFile {
+  /** Absent for a file. The content of a link is its target. */
+  readonly type?: 'folder' | 'link';
+}
+
+/** The machine that sends the message. */
+export interface Introduction {
+  readonly protocol: number;
+  readonly node: string;
+  /** Version of understudy. */
+  readonly version: string;
+  /** Wall clock, ms since 1970. */
+  readonly wallMs: number;
+}
+
+export type JoinMessage =
+  | (Introduction & {readonly kind: 'hello'; readonly takesMore?: true})
+  | {readonly kind: 'more'; readonly entries: readonly JoinEntry[]}
+  | (Introduction & {readonly kind: 'files'; readonly files: readonly JoinFile[]})
+  | {readonly kind: 'refused'; readonly why: string}
+  | {readonly kind: 'ready' | 'go' | 'done'};
+
+export const joinFilesMax = 40;
+/** Maximum length of a line. The longest one contains the files of the cluster in base64. */
+export const joinLineCharsMax = 8 * limits.files.fileBytes.most;
+/** Maximum length of all `more` messages together. The guest keeps them in memory. */
+export const joinMoreCharsMax = 32 * joinLineCharsMax;
+const textCharsMax = 500;
+/**
+ * The number of characters reserved in the `files` message for fields other than the files, such as
+ * the node name.
+ */
+const introductionCharsMax = 4_096;
+
+/** Returns an error message if the files do not fit into one join message, otherwise null. */
+export function whyTooMuch(files: readonly JoinFile[]): string | null {
+  if (files.length > joinFilesMax) {
+    return `the configuration has ${files.length} files, but ha join sends at most ${joinFilesMax}`;
+  }
+  const chars = JSON.stringify(files).length + introductionCharsMax;
+  if (chars <= joinLineCharsMax) return null;
+  const [largest] = files.toSorted((one, other) => other.base64.length - one.base64.length);
+  const kib = (count: number): number => Math.ceil((count * 3) / 4 / 1_024);
+  return (
+    `the configuration files total ${kib(chars)} KiB, but ha join sends ` +
+    `at most ${kib(joinLineCharsMax)} KiB. The largest is ${largest?.name}`
+  );
+}
+
+/** Divides the entries into groups that each fit into one message. */
+export function inPortions(entries: readonly JoinEntry[]): readonly (readonly JoinEntry[])[] {
+  const portions: JoinEntry[][] = [];
+  let room = 0;
+  for (const entry of entries) {
+    const chars = JSON.stringify(entry).length + 1;
+    if (chars > room) {
+      portions.push([]);
+      room = joinLineCharsMax - introductionCharsMax;
+    }
+    portions.at(-1)!.push(entry);
+    room -= chars;
+  }
+  return portions;
+}
+
+/** Parses a line. Returns null if the line is not a valid message. */
+export function parseMessage(line: string): JoinMessage | null {
+  let value;
+  try {
+    value = JSON.parse(line) as unknown;
+  } catch {
+    return null;
+  }
+  if (typeof value !== 'object' || value === null) return null;
+  const fields = value as Readonly<Record<string, unknown>>;
+  switch (fields['kind']) {
+    case 'ready':
+    case 'go':
+    case 'done':
+      return {kind: fields['kind']};
+    case 'refused':
+      return isText(fields['why']) ? {kind: 'refused', why: fields['why']} : null;
+    case 'more': {
+      const {entries} = fields;
+      return Array.isArray(entries) && entries.every(isEntry) ? {kind: 'more', entries} : null;
+    }
+    case 'hello':
+    case 'files':
+      return introduced(fields, fields['kind']);
+    default:
+      return null;
+  }
+}
+
+function introduced(
+  fields: Readonly<Record<string, unknown>>,
+  kind: 'hello' | 'files',
+): JoinMessage | null {
+  const {protocol, node, version, wallMs, files} = fields;
+  if (typeof protocol !== 'number' || typeof wallMs !== 'number') return null;
+  if (!isText(node) || !isName(node) || !isText(version)) return null;
+  const who = {protocol, node, version, wallMs};
+  if (kind === 'hello')
+    return {kind, ...who, ...(fields['takesMore'] === true ? {takesMore: true} : {})};
+  if (!Array.isArray(files) || files.length > joinFilesMax || !files.every(isFile)) return null;
+  return {kind, ...who, files};
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= textCharsMax;
+}
+
+function isFile(value: unknown): value is JoinFile {
+  return isEntry(value) && value.type === undefined && /^\w[\w.+@-]{0,127}$/.test(value.name);
+}
+
+/** True for a valid entry. Its name can not point outside the configuration directory. */
+function isEntry(value: unknown): value is JoinEntry {
+  if (typeof value !== 'object' || value === null) return false;
+  const {name, mode, base64, type} = value as Readonly<Record<string, unknown>>;
+  if (!isText(name) || !name.split('/').every((part) => /^[^.\0][^\0]*$/.test(part))) return false;
+  if (type !== undefined && type !== 'folder' && type !== 'link') return false;
+  if (!Number.isInteger(mode) || (mode as number) < 0 || (mode as number) > 0o777) return false;
+  return typeof base64 === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(base64);
+}

@@ -1,0 +1,118 @@
+/** Runs one trial of the self-test: lets only reading commands pass, and notes their answers. */
+
+import {existsSync} from 'node:fs';
+import type {ServiceConfig} from '../../config/types.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
+import {orLate} from '../../base/host/in-time.ts';
+import {overseeRuns, run, type RunOptions, type RunResult} from '../../base/host/run.ts';
+import type {DriverContext} from '../../failover/types.ts';
+import {listBytesMax} from '../../base/common/limits.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {deviceOf, isPrivate, onlyReads} from './reading.ts';
+
+export type Result = 'as-expected' | 'differs' | 'not-installed' | 'not-tried';
+export type Verdict = readonly [Result, string];
+
+export interface Called {
+  readonly command: string;
+  /** Null if the program did not exit by itself. */
+  readonly exit: number | null;
+  readonly answer: string;
+}
+
+export interface Trial {
+  readonly name: string;
+  readonly expected: string;
+  /** `calls` takes the commands that are not programs of this host. A throw is a difference. */
+  attempt(calls: Called[]): Promise<Verdict>;
+}
+
+export interface Tried extends Omit<Trial, 'attempt'> {
+  readonly result: Result;
+  readonly found: string;
+  readonly calls: readonly Called[];
+}
+
+/** Tests replace the machine. */
+export interface Host {
+  readonly isRoot: boolean;
+  isInstalled(program: string): Promise<boolean>;
+  exists(path: string): boolean;
+  readonly answer?: (options: RunOptions) => Promise<RunResult>;
+}
+
+export const thisHost: Host = {
+  isRoot: process.getuid?.() === 0,
+  isInstalled: async (program) => !('missing' in (await checkProgram(program))),
+  exists: existsSync,
+};
+
+const commandMs = 15_000;
+const trialMs = 60_000;
+
+export const verdict = (isAsExpected: boolean, found: string): Verdict => [
+  isAsExpected ? 'as-expected' : 'differs',
+  found,
+];
+
+export const ask = (argv: readonly string[]): Promise<RunResult> =>
+  run({argv, deadlineMs: commandMs, outputBytesMax: listBytesMax});
+
+/** The output of a command that must exit with 0. */
+export async function output(argv: readonly string[]): Promise<string> {
+  const {code, kind, stdout} = await ask(argv);
+  if (code !== 0) throw new Error(`${argv[0]} ended with ${code ?? kind}`);
+  return stdout;
+}
+
+export function contextOf(service: ServiceConfig): DriverContext {
+  const signal = AbortSignal.timeout(trialMs);
+  return {service, epoch: 0, deadlineMs: commandMs, signal, log: () => undefined};
+}
+
+async function obstacle({argv, before = []}: RunOptions, host: Host): Promise<Verdict | null> {
+  if (before.length > 0 || !onlyReads(argv)) {
+    return ['not-tried', `it needs a command that may change something: ${commandLine(argv)}`];
+  }
+  if (!(await host.isInstalled(argv[0]!))) return ['not-installed', argv[0]!];
+  const device = deviceOf(argv);
+  if (device === undefined || host.exists(device)) return null;
+  return ['not-tried', `${device} is missing, so ${argv[0]} would load a kernel module`];
+}
+
+const notRun = {kind: 'spawn-failed', code: null, signal: null, stdout: '', stderr: ''} as const;
+
+/** A driver may tell a state without such a program, but the program has not answered. */
+const abnormalEnds: Partial<Record<RunResult['kind'], string>> = {
+  'timed-out': 'did not answer in time',
+  'signalled': 'was ended by a signal',
+};
+
+export async function tryOne(trial: Trial, host: Host): Promise<Tried> {
+  const calls: Called[] = [];
+  const obstacles: Verdict[] = [];
+  const unfinished: Verdict[] = [];
+  const work = overseeRuns(
+    async (options, runHere) => {
+      const met = await obstacle(options, host);
+      if (met !== null) {
+        obstacles.push(met);
+        return {...notRun, durationMs: 0, began: false, ended: true, fault: met[1]};
+      }
+      const result = await (host.answer ?? runHere)(options);
+      const stdout = isPrivate(options.argv) ? '(left out)\n' : result.stdout;
+      const answer = `${result.fault}${result.stderr}${stdout}`;
+      calls.push({command: commandLine(options.argv), exit: result.code, answer});
+      const end = abnormalEnds[result.kind];
+      if (end !== undefined) unfinished.push(verdict(false, `${options.argv[0]} ${end}`));
+      return result;
+    },
+    () => trial.attempt(calls),
+  ).catch((error: unknown) => verdict(false, error instanceof Error ? error.message : 'an error'));
+  const late = verdict(false, 'no answer within a minute');
+  const own = await orLate({deadlineMs: trialMs, late}, work);
+  const mayLackRights = !host.isRoot && own[0] === 'differs' && calls.some(({exit}) => exit !== 0);
+  const asUser: Verdict = ['not-tried', `it may need root: ${own[1]}`];
+  const [result, found] = obstacles[0] ?? unfinished[0] ?? (mayLackRights ? asUser : own);
+  return {name: trial.name, expected: trial.expected, result, found, calls};
+}

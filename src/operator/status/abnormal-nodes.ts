@@ -1,0 +1,280 @@
+/** The abnormal states of nodes, links and the whole cluster, as items of the status. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../engine/state/view.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {freezeSentence, nodeSentences} from './freeze.ts';
+import {guardlessNodes, unguardedInstance} from './guard.ts';
+import type {Item} from './item.ts';
+import {peerStateNotes} from './links.ts';
+import {isPresent, isRunning, movesByItself} from './model.ts';
+import {unreadyNodes} from './readiness.ts';
+import {skewCommands, skewSentences} from './skew.ts';
+import {isProtected, unguarded} from './unguarded.ts';
+import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+
+export function nodeItems(view: DaemonView): readonly Item[] {
+  const living = new Set<string>(
+    view.nodes.filter((node) => !node.local && isPresent(node)).map((node) => node.name),
+  );
+  return [
+    ...clusterItems(view),
+    ...view.nodes.flatMap((node) => [
+      ...stateItem(view, node),
+      ...skewItem(view, node),
+      ...modeItems(view, node),
+    ]),
+    ...guardlessNodes(view).map(guardlessItem),
+    ...view.media.flatMap((medium) => mediumItems(medium, view.node, living)),
+  ];
+}
+
+/** A daemon of release 0.2 reports only its own freeze. */
+function freezeSentences(
+  view: DaemonView,
+  node: string | null,
+  own: FreezeInfo,
+): readonly string[] {
+  const said = nodeSentences(view, 'freeze', node);
+  return said.length > 0 ? said : [freezeSentence(own)];
+}
+
+function clusterItems(view: DaemonView): readonly Item[] {
+  const items: Item[] = [];
+  if (view.clusterFrozen !== null) {
+    items.push({
+      ...base('CLUSTER_FROZEN', '', 'warning'),
+      level: 'FROZEN',
+      title: 'the whole cluster is frozen: nothing is started, stopped or taken over',
+      sentences: freezeSentences(view, null, view.clusterFrozen),
+      commands: ['ha unfreeze --all'],
+    });
+  }
+  if (view.nodeFrozen !== null) {
+    items.push({
+      ...base('NODE_FROZEN', view.node, 'warning'),
+      level: 'FROZEN',
+      title: `node ${view.node} is frozen: it neither starts nor stops services`,
+      sentences: freezeSentences(view, view.node, view.nodeFrozen),
+      commands: [`ha unfreeze --node ${view.node}`],
+    });
+  }
+  const unproven = unprovenServices(view);
+  if (unproven !== null) {
+    items.push({
+      ...base('UNPROTECTED', '', 'warning'),
+      level: 'UNPROTECTED',
+      title: `${unproven} be taken over automatically after a node failure`,
+      sentences: [
+        'The other nodes would have no proof that the failed node is off, so an operator ' +
+          'would have to confirm the takeover.',
+      ],
+      commands: ['ha check', 'ha timeline'],
+    });
+  }
+  if (view.joining) {
+    items.push({
+      ...base('JOINING', view.node, 'note'),
+      level: 'JOINING',
+      title:
+        `${view.node} has just started, and takes no action while it waits for heartbeats ` +
+        'from the other nodes',
+      sentences: [],
+      commands: [],
+    });
+  }
+  return items;
+}
+
+/**
+ * The UNPROTECTED warning names the services that could not fail over, for lack of proof that the
+ * failed node is off. This function returns its first words, such as `web, mail would not`, and the
+ * caller appends "be taken over automatically".
+ *
+ * Returns null if there are no such services. Also returns null if takeovers are blocked anyway by
+ * a freeze, by a drain, or because no peer is alive. Those conditions have their own warnings.
+ */
+function unprovenServices(view: DaemonView): string | null {
+  const own = view.nodes.find((node) => node.local);
+  const others = view.nodes.some((node) => !node.local && isPresent(node));
+  const held = view.clusterFrozen !== null || view.nodeFrozen !== null || own?.drained === true;
+  if (!others || held || view.joining || isProtected(view)) return null;
+  // A service that is unguarded, or has no ready node, has its own item, which names the cause.
+  const unready = unreadyNodes(view).flatMap(({isDecisive, service}) =>
+    isDecisive ? service : [],
+  );
+  const told = new Set(
+    [...view.services.filter(unguardedInstance), ...unready].map(({name}) => name),
+  );
+  const isAllTold = view.services.filter(movesByItself).every(({name}) => told.has(name));
+  if (!view.takeover.possible) return isAllTold ? null : 'no service would';
+  const except = view.takeover.except ?? [];
+  const names = unguarded(view).names.filter((name) => except.includes(name) && !told.has(name));
+  return names.length === 0 ? null : `${names.join(', ')} would not`;
+}
+
+function base(
+  kind: string,
+  subject: string,
+  severity: Item['severity'],
+): Pick<Item, 'kind' | 'subject' | 'severity' | 'ageMs' | 'node'> {
+  return {kind, subject, severity, ageMs: null, node: subject === '' ? null : subject};
+}
+
+/**
+ * Returns a sentence for the report about a peer that has sent no heartbeat since this daemon
+ * started. It says that this daemon does not start services of class `exclusive` or `data` for now.
+ * Returns an empty list if no such service is left to start, or if the peer is proven dead.
+ */
+function unheardSentence({services}: DaemonView, {state}: NodeView): readonly string[] {
+  const waits = services.filter(({serviceClass}) => ['exclusive', 'data'].includes(serviceClass));
+  const running = waits.filter(({instances}) =>
+    instances.some((one) => one.local !== null && isRunning(one)),
+  );
+  if (state === 'dead' || waits.length === running.length) return [];
+  const any = running.length === 0 ? 'any' : 'further';
+  const which = waits.length === services.length ? '' : ' of class exclusive or data';
+  return [
+    `This daemon does not start ${any} services${which} until it receives a heartbeat from that ` +
+      'node, or has proof that the node is off.',
+  ];
+}
+
+function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
+  if (node.local) return [];
+  const heard =
+    node.heardAgeMs === null
+      ? unheardSentence(view, node)
+      : [`Its last heartbeat arrived ${formatAge(node.heardAgeMs)} ago.`];
+  const said = node.isNew === true ? notJoined : stateTexts[node.state];
+  if (said === null) return [];
+  return [
+    {
+      ...base(`PEER_${node.state.toUpperCase()}`, node.name, 'warning'),
+      code: 'NODE_LOST',
+      level: 'DEGRADED',
+      title: `node ${node.name} ${said.title}`,
+      ageMs: node.stateAgeMs,
+      sentences: [...heard, ...nodeSentences(view, 'confirm-dead', node.name)],
+      commands: said.commands,
+    },
+  ];
+}
+
+/**
+ * The message and suggested commands for each node state. `degraded` has none, because the faulty
+ * link is reported separately.
+ */
+const stateTexts: Readonly<
+  Record<NodeState, {readonly title: string; readonly commands: readonly string[]} | null>
+> = {
+  alive: null,
+  degraded: null,
+  silent: {title: 'is silent', commands: ['ha hb', 'ha events']},
+  dead: {title: 'counts as dead', commands: ['ha events']},
+  left: {title: 'has left: its daemon was stopped normally', commands: []},
+  joining: {title: 'has not sent a heartbeat yet', commands: []},
+};
+
+const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
+
+function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
+  // A node that is off holds nothing back, and may get the files before it returns.
+  if (!node.configSkew || node.state === 'left' || node.state === 'dead') return [];
+  return [
+    {
+      ...base('CONFIG_SKEW', node.name, 'warning'),
+      title: `the configuration of ${node.name} differs from that of ${view.node}`,
+      sentences: [
+        'Some settings must be the same on all nodes. While they differ, no service is ' +
+          'started or taken over.',
+        ...skewSentences(view, node.name),
+      ],
+      commands: skewCommands(view, node.name),
+    },
+  ];
+}
+
+function guardlessItem({name}: NodeView): Item {
+  return {
+    ...base('NO_GUARD', name, 'warning'),
+    title: `${name} has no guard: it runs an older release`,
+    sentences: [
+      `Nothing enforces the lease of ${name}. If its daemon dies or hangs, or a stop is slow, ` +
+        `a service may run twice. Upgrade ${name}.`,
+    ],
+    commands: [],
+  };
+}
+
+function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
+  const items: Item[] = [];
+  const [frozen, drained] = [
+    nodeSentences(view, 'freeze', node.name),
+    nodeSentences(view, 'drain', node.name),
+  ];
+  if (!node.local && (frozen.length > 0 || (node.frozen && view.clusterFrozen === null))) {
+    items.push({
+      ...base('NODE_FROZEN', node.name, 'warning'),
+      level: 'FROZEN',
+      title: `node ${node.name} is frozen: it neither starts nor stops services`,
+      sentences: frozen,
+      commands: [`ha unfreeze --node ${node.name}`],
+    });
+  }
+  if (node.drained || drained.length > 0) {
+    items.push({
+      ...base('NODE_DRAINED', node.name, 'warning'),
+      level: 'DEGRADED',
+      title: `node ${node.name} is drained: it accepts no services`,
+      sentences: drained,
+      commands: [`ha undrain ${node.name}`],
+    });
+  }
+  if (node.keeping) {
+    items.push({
+      ...base('NODE_MAINTENANCE', node.name, 'note'),
+      title: `node ${node.name} is in maintenance: its services keep running without its daemon`,
+      sentences: [
+        'They are not monitored until the daemon is started again.',
+        ...nodeSentences(view, 'keep', node.name),
+      ],
+      commands: [],
+    });
+  }
+  return items;
+}
+
+function mediumItems(
+  medium: MediumView,
+  node: string,
+  living: ReadonlySet<string>,
+): readonly Item[] {
+  if (medium.fault !== null) {
+    return [
+      {
+        ...base('LINK_FAULT', medium.id, 'warning'),
+        code: 'LINK',
+        node,
+        title: `${medium.id} has failed on ${node}: ${medium.fault}`,
+        sentences: [`${medium.kind} ${medium.label}`],
+        commands: ['ha hb'],
+      },
+    ];
+  }
+  return medium.peers
+    .filter((peer) => living.has(peer.node) && peer.state !== 'up')
+    .map((peer) => ({
+      ...base('LINK_DOWN', medium.id, 'warning'),
+      code: 'LINK',
+      node: peer.node,
+      title: `${medium.id} to ${peer.node} is ${peer.state}: ${linkTrouble(peer)}`,
+      sentences: [`${medium.kind} ${medium.label}`],
+      commands: ['ha hb'],
+    }));
+}
+
+function linkTrouble(peer: MediumPeerView): string {
+  const heard = peer.ageMs === null ? 'never heard' : `heard ${formatAge(peer.ageMs)} ago`;
+  return peerStateNotes[peer.state] ?? `receive ${peer.rx}, send ${peer.tx}, ${heard}`;
+}

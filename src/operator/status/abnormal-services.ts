@@ -1,0 +1,451 @@
+/** The abnormal states of services, as items of the status. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {
+  AlarmView,
+  InstanceView,
+  LocalInstanceView,
+  ServiceView,
+} from '../../engine/state/view.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import type {Cause} from '../../base/common/words.ts';
+import {failbackItems} from './failback.ts';
+import {isInTheWay, whatFollows} from './failed-start.ts';
+import {freezeSentence, orderSentence} from './freeze.ts';
+import {unguardedInstance} from './guard.ts';
+import type {Item} from './item.ts';
+import type {Level} from './levels.ts';
+import {formatWait, isFrozenInstance, isMoving, runningNodes} from './model.ts';
+import {hasOrder, isDown, isPresent, movesByItself} from './model.ts';
+import {progressText} from './progress.ts';
+import {unreadyNodes} from './readiness.ts';
+import {remediesFor} from './remedies.ts';
+import {whereaboutsText} from './whereabouts.ts';
+
+export function serviceItems(view: DaemonView): readonly Item[] {
+  return view.services.flatMap((service) => [
+    ...dualItem(service),
+    ...failedItems(view, service),
+    ...downItem(view, service),
+    ...service.instances.filter(isMoving).map((instance) => movingItem(service, instance)),
+    ...service.instances.flatMap((instance) => restartItem(service, instance)),
+    ...frozenItem(service),
+    ...heldItem(service),
+    ...unprobedItem(view, service),
+    ...unclearItem(service),
+    ...impairedItem(service),
+    ...unguardedItem(view, service),
+    ...failbackItems(service).filter(({severity}) => severity !== 'note'),
+  ]);
+}
+
+export function alarmItem({code, severity, text, ageMs, remedies, service}: AlarmView): Item {
+  return {
+    kind: code,
+    severity,
+    subject: service ?? '',
+    title: `${code}: ${text}`,
+    ageMs,
+    sentences: [],
+    commands: remedies,
+  };
+}
+
+function dualItem(service: ServiceView): readonly Item[] {
+  const nodes = runningNodes(service);
+  if (nodes.length < 2) return [];
+  return [
+    {
+      kind: 'DUAL_ACTIVE',
+      level: 'DUAL_ACTIVE',
+      node: nodes[0]!,
+      severity: 'critical',
+      subject: service.name,
+      title: `${service.name} runs on ${nodes.join(' and ')}`,
+      ageMs: null,
+      sentences: ['Choose the node with the right data, and stop the service on the other:'],
+      commands: nodes.map((node) => `ha freeze-stop ${service.name} --node ${node}`),
+    },
+  ];
+}
+
+/** Returns one item for each failed state, with all nodes that are in this state. */
+function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
+  return (['STOP_FAILED', 'START_FAILED'] as const).flatMap((state) => {
+    const failed = service.instances.filter((instance) => instance.state === state);
+    if (failed.length === 0) return [];
+    const where = failed.map(({node}) => node).join(' and ');
+    const isStop = state === 'STOP_FAILED';
+    const {name} = service;
+    const again = failed.map(({node}) => `ha stop ${name} --node ${node}`);
+    const runs = runningNodes(service).length > 0;
+    const known = failed.find(({local}) => local !== null)?.local ?? null;
+    const passes = isInTheWay(known);
+    const follows = whatFollows(view, name, known);
+    return [
+      {
+        kind: state,
+        level: failedLevel(view, service, failed),
+        node: failed[0]!.node,
+        severity: 'critical',
+        subject: service.name,
+        where,
+        title: `${service.name} is ${state} on ${where}`,
+        ageMs: Math.max(...failed.map(({stateAgeMs}) => stateAgeMs)),
+        sentences: [
+          ...causeSentence((passes ? known?.waiting : known?.cause) ?? null),
+          ...follows,
+          ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
+          ...(isStop
+            ? [`${name} may still run there, so no other node starts it until this is resolved.`]
+            : runs && follows.length === 0
+              ? [`${name} can not fail over to ${where} until the failure is cleared or expires.`]
+              : []),
+        ],
+        commands: [
+          `ha explain ${name}`,
+          ...(isStop ? [...again, `ha clear ${name} --confirm-stopped`] : []),
+          ...(isStop || passes ? [] : againCommands(name, known)),
+        ],
+      },
+    ];
+  });
+}
+
+/** The state of a node that is no longer heard is stale, so its failed stop is no alarm. */
+function failedLevel(
+  view: DaemonView,
+  service: ServiceView,
+  failed: readonly InstanceView[],
+): Level {
+  const isHeard = (name: string) => view.nodes.some((one) => one.name === name && isPresent(one));
+  const isLeft = failed.some(({state, node}) => state === 'STOP_FAILED' && isHeard(node));
+  if (isLeft && runningNodes(service).length > 0) return 'ALARM';
+  const [weakest] = unreadyNodes({...view, services: [service]});
+  return weakest?.isDecisive === true ? 'NOT READY' : 'DEGRADED';
+}
+
+/**
+ * Returns the commands to suggest after a failed start: normally `ha clear`, but `ha check` and
+ * related commands if a configuration error caused the failure.
+ */
+function againCommands(service: string, local: LocalInstanceView | null): readonly string[] {
+  const context = {service, node: '', peer: null};
+  const own = local === null ? [] : remediesFor(local.cause.reason, context);
+  const clear = `ha clear ${service}`;
+  return own.includes('ha check') ? own : [clear];
+}
+
+/** Reports a service that runs without some of its resources, because an operator stopped them. */
+function heldItem(service: ServiceView): readonly Item[] {
+  return service.instances.flatMap(({node, state, local}) => {
+    const held = local?.held ?? [];
+    if (held.length === 0 || (state !== 'STARTED' && state !== 'FROZEN_START')) return [];
+    return [
+      {
+        kind: 'PART_STOPPED',
+        node,
+        severity: 'note' as const,
+        subject: service.name,
+        title: `${service.name} runs on ${node} without ${held.join(', ')}`,
+        ageMs: null,
+        sentences: [`${reasons['part-stopped']}.`],
+        commands: [`ha start ${service.name} --rid ${held.join(',')}`],
+      },
+    ];
+  });
+}
+
+/**
+ * Reports a service that is down and not about to start on any node. If this node is waiting for
+ * something before starting the service, the item names the reason.
+ */
+function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
+  if (view.joining || !isDown(service)) return [];
+  const own = service.instances.find((instance) => instance.local !== null);
+  const waiting = own?.local?.waiting ?? null;
+  const common = {
+    kind: 'DOWN',
+    level: 'DOWN',
+    severity: 'critical',
+    subject: service.name,
+  } as const;
+  const [failed] = failedItems(view, service);
+  if (failed !== undefined) {
+    const title = `${service.name} is down: it is ${failed.kind} on ${failed.where}`;
+    return [{...failed, ...common, node: null, title, isImplied: true}];
+  }
+  const elsewhere = whereaboutsText(view, service);
+  const isBarred = service.instances.every(
+    (one) => one.state === 'UNKNOWN' || isFrozenInstance(one),
+  );
+  const [frozen] = isBarred ? frozenItem(service) : [];
+  if (frozen !== undefined) {
+    const title = elsewhere ?? `${service.name} is down`;
+    const sentences = [`${frozen.title}.`, ...frozen.sentences];
+    return [{...frozen, ...common, node: null, title, sentences, isImplied: true}];
+  }
+  if (own === undefined || own.local === null || waiting === null) {
+    const title = elsewhere ?? `${service.name} runs nowhere`;
+    const skewed = view.nodes.find(({configSkew}) => configSkew);
+    const sentences =
+      skewed === undefined
+        ? []
+        : [`No node starts ${service.name} until the nodes' configurations match.`];
+    const start = skewed === undefined ? `ha start ${service.name}` : 'ha check';
+    const commands = [`ha explain ${service.name}`, start];
+    return [{...common, title, ageMs: null, sentences, commands}];
+  }
+  const peer = peerOf(own.local, waiting, view);
+  const context = {service: service.name, node: own.node, peer};
+  const why = reasons[waiting.reason];
+  return [
+    {
+      ...common,
+      kind: `DOWN ${waiting.reason}`,
+      title: elsewhere ?? `${service.name} is down: ${why}`,
+      ageMs: Math.min(...service.instances.map((instance) => instance.stateAgeMs)),
+      sentences: [
+        ...(elsewhere === null ? [] : [`${own.node} does not start ${service.name}: ${why}.`]),
+        ...causeSentence(waiting),
+        ...waitSentence(own.local.waitMs),
+      ],
+      commands: remediesFor(waiting.reason, context),
+    },
+  ];
+}
+
+/**
+ * Returns the peer that blocks the start of a service, so that messages can name it.
+ * `local.verdicts` says for each peer why a takeover from that peer is allowed or refused. The
+ * blocking peer is the one whose verdict has the same reason as `waiting`. If no verdict matches,
+ * returns the first silent or dead node, or else null.
+ */
+export function peerOf(
+  local: LocalInstanceView,
+  waiting: Cause,
+  view: Pick<DaemonView, 'nodes'>,
+): string | null {
+  const judged = local.verdicts.find((entry) => entry.verdict.cause.reason === waiting.reason);
+  // Normally a silent or a dead node can be named as the blocker. The exception is the reason
+  // `other-site`: the service waits for a move between the main site and the disaster site. A node
+  // that is proven dead can not block such a move, so only silent nodes count in that case.
+  const isOut = ({state}: DaemonView['nodes'][number]): boolean =>
+    state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
+  const silent = view.nodes.find(isOut);
+  return judged?.node ?? silent?.name ?? null;
+}
+
+function waitSentence(waitMs: number | null): readonly string[] {
+  return waitMs === null ? [] : [`The daemon checks this again in ${formatWait(waitMs)}.`];
+}
+
+function movingItem(service: ServiceView, instance: InstanceView): Item {
+  const waiting = instance.local?.waiting ?? null;
+  const progress = progressText(instance);
+  return {
+    kind: `MOVING ${instance.state}`,
+    level: 'CHANGING',
+    node: instance.node,
+    severity: 'note',
+    subject: service.name,
+    title: `${service.name} is ${instance.state} on ${instance.node}`,
+    ageMs: instance.stateAgeMs,
+    sentences: [
+      ...(progress === null ? causeSentence(waiting ?? instance.local?.cause ?? null) : [progress]),
+      ...(progress === null ? waitSentence(instance.local?.waitMs ?? null) : []),
+    ],
+    commands: [],
+  };
+}
+
+/** Reports a running service whose resource is being restarted in place. */
+function restartItem(service: ServiceView, instance: InstanceView): readonly Item[] {
+  const progress = instance.state === 'STARTED' ? progressText(instance) : null;
+  if (progress === null) return [];
+  return [
+    {
+      kind: 'RESTARTING',
+      node: instance.node,
+      severity: 'warning',
+      subject: service.name,
+      title: `a resource of ${service.name} is being restarted on ${instance.node}`,
+      ageMs: null,
+      sentences: [progress],
+      commands: [`ha explain ${service.name}`],
+    },
+  ];
+}
+
+function frozenItem(service: ServiceView): readonly Item[] {
+  const {orders = []} = service;
+  // An absent node reports no state, but the orders for it stand.
+  const isOrdered = (one: InstanceView): boolean =>
+    one.state === 'UNKNOWN' && (hasOrder(service, one) || one.local?.freeze != null);
+  const seen = service.instances.filter(isFrozenInstance);
+  const frozen = seen.length > 0 ? seen : service.instances.filter(isOrdered);
+  if (frozen.length === 0 || runningNodes(service).length > 1) return [];
+  const everywhere = frozen.length === service.instances.length;
+  const where = frozen.map((instance) => instance.node).join(' and ');
+  const freeze = frozen.find((instance) => instance.local?.freeze)?.local?.freeze ?? null;
+  const isDownThere = frozen.every(({state}) => state === 'FROZEN_STOP');
+  const isUp = runningNodes(service).length > 0;
+  const effect = everywhere
+    ? isDownThere
+      ? 'it stays stopped until it is unfrozen'
+      : 'no automatic actions'
+    : isUp
+      ? isDownThere
+        ? 'it can not fail over to a node where it is frozen'
+        : 'no other node takes it over, even after a failure'
+      : 'it is not running on any reachable node, and will not start where it is frozen';
+  const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
+  return [
+    {
+      kind: everywhere ? 'FROZEN' : `FROZEN ${where}`,
+      level: seen.length > 0 || service.frozen ? 'FROZEN' : 'DEGRADED',
+      node: frozen[0]!.node,
+      severity: 'warning',
+      subject: service.name,
+      title: `${service.name} is frozen on ${where}: ${effect}`,
+      ageMs: null,
+      sentences:
+        orders.length > 0 || freeze === null
+          ? [...new Set(orders.map(orderSentence))]
+          : [freezeSentence(freeze)],
+      commands: [`ha unfreeze ${service.name}${target}`],
+    },
+  ];
+}
+
+/**
+ * Reports a service that is only partly up. Skipped if there is an alarm for the service, because
+ * the alarm is more informative.
+ */
+function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
+  const own = service.instances.find((instance) => instance.local !== null);
+  if (own?.local?.probe?.partial !== true || isMoving(own)) return [];
+  if (view.alarms.some((alarm) => alarm.service === service.name)) return [];
+  const {resources} = own.local.probe;
+  const runsElsewhere = own.state === 'UNKNOWN' && runningNodes(service).length > 0;
+  if (isAtRest(own) || runsElsewhere) return [leftItem(service, own)];
+  const down = resources.filter((resource) => resource.state === 'down');
+  return [
+    {
+      kind: 'PARTIAL',
+      node: own.node,
+      severity: 'warning',
+      subject: service.name,
+      title: `${service.name} is only partly up on ${own.node}`,
+      ageMs: own.local.probeAgeMs,
+      sentences: down.map((resource) => `${resource.rid} is down. ${resource.detail}`),
+      commands: [`ha status ${service.name}`, `ha restart ${service.name}`],
+    },
+  ];
+}
+
+function isAtRest({state}: InstanceView): boolean {
+  return ['STOPPED', 'START_READY', 'START_FAILED', 'FROZEN_STOP'].includes(state);
+}
+
+/**
+ * Reports resources that are up on a node where their service is stopped. The suggested command
+ * stops just these resources. `ha restart` would not help, because it acts on the node that runs
+ * the service, not on the node with the leftover resources.
+ */
+function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
+  const up = (local?.probe?.resources ?? []).filter(({state}) => state === 'up');
+  const rids = up.map(({rid}) => rid).join(',');
+  return {
+    kind: 'PARTIAL',
+    node,
+    severity: 'warning',
+    subject: name,
+    title: `some resources of ${name} are up on ${node}, although ${name} is not started there`,
+    ageMs: local?.probeAgeMs ?? null,
+    sentences: up.map(({rid, detail}) => `${rid} is up. ${detail}`),
+    commands: [`ha stop ${name} --rid ${rids} --node ${node}`],
+  };
+}
+
+/**
+ * Reports a probe without a clear result. This is only a note: either a later probe succeeds, or
+ * the daemon raises an alarm.
+ */
+function unclearItem({name, instances}: ServiceView): readonly Item[] {
+  const own = instances.find((instance) => instance.local !== null);
+  const unclear = (own?.local?.faults ?? []).filter(({severity}) => severity === 'note');
+  if (own === undefined || unclear.length === 0) return [];
+  return [
+    {
+      kind: 'NO_ANSWER',
+      node: own.node,
+      severity: 'note',
+      subject: name,
+      title: `${name} on ${own.node}: the last probe had no clear result`,
+      ageMs: Math.max(...unclear.map(({ageMs}) => ageMs)),
+      sentences: unclear.map(({rid, detail}) => `${rid}: ${detail}`),
+      commands: [],
+    },
+  ];
+}
+
+/** Reports a running service with an impaired resource, such as a faulty disk or disk path. */
+function impairedItem(service: ServiceView): readonly Item[] {
+  const own = service.instances.find((instance) => instance.local !== null);
+  const probed = own?.local?.probe?.resources ?? [];
+  const impaired = probed.filter((resource) => resource.impaired === true);
+  if (own?.state !== 'STARTED' || impaired.length === 0) return [];
+  return [
+    {
+      kind: 'IMPAIRED',
+      node: own.node,
+      severity: 'warning',
+      subject: service.name,
+      title: `${service.name} runs on ${own.node}, but a resource is impaired`,
+      ageMs: own.local?.probeAgeMs ?? null,
+      sentences: impaired.map(({rid, detail}) => `${rid}: ${detail}`),
+      commands: [`ha status ${service.name}`],
+    },
+  ];
+}
+
+/** Reports a service that may outlive its lease, unless a watchdog or fencing makes up for that. */
+function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): readonly Item[] {
+  const {name} = service;
+  const instance = unguardedInstance(service);
+  const isTaken = takeover.possible && takeover.except?.includes(name) !== true;
+  if (instance === undefined || isTaken || !movesByItself(service)) return [];
+  const {node, local} = instance;
+  const loose = local?.hold?.loose.join(', ') ?? '';
+  const why =
+    local === null || guard === undefined
+      ? `${node} says that it can neither end ${name} with its lease nor reset itself.`
+      : guard.state === 'failed'
+        ? `${node} has no guard.`
+        : `The guard can not end ${loose}, nor reset ${node}, because ${guard.noReset ?? ''}.`;
+  return [
+    {
+      kind: 'UNGUARDED',
+      node,
+      severity: 'warning',
+      subject: name,
+      where: node,
+      title: `${name} is unguarded on ${node}: an expired lease permits no takeover`,
+      ageMs: null,
+      sentences: [
+        why,
+        `If ${node} fails, an operator must confirm that it is off. To avoid that, let the ` +
+          'guard reset the node, or add fencing.',
+      ],
+      commands: ['ha check', `ha explain ${name}`],
+    },
+  ];
+}
+
+/** Returns the details of a cause as a sentence, or its general meaning if it has no details. */
+export function causeSentence(cause: Cause | null): readonly string[] {
+  if (cause === null) return [];
+  const text = cause.detail === '' ? reasons[cause.reason] : cause.detail;
+  return [/[.!?]$/.test(text) ? text : `${text}.`];
+}

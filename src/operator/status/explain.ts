@@ -1,0 +1,322 @@
+/**
+ * `ha explain SVC` shows for each node the state of the service, the reason, the evidence, and the
+ * commands that would change the state. Each daemon that answers describes its own node. The other
+ * nodes are described from their heartbeats.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import {arbiterText} from './arbiter.ts';
+import type {
+  InstanceView,
+  LocalInstanceView,
+  ServiceView,
+  VerdictView,
+} from '../../engine/state/view.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {weakestOf} from '../../base/common/readiness.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import {causeSentence, peerOf} from './abnormal-services.ts';
+import {readinessTexts} from './checks.ts';
+import {conditionOf} from './condition.ts';
+import {failbackItems} from './failback.ts';
+import {freezeSentence, orderSentence} from './freeze.ts';
+import {holdSentences} from './guard.ts';
+import {blank, dim, faded, pageWidth, paragraph, strong} from './lines.ts';
+import type {Line, Piece} from './lines.ts';
+import {instanceCell, nodeTones} from './matrix.ts';
+import {formatWait, isRunning, runningNodes} from './model.ts';
+import type {Stale} from './model.ts';
+import {staleLines} from './overview.ts';
+import {skewCommands, skewSentences} from './skew.ts';
+import {progressText} from './progress.ts';
+import {remedyOn} from './readiness.ts';
+import {remediesFor} from './remedies.ts';
+import {table} from './table.ts';
+import {wrap} from './text.ts';
+import {watchdogText} from './watchdog.ts';
+
+export interface Explanation {
+  /** The cluster status as seen by the daemon that `ha explain` is connected to. */
+  readonly view: DaemonView;
+  readonly service: ServiceView;
+  readonly stale: Stale | null;
+  /** Views from the daemons of the other nodes that answered, by node. */
+  readonly others: ReadonlyMap<string, DaemonView>;
+  /** The error message for each node whose daemon did not answer. */
+  readonly silent: ReadonlyMap<string, string>;
+}
+
+/** What proof a takeover needs, for each service class. */
+const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
+  none: 'needs no proof (P0): missing heartbeats are enough',
+  address: 'needs proof P1: working network links on the node that takes over',
+  exclusive:
+    'needs proof P2 that the other node has stopped the service: an expired lease, a majority, ' +
+    'a clean shutdown, fencing or confirm-dead',
+  data:
+    'needs proof P3 that the other node was reset or is off: a clean shutdown, fencing, ' +
+    'confirm-dead, or an expired lease together with an armed watchdog',
+};
+
+/** The standing orders about the service, its nodes and the cluster. */
+function orderLines({view, service}: Explanation): readonly Line[] {
+  const ofNodes = (view.orders ?? []).filter(
+    ({node}) => node === null || service.nodes.includes(node),
+  );
+  const texts = [...(service.orders ?? []), ...ofNodes].map((order) => {
+    const nodes =
+      order.node ?? service.nodes.filter((one) => !order.except.includes(one)).join(', ');
+    const what =
+      order.service === null ? (order.node ?? 'the cluster') : `${order.service} on ${nodes}`;
+    return `${what}: ${orderSentence(order)}`;
+  });
+  return [...new Set(texts)].flatMap((text) => paragraph(text, 0));
+}
+
+export function explain(explanation: Explanation): readonly Line[] {
+  const {service, stale} = explanation;
+  const head: readonly Line[] = [
+    [
+      strong(service.name),
+      ` ${whereItRuns(explanation)}; class ${service.serviceClass}, epoch ${service.epoch}`,
+    ],
+    ...paragraph(`a takeover ${classNeeds[service.serviceClass]}`, 0, 'dim'),
+    ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
+    ...orderLines(explanation),
+  ];
+  const body = service.nodes.flatMap((node) => [blank, ...nodeLines(explanation, node)]);
+  if (stale === null) return [...head, ...body];
+  return [...staleLines(stale), blank, ...faded([...head, ...body])];
+}
+
+/**
+ * Says where the service runs. If a node's daemon has answered our query, that answer is used
+ * rather than the node's heartbeats, because a daemon can be reachable while its heartbeats are
+ * lost.
+ */
+function whereItRuns(explanation: Explanation): string {
+  const instances = explanation.service.nodes.flatMap((node) => {
+    const {instance} = spoken(explanation, node);
+    return instance === undefined ? [] : [instance];
+  });
+  const nodes = (found: readonly InstanceView[]): string =>
+    found.map((instance) => instance.node).join(' and ');
+  const running = instances.filter(isRunning);
+  if (running.length > 0) return `runs on ${nodes(running)}`;
+  const stuck = instances.filter((instance) => instance.state === 'STOP_FAILED');
+  if (stuck.length > 0) return `may still run on ${nodes(stuck)}`;
+  const unknown = instances.filter((instance) => instance.state === 'UNKNOWN');
+  return unknown.length > 0 ? `might run on ${nodes(unknown)} (UNKNOWN there)` : 'runs nowhere';
+}
+
+/**
+ * Returns the best available information about the service on `node`. The source is the daemon on
+ * `node` if it answered, otherwise the daemon that `ha explain` is connected to.
+ */
+function spoken(
+  {view: asked, others, service: wanted}: Explanation,
+  node: string,
+): {
+  readonly view: DaemonView;
+  readonly service: ServiceView | undefined;
+  readonly instance: InstanceView | undefined;
+} {
+  const view = (node === asked.node ? asked : others.get(node)) ?? asked;
+  const service = view.services.find((candidate) => candidate.name === wanted.name);
+  return {view, service, instance: service?.instances.find((each) => each.node === node)};
+}
+
+function nodeLines(explanation: Explanation, node: string): readonly Line[] {
+  const {view, service, instance} = spoken(explanation, node);
+  if (service === undefined || instance === undefined) {
+    return [[strong(node), ' does not know this service'], ...field('try', ['ha check'])];
+  }
+  const here = node === explanation.view.node ? ' (here)' : '';
+  const title: Line = [
+    strong(`${node}${here}`),
+    ' ',
+    instanceCell(instance),
+    dim(` for ${formatAge(instance.stateAgeMs)}`),
+  ];
+  const {local} = instance;
+  const said =
+    local === null ? heardLines(explanation, node) : localLines(view, service, instance, local);
+  return [title, ...said, ...readyLines(instance, explanation.view.node)];
+}
+
+/** Only what the other fields do not say: a failed or unknown state is already explained. */
+function readyLines(instance: InstanceView, here: string): readonly Line[] {
+  const {readiness, node} = instance;
+  if (readiness === undefined) return [];
+  const isOfState = readiness.checks.some(({about}) => about === 'state');
+  const checks = readiness.checks.filter(
+    ({about, word}) => !isOfState || (about !== 'state' && word !== 'unknown'),
+  );
+  const isWell = isOfState ? weakestOf(checks) === null : readiness.word === 'ready';
+  if (isWell && checks.every(({copy}) => copy === undefined)) return [];
+  const commands = checks.flatMap((check) => remedyOn(check, node, here));
+  return [
+    ...field('checks', readinessTexts({word: readiness.word, checks})),
+    ...field('try', [...new Set(commands)].flatMap(withCondition)),
+  ];
+}
+
+/** Describes a node whose daemon did not answer, using the information in the node's heartbeats. */
+function heardLines(explanation: Explanation, node: string): readonly Line[] {
+  const seen = explanation.view.nodes.find((candidate) => candidate.name === node);
+  const why = explanation.silent.get(node);
+  const heard =
+    seen === undefined || seen.heardAgeMs === null
+      ? 'never heard'
+      : `heard ${formatAge(seen.heardAgeMs)} ago`;
+  const state: Line = [
+    label('node'),
+    seen === undefined ? 'unknown' : {text: seen.state, tone: nodeTones[seen.state]},
+    `, ${heard}`,
+  ];
+  return [state, ...(why === undefined ? [] : field('asked', [why]))];
+}
+
+function localLines(
+  view: DaemonView,
+  service: ServiceView,
+  instance: InstanceView,
+  local: LocalInstanceView,
+): readonly Line[] {
+  const progress = progressText(instance);
+  const watchdog = service.serviceClass === 'data' ? watchdogText(view) : null;
+  const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
+  const third = isLeased ? arbiterText(view) : null;
+  return [
+    ...field('why', [`${local.cause.reason}: ${reasons[local.cause.reason]}`]),
+    ...field('', local.cause.detail === '' ? [] : [local.cause.detail]),
+    ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
+    ...(progress === null ? [] : field('step', [progress])),
+    ...field('probe', [probeText(local)]),
+    ...field('guard', [
+      ...holdSentences(view, service),
+      ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
+    ]),
+    ...(third === null ? [] : field('arbiter', [third])),
+    ...waitingLines(view, service, instance, local),
+    ...failbackLines(service, instance),
+    ...skewLines(view, local),
+    ...local.verdicts.flatMap(verdictLines),
+    ...field('try', remedies(view, service, instance, local).flatMap(withCondition)),
+  ];
+}
+
+function failbackLines(service: ServiceView, {node}: InstanceView): readonly Line[] {
+  const why = service.failback?.cause ?? null;
+  const [item] = failbackItems(service);
+  if (why === null || item === undefined || node !== service.owner) return [];
+  return [
+    ...field('return', [`${why.reason}: ${item.title}`, ...item.sentences]),
+    ...field('try', item.commands),
+  ];
+}
+
+/** If the service is blocked because the nodes' configurations differ, lists the differences. */
+function skewLines(view: DaemonView, local: LocalInstanceView): readonly Line[] {
+  if (local.waiting?.reason !== 'config-skew') return [];
+  const skewed = view.nodes.filter(({configSkew}) => configSkew);
+  return skewed.flatMap(({name}) => [
+    ...field('differs', [`from ${name}:`]),
+    ...field('', skewSentences(view, name)),
+  ]);
+}
+
+function waitingLines(
+  view: DaemonView,
+  service: ServiceView,
+  instance: InstanceView,
+  local: LocalInstanceView,
+): readonly Line[] {
+  if (local.waiting === null) return [];
+  const peer = peerOf(local, local.waiting, view);
+  const about = peer === null || peer === instance.node ? '' : ` (${peer})`;
+  const next =
+    local.waitMs === null
+      ? 'The wait has no time limit; an operator may have to act.'
+      : `The daemon checks this again in ${formatWait(local.waitMs)}.`;
+  const resting = isRunning(instance) || runningNodes(service).length > 0;
+  return [
+    ...field('waits', [`${local.waiting.reason}${about}: ${reasons[local.waiting.reason]}`]),
+    ...field('', local.waiting.detail === '' ? [] : causeSentence(local.waiting)),
+    ...field('', resting && local.waitMs === null ? [] : [next]),
+  ];
+}
+
+function probeText(local: LocalInstanceView): string {
+  if (local.probe === null) return 'not probed yet';
+  const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
+  if (!local.verified)
+    return (
+      'the service can not be probed, so its state is assumed from its last completed start or ' +
+      `stop${local.probeAgeMs === null ? '' : `; last attempt ${formatAge(local.probeAgeMs)} ago`}`
+    );
+  const parts = local.probe.resources.map((resource) => `${resource.rid} ${resource.state}`);
+  const each = parts.length === 0 ? '' : ` (${parts.join(', ')})`;
+  return `${local.probe.state}${age}${each}`;
+}
+
+/**
+ * Formats this node's verdict about a peer, with its evidence. The verdict says whether this node
+ * may take over the peer's services.
+ */
+function verdictLines(entry: VerdictView): readonly Line[] {
+  const {verdict} = entry;
+  const clauses = verdict.clauses.length === 0 ? '' : ` by ${verdict.clauses.join(', ')}`;
+  const until = verdict.waitMs === null ? '' : `, checked again in ${formatWait(verdict.waitMs)}`;
+  const summary = `${entry.node}: ${verdict.decision}, proof ${verdict.proof}${clauses}${until}`;
+  const rows = verdict.evidence.map((evidence): readonly Piece[] => [
+    evidence.medium,
+    evidence.says,
+    evidence.ageMs === null ? '' : formatAge(evidence.ageMs),
+  ]);
+  return [
+    ...field('verdict', [`${summary} (${verdict.cause.reason})`]),
+    ...table(rows, {indent: labelWidth + 2}),
+  ];
+}
+
+function remedies(
+  view: DaemonView,
+  service: ServiceView,
+  instance: InstanceView,
+  local: LocalInstanceView,
+): readonly string[] {
+  const cause = local.waiting ?? local.cause;
+  const peer = local.waiting === null ? null : peerOf(local, local.waiting, view);
+  if (cause.reason === 'config-skew') {
+    const skewed = view.nodes.filter(({configSkew}) => configSkew);
+    return [...new Set(skewed.flatMap(({name}) => skewCommands(view, name)))].slice(0, 2);
+  }
+  const context = {service: service.name, node: instance.node, peer};
+  const self = `ha explain ${service.name}`;
+  // The start that only an operator can order would be refused as long as a proof is missing.
+  const first = (cause.reason === 'not-orchestrated' ? local.verdicts : [])
+    .filter(({verdict}) => verdict.decision === 'refuse')
+    .flatMap(({node, verdict}) => remediesFor(verdict.cause.reason, {...context, peer: node}));
+  return [...first, ...remediesFor(cause.reason, context)].filter((command) => command !== self);
+}
+
+function withCondition(command: string): readonly string[] {
+  const condition = conditionOf(command);
+  return condition === null ? [command] : [condition, command];
+}
+
+const labelWidth = 10;
+
+function label(name: string): string {
+  return `  ${name}`.padEnd(labelWidth);
+}
+
+/**
+ * Formats a labelled field of the output: the label (such as `why`) on the left, and the texts on
+ * the right, wrapped at the page width. Returns no lines if `texts` is empty.
+ */
+function field(name: string, texts: readonly string[]): readonly Line[] {
+  const lines = texts.flatMap((text) => wrap(text, pageWidth - labelWidth));
+  return lines.map((line, index): Line => [label(index === 0 ? name : ''), line]);
+}

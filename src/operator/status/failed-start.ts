@@ -1,0 +1,45 @@
+/** Describes what happens after a failed start: an automatic retry, or a wait for the operator. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {LocalInstanceView} from '../../engine/state/view.ts';
+import {timeOfDay} from './log-line.ts';
+import {instantBefore} from './model.ts';
+
+/**
+ * Returns the time of the next automatic start as RFC 3339, or null if there is none or its time is
+ * unknown.
+ */
+export function nextTryAt(view: Pick<DaemonView, 'at'>, local: LocalInstanceView): string | null {
+  const {waiting, waitMs} = local;
+  if (waiting?.reason !== 'start-paused' || waitMs === null) return null;
+  return instantBefore(view, -waitMs);
+}
+
+/**
+ * True if a temporary obstacle blocks the start, so that it was refused before anything was
+ * changed. The service starts automatically once the obstacle is gone.
+ */
+export function isInTheWay(local: LocalInstanceView | null): boolean {
+  return local?.waiting?.reason === 'not-possible-now';
+}
+
+/**
+ * Says when the node retries the start. Returns an empty list if no retry is planned, or if its
+ * time is unknown.
+ */
+export function whatFollows(
+  view: Pick<DaemonView, 'at'>,
+  name: string,
+  local: LocalInstanceView | null,
+): readonly string[] {
+  if (local === null) return [];
+  if (isInTheWay(local)) return ['The service starts automatically as soon as this is resolved.'];
+  const at = nextTryAt(view, local);
+  if (at === null) return [];
+  const {tries = 1} = local;
+  const times = tries === 1 ? 'once' : `${tries} times`;
+  return [
+    `The start failed ${times} on this node; next try at ${timeOfDay(at)}.`,
+    `To retry now: ha clear ${name}`,
+  ];
+}

@@ -1,0 +1,211 @@
+/**
+ * The first line of every status, for example `cluster blue: OK - 2/2 nodes, ...`. The word after
+ * the cluster name (here `OK`) is the severity level, which tells whether an operator must act.
+ * Scripts rely on these words. docs/troubleshooting.md explains each level.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {ServiceView} from '../../engine/state/view.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {reasons} from '../../base/common/reasons.ts';
+import {guardlessNodes} from './guard.ts';
+import {worstLevel, type Level} from './levels.ts';
+import {countLinks, formatWait, isFailed, isMoving, isPresent, runningNodes} from './model.ts';
+import type {Stale} from './model.ts';
+import {problemsOf, type Problem} from './problems.ts';
+import {unreadyNodes, weakestText} from './readiness.ts';
+import {isProtected, unguarded} from './unguarded.ts';
+import {mayStillRunOn} from './whereabouts.ts';
+
+export {levels, type Level} from './levels.ts';
+
+export interface Headline {
+  readonly level: Level;
+  /** The rest of the line, after the level. */
+  readonly text: string;
+}
+
+/** Words the problems of one level. Null leaves it to the counts of nodes and links. */
+type Wording = (view: DaemonView, problems: readonly Problem[]) => string | null;
+
+const rules: Readonly<Partial<Record<Level, Wording>>> = {
+  'DUAL_ACTIVE': dualActive,
+  'DOWN': down,
+  'ALARM': criticalAlarm,
+  'JEOPARDY': jeopardy,
+  'CHANGING': changing,
+  'JOINING': () => 'this node is waiting for heartbeats from its peers',
+  'FROZEN': frozen,
+  'NOT READY': (view) => `${weakestText(unreadyNodes(view))}; ${presence(view)}`,
+  'DEGRADED': degraded,
+};
+
+export function headline(view: DaemonView, stale: Stale | null): Headline {
+  if (stale !== null) {
+    const age = formatAge(stale.ageMs);
+    const text = `no answer from the daemon on ${view.node}; the last status is from ${age} ago`;
+    return {level: 'UNKNOWN', text};
+  }
+  const problems = problemsOf(view);
+  const level = worstLevel([...problems.map((one) => one.level), levelOfCounts(view)]);
+  const worst = problems.filter((one) => one.level === level);
+  const text = rules[level]?.(view, worst) ?? counts(view);
+  return {level, text: [text, ...filesFault(view)].join('; ')};
+}
+
+/** The line never says OK beside counts in which a node, a link or the takeover is missing. */
+function levelOfCounts(view: DaemonView): Level {
+  const {up, total} = countLinks(view);
+  if (up < total || view.nodes.some(({state}) => state !== 'alive')) return 'DEGRADED';
+  return isProtected(view) ? 'OK' : 'UNPROTECTED';
+}
+
+function servicesOf({services}: DaemonView, problems: readonly Problem[]): readonly ServiceView[] {
+  const names = new Set(problems.map(({service}) => service));
+  return services.filter(({name}) => names.has(name));
+}
+
+/**
+ * Returns the alarms about configuration files that the daemon does not use, typically because it
+ * has rejected them. These alarms are appended to the headline even if the headline reports a worse
+ * fault. Otherwise a rejected file often goes unnoticed until the next start fails.
+ */
+function filesFault({alarms}: DaemonView): readonly string[] {
+  const codes = ['CONFIG_REFUSED', 'CONFIG_FORMER', 'CONFIG_PENDING'];
+  return alarms.filter(({code}) => codes.includes(code)).map(({text}) => text);
+}
+
+/**
+ * Returns the whole line, for example `cluster blue: OK - 2/2 nodes, ...`. It is the same for
+ * `ha status` with and without `--check`.
+ */
+export function headlineText(view: DaemonView, line: Headline): string {
+  return `cluster ${view.cluster}: ${line.level} - ${line.text}`;
+}
+
+/**
+ * Returns the text for a cluster without a specific fault, for example:
+ * `2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)`
+ */
+function counts(view: DaemonView): string {
+  const bare = guardlessNodes(view).map(({name}) => name);
+  const warning = bare.length === 0 ? '' : `; no guard on ${someOf(bare)}`;
+  return `${presence(view)}, ${takeoverText(view)}${warning}`;
+}
+
+function presence(view: DaemonView): string {
+  const present = view.nodes.filter(isPresent).length;
+  const links = countLinks(view);
+  return `${present}/${view.nodes.length} nodes, ${links.up}/${links.total} links`;
+}
+
+function takeoverText(view: DaemonView): string {
+  const {takeover, nodes} = view;
+  if (nodes.length > 1 && !nodes.some((node) => !node.local && isPresent(node))) {
+    return 'no other node left to take over';
+  }
+  const {names, isAll} = unguarded(view);
+  if (takeover.possible && isAll && unreadyNodes(view).some(({isDecisive}) => isDecisive)) {
+    return 'no other node is known to be ready';
+  }
+  if (!takeover.possible || isAll) return 'no automatic takeover';
+  const worst = takeover.worstMs === null ? '' : `, worst case ${formatWait(takeover.worstMs)}`;
+  const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
+  return `takeover possible (proof: ${takeover.source}${worst})${except}${dampingText(view)}`;
+}
+
+function dampingText({takeover: {damping}}: DaemonView): string {
+  if (damping === undefined) return '';
+  const {delays, of, leftMs} = damping;
+  return `; damping delays the ${delays} of ${of} for ${formatWait(leftMs)}`;
+}
+
+function dualActive(view: DaemonView, problems: readonly Problem[]): string {
+  const both = servicesOf(view, problems).find((one) => runningNodes(one).length > 1);
+  return both === undefined
+    ? problems[0]!.alarm!.text
+    : `${both.name} runs on ${runningNodes(both).join(' and ')}; an operator must stop it ` +
+        'on one of them';
+}
+
+function down(view: DaemonView, problems: readonly Problem[]): string | null {
+  const services = servicesOf(view, problems);
+  const [first] = services;
+  if (first === undefined) return null;
+  const names = someOf(services.map((service) => service.name));
+  const which =
+    services.length === 1
+      ? `${names}${downReason(view, first)}`
+      : `${services.length} services: ${names}`;
+  return `${which}; ${presence(view)}`;
+}
+
+/**
+ * Says why the service is down and how much longer the daemon will wait, so that the on-call
+ * operator can decide whether to act.
+ */
+function downReason(view: DaemonView, service: ServiceView): string {
+  const failed = service.instances.find(isFailed);
+  const nodes = mayStillRunOn(view, service);
+  const doubt = nodes.length === 0 ? '' : `, which may still run on ${nodes.join(' or ')}`;
+  if (failed !== undefined) return `${doubt}, ${failed.state} on ${failed.node}`;
+  const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
+  if (own === null || own.waiting === null) return doubt;
+  const damped = own.waiting.reason === 'fenced-recently' ? dampingText(view) : '';
+  const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
+  return `${doubt}${doubt === '' ? ',' : ':'} ${reasons[own.waiting.reason]}${damped || until}`;
+}
+
+/** A second copy that may still run is named before any alarm. */
+function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
+  const twice = problems.find(({code}) => code === 'STOP_FAILED');
+  const {code, text} = problems[0]!.alarm ?? {};
+  return `${twice?.title ?? `${code}: ${text}`}; ${presence(view)}`;
+}
+
+function jeopardy(view: DaemonView): string {
+  const links = countLinks(view);
+  const left = links.left ?? links.up;
+  return `${left} of ${links.total} links left, ${takeoverText(view)}`;
+}
+
+function changing(view: DaemonView, problems: readonly Problem[]): string {
+  const moving = servicesOf(view, problems).flatMap(({name, instances}) =>
+    instances.filter(isMoving).map(({state, node}) => `${name} ${state} on ${node}`),
+  );
+  return `${someOf(moving)}; ${presence(view)}`;
+}
+
+function frozen(view: DaemonView, problems: readonly Problem[]): string {
+  if (view.clusterFrozen !== null) return `the whole cluster; ${presence(view)}`;
+  const nodes = view.nodes
+    .filter(({name}) => problems.some(({id}) => id === `NODE_FROZEN ${name}`))
+    .map(({name}) => `node ${name}`);
+  const services = servicesOf(view, problems).map(({name}) => name);
+  const what = [...nodes, ...services];
+  const others = nodes.length === 0 && services.length < view.services.length;
+  const rest = others ? `; other services: ${takeoverText(view)}` : '';
+  return `${someOf(what)}; ${presence(view)}${rest}`;
+}
+
+/**
+ * Names the first alarm that concerns a service, a node that is not ready, or files that differ.
+ */
+function degraded(view: DaemonView): string | null {
+  const first = view.alarms.find(({service}) => service !== undefined);
+  if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
+  const weakest = weakestText(unreadyNodes(view));
+  if (weakest !== null) return `${weakest}; ${counts(view)}`;
+  const files = view.alarms.find(({code}) => ['FILES_DIFFER', 'SCRIPTS_DIFFER'].includes(code));
+  if (files !== undefined) return `${files.code}: ${files.text}; ${counts(view)}`;
+  return null;
+}
+
+/** A line shows at most this many names. */
+const namesShownMax = 3;
+
+function someOf(names: readonly string[]): string {
+  const shown = names.slice(0, namesShownMax).join(', ');
+  const rest = names.length - namesShownMax;
+  return rest > 0 ? `${shown} and ${rest} more` : shown;
+}

@@ -1,0 +1,82 @@
+/**
+ * A problem can leave the list without being over: its node is no longer heard, another try is
+ * under way, or a new daemon has not looked yet. Unknown is no all-clear.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {ServiceView} from '../../engine/state/view.ts';
+import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
+import {wordFor} from './readiness.ts';
+import {isProtected} from './unguarded.ts';
+
+export interface Former {
+  readonly code: string;
+  readonly service: string | null;
+  readonly node: string | null;
+  /** The node that has seen the problem, if this node has not. */
+  readonly seenBy?: string | undefined;
+}
+
+/** A new daemon has found the problems of its node after so many ms. */
+export const settleMs = 60_000;
+
+/** Every node can tell at any time whether these exist. */
+const evident =
+  /^(?:NODE_\w+|CLUSTER_FROZEN|JOINING|MOVING|RESTARTING|PATCH_STOPPED|FENCE_FAILED)$/;
+/** These end with the run of the service on their node. */
+const ofRun = new Set([
+  'CLIENTS_CUT_OFF',
+  'FAILBACK_GIVEN_UP',
+  'IMPAIRED',
+  'NOT_CONFIGURED',
+  'NO_ANSWER',
+  'PARTIAL',
+  'PART_STOPPED',
+  'RESOURCE_BROKEN',
+  'RESOURCE_UNKNOWN',
+  'STOP_FAILED',
+  'UNGUARDED',
+]);
+
+/**
+ * True if the view can not show that a problem, which it no longer lists, is over. `mute` are the
+ * living nodes that answer no questions.
+ */
+export function isHidden(view: DaemonView, former: Former, mute: readonly string[]): boolean {
+  const {code, node, seenBy} = former;
+  if (evident.test(code)) return false;
+  const involved = view.nodes.filter(({name, local}) => local || name === node || name === seenBy);
+  const isBlind =
+    involved.some((one) => !isPresent(one) || (one.local && one.stateAgeMs < settleMs)) ||
+    mute.some((name) => name === seenBy || (name === node && ofRun.has(code)));
+  if (former.service === null) return isBlind || lastsInCluster(view, code);
+  const service = view.services.find(({name}) => name === former.service);
+  return service !== undefined && lastsInService(service, former, isBlind);
+}
+
+function lastsInCluster(view: DaemonView, code: string): boolean {
+  const {arbiter, nodes} = view;
+  if (code === 'UNPROTECTED') return !isProtected(view);
+  if (/^(?:ARBITER|WITNESS)_/.test(code)) return arbiter?.state === 'failed';
+  const isAlone = nodes.length > 1 && nodes.filter(isPresent).length === 1;
+  return isAlone && (code === 'LINK' || code.endsWith('_DIFFER'));
+}
+
+function lastsInService(service: ServiceView, {code, node}: Former, isBlind: boolean): boolean {
+  const {instances} = service;
+  const isAway = !instances.some(isRunning) && !isRestingOnPurpose(service);
+  if (code === 'DOWN') return isAway;
+  if (code === 'FROZEN') return service.frozen;
+  if (code === 'DUAL_ACTIVE') return instances.some(({state}) => state === 'UNKNOWN');
+  const there = instances.find((one) => one.node === node);
+  if (there === undefined) return false;
+  if (ofRun.has(code)) {
+    if (instances.some((one) => one !== there && isRunning(one))) return false;
+    // A fault becomes an alarm only after several probes.
+    const isSuspect = code.startsWith('RESOURCE_') && there.local?.faults !== undefined;
+    return isAway || isBlind || (isSuspect && isRunning(there));
+  }
+  if (isRunning(there)) return false;
+  const isUnready = code === 'NOT_READY' && (wordFor(service, there) ?? 'ready') !== 'ready';
+  return isBlind || isUnready || isMoving(there) || (code === 'START_FAILED' && isAway);
+}

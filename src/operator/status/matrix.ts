@@ -1,0 +1,115 @@
+/** The table in the middle of `ha status`. It shows the state of each service on each node. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {InstanceView, NodeState, NodeView, ServiceView} from '../../engine/state/view.ts';
+import type {ServiceState} from '../../base/common/words.ts';
+import type {Line, Piece, Tone} from './lines.ts';
+import {blank, dim, pageWidth, strong} from './lines.ts';
+import {isDown, isMoving, runningNodes} from './model.ts';
+import {isReadyThere} from './readiness.ts';
+import {table} from './table.ts';
+
+/**
+ * If there are more services than this, the table lists only those with problems, followed by a
+ * count of the rest.
+ */
+export const servicesShownMax = 40;
+
+export const stateTones: Readonly<Record<ServiceState, Tone>> = {
+  UNKNOWN: 'warn',
+  STOPPED: 'plain',
+  START_READY: 'warn',
+  STARTING: 'warn',
+  STARTED: 'good',
+  STOPPING: 'warn',
+  START_FAILED: 'bad',
+  STOP_FAILED: 'bad',
+  FROZEN_STOP: 'warn',
+  FROZEN_START: 'warn',
+};
+
+export const nodeTones: Readonly<Record<NodeState, Tone>> = {
+  alive: 'good',
+  degraded: 'warn',
+  silent: 'bad',
+  left: 'warn',
+  dead: 'bad',
+  joining: 'warn',
+};
+
+/** The minimum width of a node's column. It fits the longest state name plus spacing. */
+const nodeColumnMin = 14;
+const nameColumnMax = 26;
+
+export function matrix(view: DaemonView, options: {readonly all: boolean}): readonly Line[] {
+  const shown = servicesToShow(view.services, options.all);
+  const perBlock = Math.max(1, Math.floor((pageWidth - nameColumnMax) / nodeColumnMin));
+  const lines: Line[] = [];
+  for (let first = 0; first < view.nodes.length; first += perBlock) {
+    if (first > 0) lines.push(blank);
+    lines.push(...block(view.nodes.slice(first, first + perBlock), shown));
+  }
+  const rest = view.services.length - shown.length;
+  if (rest > 0)
+    lines.push([dim(`and ${rest} more without problems; to list them: ha status --all`)]);
+  return lines;
+}
+
+function servicesToShow(services: readonly ServiceView[], all: boolean): readonly ServiceView[] {
+  if (all || services.length <= servicesShownMax) return services;
+  return services.filter(isUnusual);
+}
+
+function isUnusual(service: ServiceView): boolean {
+  const uneasy = service.instances.some((one) => !isReadyThere(one) || isMoving(one));
+  return uneasy || isDown(service) || service.frozen || runningNodes(service).length > 1;
+}
+
+function block(nodes: readonly NodeView[], services: readonly ServiceView[]): readonly Line[] {
+  const header: Piece[] = [dim('service'), ...nodes.map((node) => strong(nodeTitle(node)))];
+  const states: Piece[] = [dim('(node)'), ...nodes.map(nodeCell)];
+  const rows = services.map((service) => [
+    service.name as string,
+    ...nodes.map((node) =>
+      instanceCell(service.instances.find((instance) => instance.node === node.name)),
+    ),
+  ]);
+  return table([header, states, ...rows], {elastic: 0, gap: 3});
+}
+
+function nodeTitle(node: NodeView): string {
+  return node.local ? `${node.name} (here)` : node.name;
+}
+
+function nodeCell(node: NodeView): Piece {
+  const notes = [
+    node.frozen ? 'frozen' : '',
+    node.drained ? 'drained' : '',
+    node.leaving ? 'leaving' : '',
+    node.keeping ? 'maintenance' : '',
+  ].filter((note) => note !== '');
+  const text = [node.state, ...notes].join(', ');
+  return {text, tone: notes.length > 0 && node.state === 'alive' ? 'warn' : nodeTones[node.state]};
+}
+
+/**
+ * True if the state of the service comes only from its last start or stop, because its resources
+ * can not be probed.
+ */
+function isUnverified(instance: InstanceView): boolean {
+  const resting = instance.state === 'STARTED' || instance.state === 'STOPPED';
+  return resting && instance.local?.verified === false;
+}
+
+/**
+ * Formats a state such as `STARTED`, `STARTING 2/4` or `STOPPED, unverified`. Returns `-` if the
+ * service is not configured for the node.
+ */
+export function instanceCell(instance: InstanceView | undefined): Piece {
+  if (instance === undefined) return dim('-');
+  const tone = stateTones[instance.state];
+  const progress = instance.local?.progress ?? null;
+  const step = progress === null ? '' : ` ${progress.step}/${progress.steps}`;
+  const doubt = isUnverified(instance) ? ', unverified' : '';
+  return {text: `${instance.state}${step}${doubt}`, tone};
+}

@@ -1,0 +1,197 @@
+/**
+ * Helpers that all status outputs use to read a daemon's view, which is its report of the cluster's
+ * state. The view comes from the running daemon, or from a saved copy if the daemon does not
+ * respond.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {
+  EngineView,
+  InstanceView,
+  MediumPeerView,
+  MediumView,
+  NodeView,
+  ServiceView,
+} from '../../engine/state/view.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+
+/** Information about a cached status view, which is shown when the daemon does not respond. */
+export interface Stale {
+  /** The view's age in ms, measured with the wall clock. */
+  readonly ageMs: number;
+  /** The error message that says why the daemon did not answer. */
+  readonly why: string;
+  /** Suggested commands to start the daemon, connect to it, or find out why it exited. */
+  readonly commands: readonly string[];
+  /** Sentences that say what the guard has done since, and what it will do. */
+  readonly guard?: readonly string[];
+}
+
+/** The states in which a service runs on a node. */
+const runningStates: ReadonlySet<string> = new Set(['STARTED', 'FROZEN_START']);
+const movingStates: ReadonlySet<string> = new Set(['START_READY', 'STARTING', 'STOPPING']);
+
+export function isRunning(instance: InstanceView): boolean {
+  return runningStates.has(instance.state);
+}
+
+export function isMoving(instance: InstanceView): boolean {
+  return movingStates.has(instance.state);
+}
+
+export function isFailed(instance: InstanceView): boolean {
+  return instance.state === 'START_FAILED' || instance.state === 'STOP_FAILED';
+}
+
+/** The nodes on which the service runs as far as this node knows, in the configured order. */
+export function runningNodes(service: ServiceView): readonly string[] {
+  return service.instances.filter(isRunning).map((instance) => instance.node);
+}
+
+/**
+ * The instances at the main site. Nodes of a disaster site are left out, because they start the
+ * service only on an operator's command.
+ */
+export function mainInstances({instances, drpnodes = []}: ServiceView): readonly InstanceView[] {
+  return instances.filter(({node}) => !drpnodes.includes(node));
+}
+
+/**
+ * True if another node takes the service over automatically when its node fails.
+ * False if only an operator can move the service: `orchestrate` is not `ha`, the main site has only
+ * one node for the service, or the service runs at the disaster site.
+ */
+export function movesByItself(service: ServiceView): boolean {
+  const main = mainInstances(service);
+  if (service.orchestrate !== 'ha' || main.length < 2) return false;
+  return !service.instances.some((one) => isRunning(one) && !main.includes(one));
+}
+
+export function isFrozenInstance(instance: InstanceView): boolean {
+  return instance.state === 'FROZEN_STOP' || instance.state === 'FROZEN_START';
+}
+
+/**
+ * True if the service is not expected to run: it is frozen on every node whose state is known, or
+ * it starts only by command.
+ */
+export function isRestingOnPurpose(service: ServiceView): boolean {
+  if (service.orchestrate === 'no') return true;
+  const known = service.instances.filter((instance) => instance.state !== 'UNKNOWN');
+  if (known.length === 0 || !known.every(isFrozenInstance)) return false;
+  // An order that only keeps the service off the surviving nodes was not meant to end it.
+  const lost = service.instances.find(({state, owner}) => owner && state === 'UNKNOWN');
+  return lost === undefined || service.orders === undefined || hasOrder(service, lost);
+}
+
+/** True if a standing order about the service applies to the node. */
+export function hasOrder({orders = []}: ServiceView, {node}: InstanceView): boolean {
+  return orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+}
+
+/**
+ * True if the service should run, but no node runs it or is about to start it. A service does not
+ * count as down if its node is in maintenance: that node's daemon has exited, but has left the
+ * service running.
+ */
+export function isDown(service: ServiceView): boolean {
+  if (runningNodes(service).length > 0) return false;
+  if (service.instances.some(isFailed)) return true;
+  const kept = service.instances.some(({local}) => local?.waiting?.reason === 'peer-maintenance');
+  if (kept) return false;
+  return !isRestingOnPurpose(service) && !service.instances.some(isMoving);
+}
+
+export function isPresent(node: NodeView): boolean {
+  return node.state === 'alive' || node.state === 'degraded';
+}
+
+/**
+ * Adjusts a cached view for the time that has passed: adds `ageMs`, the age of the cache, to the
+ * ages in the view.
+ */
+export function aged(view: DaemonView, ageMs: number): DaemonView {
+  return {
+    ...view,
+    nodes: view.nodes.map((node) => ({
+      ...node,
+      stateAgeMs: node.stateAgeMs + ageMs,
+      heardAgeMs:
+        node.heardAgeMs === null || node.local ? node.heardAgeMs : node.heardAgeMs + ageMs,
+    })),
+    media: view.media.map((medium) => ({
+      ...medium,
+      sentAgeMs: medium.sentAgeMs === null ? null : medium.sentAgeMs + ageMs,
+      peers: medium.peers.map((peer) => ({
+        ...peer,
+        ageMs: peer.ageMs === null ? null : peer.ageMs + ageMs,
+      })),
+    })),
+  };
+}
+
+/** Converts an age in the view to an absolute timestamp, as needed for `since` fields. */
+export function instantBefore(view: {readonly at: string}, ageMs: number): string {
+  const atMs = Date.parse(view.at);
+  return new Date(Number.isFinite(atMs) ? atMs - ageMs : 0).toISOString();
+}
+
+/** Formats a configured duration, for example `5 s`, `200 ms`, `1m30s`. */
+export function formatSpan(spanMs: number): string {
+  return formatDuration(spanMs).replace(/^([\d.]+)([a-z]+)$/, '$1 $2');
+}
+
+/**
+ * Formats a remaining wait. The time is rounded up, so that the real wait is never longer than the
+ * one shown.
+ */
+export function formatWait(waitMs: number): string {
+  if (waitMs < 10_000) return `${(Math.ceil(Math.max(0, waitMs) / 100) / 10).toFixed(1)} s`;
+  if (waitMs < 120_000) return `${Math.ceil(waitMs / 1_000)} s`;
+  if (waitMs < 7_200_000) return `${Math.ceil(waitMs / 60_000)} min`;
+  return `${Math.ceil(waitMs / 3_600_000)} h`;
+}
+
+export interface LinkCount {
+  readonly up: number;
+  readonly total: number;
+  /**
+   * The working links are counted for each live peer, and this is the lowest count. Null if no peer
+   * is alive.
+   */
+  readonly left: number | null;
+}
+
+/**
+ * Counts the working links. A link counts as up if it works with every live peer. If no peer is
+ * alive, the link is judged against all configured peers instead.
+ */
+export function countLinks(view: EngineView): LinkCount {
+  const living = view.nodes.filter((node) => !node.local && isPresent(node));
+  const names = new Set<string>(living.map((node) => node.name));
+  const up = view.media.filter((medium) => works(medium, names)).length;
+  const left = living.map(
+    (node) => view.media.filter((medium) => worksWith(medium, node.name)).length,
+  );
+  return {up, total: view.media.length, left: left.length > 0 ? Math.min(...left) : null};
+}
+
+/**
+ * True if the peer's heartbeats arrive over the link. A `held-down` link counts too: it works, but
+ * is not yet trusted for takeovers because it was recently unstable.
+ */
+export function peerWorks(peer: MediumPeerView): boolean {
+  return peer.state === 'up' || peer.state === 'held-down';
+}
+
+function works(medium: MediumView, living: ReadonlySet<string>): boolean {
+  if (medium.fault !== null) return false;
+  const peers = medium.peers.filter((peer) => living.size === 0 || living.has(peer.node));
+  return peers.length > 0 && peers.every(peerWorks);
+}
+
+function worksWith(medium: MediumView, node: string): boolean {
+  return (
+    medium.fault === null && medium.peers.some((peer) => peer.node === node && peerWorks(peer))
+  );
+}

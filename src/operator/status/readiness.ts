@@ -1,0 +1,118 @@
+/**
+ * Finds the nodes that could not take a running service, and words the reason. The first line, the
+ * list of problems, the metrics and the alerts all read this.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {InstanceView, ServiceView} from '../../engine/state/view.ts';
+import {plural} from '../../base/common/plural.ts';
+import {
+  holdsMove,
+  readyWords,
+  weakestOf,
+  type AgedCheck,
+  type ReadyWord,
+} from '../../base/common/readiness.ts';
+import {isFrozenInstance, isPresent, isRunning, mainInstances, movesByItself} from './model.ts';
+import {clipMiddle} from './text.ts';
+
+export interface Unready {
+  readonly service: ServiceView;
+  readonly instance: InstanceView;
+  readonly word: Exclude<ReadyWord, 'ready'>;
+  /** The checks that have not passed, the weakest first. Empty if the node has not told them. */
+  readonly checks: readonly AgedCheck[];
+  /** True if the service should fail over by itself, and no other node is ready for it. */
+  readonly isDecisive: boolean;
+}
+
+/** The nodes that accept services. The others are reported as absent, drained or frozen. */
+export function ableNodes({nodes}: DaemonView): ReadonlySet<string> {
+  const able = nodes.filter((node) => isPresent(node) && !node.drained && !node.frozen);
+  return new Set(able.map(({name}) => name));
+}
+
+/** A node of release 0.2 does not check. It counts as ready unless the service has failed there. */
+export function isReadyThere({readiness, state}: InstanceView): boolean {
+  if (state === 'START_FAILED' || state === 'STOP_FAILED') return false;
+  return readiness === undefined || readiness.word === 'ready';
+}
+
+/** The weakest first. */
+export function unreadyNodes(view: DaemonView): readonly Unready[] {
+  const able = ableNodes(view);
+  return view.services
+    .flatMap((service) => unreadyFor(service, able))
+    .sort((one, other) => Number(other.isDecisive) - Number(one.isDecisive) || byWord(one, other));
+}
+
+function unreadyFor(service: ServiceView, able: ReadonlySet<string>): readonly Unready[] {
+  const {instances} = service;
+  if (instances.every(isReadyThere) || !instances.some(isRunning)) return [];
+  const passive = instances.filter(
+    (one) => able.has(one.node) && !isRunning(one) && !isFrozenInstance(one),
+  );
+  const heirs = movesByItself(service) ? mainInstances(service) : [];
+  const hasHeir = passive.some((one) => heirs.includes(one) && isReadyThere(one));
+  return passive.flatMap((instance): readonly Unready[] => {
+    const isHeir = heirs.includes(instance);
+    const word = wordFor(service, instance);
+    if (word === undefined || word === 'ready') return [];
+    // A proof that is worse than the word is replaced by another one.
+    const isReplaced = (one: AgedCheck) => one.isProof === true && byWord(one, {word}) < 0;
+    const checks = (instance.readiness?.checks ?? [])
+      .filter((one) => weakestOf([one]) !== null && (isHeir ? !isReplaced(one) : holdsMove(one)))
+      .sort(byWord);
+    // The word may be newer than the texts.
+    const told = checks[0]?.word === word ? checks : [];
+    return [{service, instance, word, checks: told, isDecisive: isHeir && !hasHeir}];
+  });
+}
+
+/** What hinders only a takeover matters only to a node that needs no order. */
+export function wordFor(service: ServiceView, instance: InstanceView): ReadyWord | undefined {
+  const isHeir = movesByItself(service) && mainInstances(service).includes(instance);
+  return isHeir ? instance.readiness?.word : instance.readiness?.startWord;
+}
+
+function byWord(one: {readonly word: string}, other: {readonly word: string}): number {
+  const words: readonly string[] = readyWords;
+  return words.indexOf(other.word) - words.indexOf(one.word);
+}
+
+/** A script may print much. The list of problems and `ha status SVC` show all of it. */
+const reasonWidthMax = 200;
+
+/** For example `db can not move to node2: its copy is 1.1 GB behind (app#1)`. */
+export function unreadyText({service: {name}, instance: {node}, word, checks}: Unready): string {
+  const what =
+    word === 'unknown'
+      ? `it is not known whether ${name} can move to ${node}`
+      : `${name} can not move to ${node}`;
+  const [check] = checks;
+  if (check !== undefined) return `${what}: ${clipMiddle(checkText(check), reasonWidthMax)}`;
+  const where = `"ha status ${name}" on ${node} shows`;
+  return word === 'behind'
+    ? `${what}: its copy is behind, and ${where} how far`
+    : `${what}: ${where} the reason`;
+}
+
+/** What a check has found, with the resource or section that it is about. */
+export function checkText({about, detail}: AgedCheck): string {
+  return about.includes('#') && !detail.includes(about) ? `${detail} (${about})` : detail;
+}
+
+/** Names the weakest check of all, and counts the others. Null if all nodes are ready. */
+export function weakestText(all: readonly Unready[]): string | null {
+  const [first] = all;
+  if (first === undefined) return null;
+  const more = all.reduce((sum, {checks}) => sum + Math.max(1, checks.length), 0) - 1;
+  const rest = plural(more, 'more check has', 'more checks have');
+  return more === 0 ? unreadyText(first) : `${unreadyText(first)}; ${rest} not passed`;
+}
+
+/** The command that a check suggests. A comment names the node, unless the command does. */
+export function remedyOn({remedy}: AgedCheck, node: string, here: string): readonly string[] {
+  if (remedy === undefined) return [];
+  return [node === here || remedy.includes(`--node ${node}`) ? remedy : `${remedy}  # on ${node}`];
+}

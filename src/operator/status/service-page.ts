@@ -1,0 +1,61 @@
+/**
+ * `ha status SVC` prints the resources of the service on this node, the state of the service on
+ * each node, the readiness checks, its processes, and its problems.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {InstanceView, ServiceView} from '../../engine/state/view.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import type {ServiceProcesses} from '../../base/common/process-view.ts';
+import {readinessItems} from './abnormal-readiness.ts';
+import {alarmItem, serviceItems} from './abnormal-services.ts';
+import {checkLines} from './checks.ts';
+import {holdSentences} from './guard.ts';
+import {itemLines, withoutRepeats} from './item.ts';
+import {blank, dim, faded, paragraph} from './lines.ts';
+import type {Line, Piece} from './lines.ts';
+import {instanceCell} from './matrix.ts';
+import type {Stale} from './model.ts';
+import {staleLines} from './overview.ts';
+import {processLines} from './processes.ts';
+import {table} from './table.ts';
+import {tree} from './tree.ts';
+
+export function servicePage(
+  view: DaemonView,
+  service: ServiceView,
+  stale: Stale | null,
+  processes: ServiceProcesses | null = null,
+): readonly Line[] {
+  // The deadline in a saved status has long moved or passed.
+  const sentences = stale === null ? holdSentences(view, service) : [];
+  const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
+  const guard = held.length === 0 ? [] : [blank, ...held];
+  const below = [...checkLines(service.instances), ...processLines(processes), ...guard];
+  const body = [...tree(view, service), blank, ...instances(service), ...below];
+  if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
+  const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
+  const narrowed = {...view, services: [service]};
+  // The tables above show what these items say, so only those with a remedy are listed.
+  const remedies = readinessItems(narrowed)
+    .filter(({commands}) => commands.length > 1)
+    .map((item) => ({...item, sentences: [], commands: item.commands.slice(0, 1)}));
+  const own = serviceItems(narrowed).filter(({isImplied}) => isImplied !== true);
+  const items = [...alarms.map(alarmItem), ...own, ...remedies];
+  return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
+}
+
+function instances(service: ServiceView): readonly Line[] {
+  const header = ['node', 'state', 'for', 'epoch', `class ${service.serviceClass}`].map(dim);
+  return table([header, ...service.instances.map(instanceRow)]);
+}
+
+function instanceRow(instance: InstanceView): readonly Piece[] {
+  return [
+    instance.local === null ? instance.node : `${instance.node} (here)`,
+    instanceCell(instance),
+    formatAge(instance.stateAgeMs),
+    String(instance.epoch),
+    instance.local === null ? (instance.owner ? 'owner' : '') : instance.local.cause.reason,
+  ];
+}

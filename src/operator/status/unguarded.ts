@@ -1,0 +1,65 @@
+/** Finds services that would stay down if the node on which they run failed now. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {ServiceView, TakeoverView} from '../../engine/state/view.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
+import {isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
+import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
+
+/**
+ * True if the service runs, and another node should take it over when its node fails. Frozen
+ * services are left out, because the status reports a freeze separately.
+ */
+function isWatched(service: ServiceView): boolean {
+  const instances = mainInstances(service);
+  if (service.orchestrate !== 'ha' || instances.length < 2) return false;
+  return instances.some(isRunning) && !instances.some(isFrozenInstance);
+}
+
+/**
+ * Finds the services that no node would take over, either for lack of proof or because no other
+ * node is known to be ready for them.
+ */
+export function unguarded(view: DaemonView): {
+  readonly names: readonly ServiceName[];
+  /** True if `names` includes every service that should fail over automatically. */
+  readonly isAll: boolean;
+} {
+  const able = ableNodes(view);
+  const watched = view.services.filter(isWatched);
+  const left = watched.filter(
+    (service) =>
+      view.takeover.except?.includes(service.name) === true ||
+      !mainInstances(service).some(
+        (one) => !isRunning(one) && isReadyThere(one) && able.has(one.node),
+      ),
+  );
+  return {
+    names: left.map(({name}) => name),
+    isAll: left.length > 0 && left.length === watched.length,
+  };
+}
+
+/**
+ * The takeover for programs: without the services for which every other node has found that it is
+ * not ready. `unknown` does not count, because it holds back no takeover.
+ */
+export function measuredTakeover(view: DaemonView): TakeoverView {
+  const {takeover} = view;
+  const decisive = unreadyNodes(view).filter(({isDecisive}) => isDecisive);
+  const open = new Set(decisive.filter(({word}) => word === 'unknown').map(({service}) => service));
+  const stuck = decisive.filter(({service}) => !open.has(service)).map(({service}) => service.name);
+  if (!takeover.possible || stuck.length === 0) return takeover;
+  const except = new Set([...(takeover.except ?? []), ...stuck]);
+  const isAll = view.services.filter(isWatched).every(({name}) => except.has(name));
+  return {...takeover, except: [...except], ...(isAll && {possible: false, worstMs: null})};
+}
+
+/**
+ * True if every service would be taken over if its node failed now. Also true if the cluster has
+ * only one node, or has no services that fail over automatically.
+ */
+export function isProtected(view: DaemonView): boolean {
+  if (view.nodes.length < 2 || !view.services.some(movesByItself)) return true;
+  return view.takeover.possible && unguarded(view).names.length === 0;
+}

@@ -1,0 +1,79 @@
+/**
+ * Builds the HTTP responses to health checks of a service or node, from the local daemon's status.
+ */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {InstanceView, ServiceView} from '../../engine/state/view.ts';
+import {instanceAvail} from '../status/json.ts';
+import {isRunning} from '../status/model.ts';
+import {isReadyThere} from '../status/readiness.ts';
+import type {Answer} from './messages.ts';
+
+/** Returns an error response. All errors under `/v1` have this format. */
+export function fault(status: number, error: string): Answer {
+  return json(status, {error});
+}
+
+export function json(status: number, value: unknown): Answer {
+  return {status, type: 'application/json', body: `${JSON.stringify(value)}\n`};
+}
+
+/** Returns a one-word response, for load balancers and for people who use curl. */
+export function word(status: number, text: string): Answer {
+  return {status, type: 'text/plain', body: `${text}\n`};
+}
+
+export const noService = 'NO_SUCH_SERVICE';
+
+/**
+ * Responds to a health check for a service on this node.
+ * - A normal check gets HTTP 200 if the service runs here and is healthy.
+ * - A `standby` check gets HTTP 200 if the service is stopped here and this node is ready for it.
+ * The body is the local state of the service, `WARN` if the service runs but a required resource is
+ * down, or `NOT_READY` if only the readiness of a standby is missing.
+ */
+export function serviceAnswer(view: DaemonView, name: string, standby: boolean): Answer {
+  const service = view.services.find((one) => one.name === name);
+  if (service === undefined) return word(404, noService);
+  const here = service.instances.find(({node}) => node === view.node);
+  if (here === undefined) return word(503, 'ELSEWHERE');
+  if (standby && !mayStart(view, service, here)) return word(503, here.state);
+  if (standby) return isReadyThere(here) ? word(200, here.state) : word(503, 'NOT_READY');
+  if (!isRunning(here)) return word(503, here.state);
+  if (view.hasStalled === true) return word(503, 'STALLED');
+  return isWell(here) ? word(200, here.state) : word(503, 'WARN');
+}
+
+function isWell(here: InstanceView): boolean {
+  const faults = here.local?.faults ?? [];
+  return instanceAvail(here) === 'up' && faults.every(({severity}) => severity !== 'critical');
+}
+
+function mayStart(view: DaemonView, service: ServiceView, here: InstanceView): boolean {
+  const isForOrders = service.drpnodes?.includes(view.node) === true;
+  const isFree = view.clusterFrozen === null && service.orchestrate === 'ha' && !isForOrders;
+  return isFree && here.state === 'STOPPED' && nodeFault(view) === null && !isFrozen(view);
+}
+
+function isFrozen({nodes}: DaemonView): boolean {
+  return nodes.some(({local, frozen}) => local && frozen);
+}
+
+/**
+ * Answers a health check about this node. The HTTP status is 200 if the node can run services.
+ * Otherwise it is 503, and the body gives the reason in one word, such as `DRAINED`.
+ */
+export function nodeAnswer(view: DaemonView): Answer {
+  const why = nodeFault(view);
+  return why === null ? word(200, 'ALIVE') : word(503, why);
+}
+
+function nodeFault({nodes, joining, ping, media}: DaemonView): string | null {
+  const own = nodes.find(({local}) => local);
+  if (own === undefined) return 'UNKNOWN';
+  if (own.leaving) return 'LEAVING';
+  if (own.drained) return 'DRAINED';
+  if (joining || own.state === 'joining') return 'JOINING';
+  const isCut = media.length > 0 && media.every(({fault: broken}) => broken !== null);
+  return isCut || ping?.reachable === false ? 'ISOLATED' : null;
+}

@@ -1,0 +1,266 @@
+/**
+ * The HTTP server of `ha web`. It runs without privileges and can not reach the daemon, so it
+ * forwards requests to the privileged process (the "gate").
+ */
+
+import type {IncomingMessage, ServerResponse} from 'node:http';
+import type {ServingList} from '../../../base/common/serving.ts';
+import {fault, json} from '../answers.ts';
+import {strangerFault} from '../callers.ts';
+import {Door, type Verdict} from '../door.ts';
+import type {Answer, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
+import {orderBody, type Order} from '../orders.ts';
+import {routeOf, type Route} from '../route.ts';
+import {readBody} from './body.ts';
+import {checkService} from './health-check.ts';
+import type {PageFiles} from './page-files.ts';
+import {openPorts, type OpenPorts} from './ports.ts';
+import {safeHeaders, send, sendFile} from './respond.ts';
+import {Streams} from './streams.ts';
+
+export interface FrontPorts {
+  /** Sends a request to the gate process. `isFresh` bypasses the cache. */
+  readonly ask: (question: Question, isFresh?: boolean) => Promise<Answer>;
+  readonly tell: (message: FrontMessage) => void;
+  readonly page: PageFiles;
+  readonly serving: () => ServingList;
+}
+
+interface Talk {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  /** The address of the client. */
+  readonly from: string;
+}
+
+/**
+ * The request kinds that reveal the cluster's state, and so need a token if `look = token` is
+ * configured. Health checks by load balancers never need a token.
+ */
+const forLookers: readonly Question['kind'][] = [
+  'status',
+  'copies',
+  'events',
+  'explain',
+  'metrics',
+];
+
+/** How often the token of an open stream is checked again, ms. */
+const tokenAgainMs = 1_000;
+const largeChars = 64 * 1_024;
+const unreadCharsMax = 32 * 1_024 * 1_024;
+
+export class Front {
+  readonly #ports: FrontPorts;
+  readonly #streams: Streams;
+  readonly #door = new Door();
+  readonly #settings: FrontSettings;
+  #open: OpenPorts | null = null;
+  #unreadChars = 0;
+
+  constructor(settings: FrontSettings, ports: FrontPorts) {
+    this.#settings = settings;
+    this.#ports = ports;
+    this.#streams = new Streams((follow) => ports.tell({follow}));
+  }
+
+  async open(): Promise<void> {
+    this.#open = await openPorts(this.#settings, {
+      log: (text) => this.#log(text),
+      enter: (from) => this.#admit(from, this.#door.enter(from, performance.now()), 'connections'),
+      leave: (from) => this.#door.leave(from),
+      serve: (request, response) => this.#serve(request, response),
+    });
+    this.#ports.tell({open: this.#open.addresses});
+  }
+
+  renew(tls: TlsTexts): void {
+    this.#open?.renew(tls);
+  }
+
+  /** Leaves new connections to the successor. */
+  retire(): void {
+    this.#open?.close();
+  }
+
+  record(record: unknown): void {
+    this.#streams.tell(record);
+  }
+
+  lost(why: string): void {
+    this.#streams.lose(why);
+  }
+
+  #log(text: string): void {
+    this.#ports.tell({log: text.slice(0, 500)});
+  }
+
+  /** Returns false if the client must be refused. Logs only the first refusal in each minute. */
+  #admit(from: string, verdict: Verdict, what: string): boolean {
+    if (verdict === 'first')
+      this.#log(`${from}: too many ${what}; further refusals in this minute are not logged`);
+    return verdict === 'welcome';
+  }
+
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const talk = {request, response, from: request.socket.remoteAddress ?? ''};
+    const {method = '', url = '', headers} = request;
+    const route = routeOf({
+      method,
+      url,
+      accept: headers.accept ?? '',
+      lastEvent: String(headers['last-event-id'] ?? ''),
+    });
+    const isForAll = route.kind === 'ask' && !forLookers.includes(route.question.kind);
+    const verdict = this.#door[isForAll ? 'check' : 'request'](talk.from, performance.now());
+    if (!this.#admit(talk.from, verdict, isForAll ? 'health checks' : 'requests')) {
+      send(response, fault(429, 'too many requests: try again in a minute'));
+      return;
+    }
+    const isMetrics = route.kind === 'ask' && route.question.kind === 'metrics';
+    // For static files, check only the Host header and skip the cross-site check, so that users can
+    // open the page from a link on another site. This is safe because the files reveal nothing
+    // about the cluster.
+    const shown = route.kind === 'file' ? {host: headers.host} : headers;
+    const refusal = isForAll || isMetrics ? null : strangerFault(shown, this.#settings);
+    if (refusal === null) await this.#follow(route, talk);
+    else send(response, refusal);
+  }
+
+  async #follow(route: Route, talk: Talk): Promise<void> {
+    const {request, response} = talk;
+    switch (route.kind) {
+      case 'options':
+        response.writeHead(204, {...safeHeaders, allow: route.allow}).end();
+        return;
+      case 'refused':
+        if (route.allow !== undefined) response.setHeader('allow', route.allow);
+        send(response, route.answer);
+        return;
+      case 'file':
+        this.#file(route.path, request, response);
+        return;
+      case 'order':
+        send(response, await this.#order(route.order, talk));
+        return;
+      default: {
+        const {question} = route;
+        const refusal = forLookers.includes(question.kind) ? await this.#mayLook(talk) : null;
+        if (refusal !== null) send(response, refusal);
+        else if (route.kind === 'stream') await this.#stream(route.question, talk);
+        else this.#answer(response, await this.#ask(question));
+      }
+    }
+  }
+
+  #ask(question: Question): Promise<Answer> {
+    const asked = this.#ports.ask(question);
+    if (question.kind !== 'service' || question.standby) return asked;
+    return checkService(question.service, asked, this.#ports.serving);
+  }
+
+  /** Refuses a large answer while the clients have left too much of the earlier ones unread. */
+  #answer(response: ServerResponse, answer: Answer): void {
+    const chars = answer.body.length;
+    if (chars < largeChars) send(response, answer);
+    else if (this.#unreadChars >= unreadCharsMax) {
+      send(response, fault(503, 'too many large answers at the same time: try again in a moment'));
+    } else if (!response.destroyed) {
+      this.#unreadChars += chars;
+      response.once('close', () => (this.#unreadChars -= chars));
+      send(response, answer);
+    }
+  }
+
+  /**
+   * Returns null if the client may read the state of the cluster, otherwise the answer that refuses
+   * it.
+   */
+  async #mayLook(talk: Talk): Promise<Answer | null> {
+    if (this.#settings.look === 'everyone') return null;
+    const answer = await this.#withToken(talk, (token) => ({kind: 'look', token}));
+    return answer.status === 200 ? null : answer;
+  }
+
+  async #order(order: Omit<Order, 'body'>, talk: Talk): Promise<Answer> {
+    if (!this.#settings.orders)
+      return fault(
+        403,
+        'commands over HTTP are disabled: set orders = yes in [web] of cluster.conf',
+      );
+    // Require JSON, to prevent cross-site request forgery. An HTML form on another site can not
+    // send JSON, and a script there could do so only with CORS permission, which this server never
+    // gives.
+    if (!/^application\/json\b/.test(talk.request.headers['content-type'] ?? '')) {
+      return fault(415, 'expected content-type: application/json');
+    }
+    const read = await readBody(talk.request);
+    if (!read.ok) return read.error;
+    const body = orderBody.safeParse(read.value);
+    if (!body.success) {
+      const issues = body.error.issues.map(({path, message}) => `${path.join('.')}: ${message}`);
+      return fault(400, issues.join('; ').slice(0, 500));
+    }
+    return this.#withToken(talk, (token) => ({
+      kind: 'order',
+      token,
+      from: talk.from,
+      order: {...order, body: body.data},
+    }));
+  }
+
+  async #withToken({request, from}: Talk, question: (token: string) => Question): Promise<Answer> {
+    const token = tokenOf(request);
+    if (token === undefined)
+      return fault(401, 'this request needs a token; create one with: ha web token add NAME');
+    if (this.#door.isBarred(from, performance.now())) {
+      return fault(429, 'too many wrong tokens: try again in a minute');
+    }
+    const answer = await this.#ports.ask(question(token));
+    if (answer.status === 401) {
+      this.#admit(from, this.#door.wrongToken(from, performance.now()), 'wrong tokens');
+    }
+    return answer;
+  }
+
+  async #stream(
+    question: Extract<Question, {readonly kind: 'events'}>,
+    {request, response}: Talk,
+  ): Promise<void> {
+    if (this.#streams.isFull) {
+      send(response, fault(503, 'too many clients are connected to the event stream'));
+      return;
+    }
+    const headers = {'content-type': 'text/event-stream', 'cache-control': 'no-store'};
+    response.writeHead(200, {...safeHeaders, ...headers, 'x-accel-buffering': 'no'});
+    if (request.method === 'HEAD') response.end();
+    else {
+      const stored = (isFresh: boolean): Promise<Answer> => this.#ports.ask(question, isFresh);
+      if (this.#settings.look === 'token') this.#watchToken(tokenOf(request)!, response);
+      await this.#streams.open(response, question, stored);
+    }
+  }
+
+  /** Ends a stream when its token is no longer known to be valid. */
+  #watchToken(token: string, response: ServerResponse): void {
+    const look = async (): Promise<void> => {
+      if (response.destroyed || response.writableEnded) return;
+      const {status, body} = await this.#ports.ask({kind: 'look', token});
+      if (status === 200) timer.refresh();
+      else this.#streams.dismiss(response, (JSON.parse(body) as {error: string}).error);
+    };
+    const timer = setTimeout(() => void look(), tokenAgainMs);
+  }
+
+  #file(path: string, request: IncomingMessage, response: ServerResponse): void {
+    const {page} = this.#ports;
+    const file = page.get(path);
+    if (file !== undefined) sendFile(file, request, response);
+    else if (path === '/') send(response, json(200, {routes: 'docs/web.md'}));
+    else send(response, fault(404, 'not found: unknown path'));
+  }
+}
+
+function tokenOf({headers}: IncomingMessage): string | undefined {
+  return /^Bearer ([\w.~+/=-]{1,200})$/i.exec(headers.authorization ?? '')?.[1];
+}

@@ -1,0 +1,130 @@
+/**
+ * Opens the ports while the process still runs as root, and then switches to an unprivileged user.
+ */
+
+import {once} from 'node:events';
+import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
+import {createServer as createTlsServer, Server as TlsServer} from 'node:https';
+import {Server as TcpServer, type AddressInfo, type Socket} from 'node:net';
+import {becomeUser, groupsOf} from '../../../base/host/become-user.ts';
+import type {FrontSettings, TlsTexts} from '../messages.ts';
+import {mark, otherMarks} from './succession.ts';
+
+export interface PortHandler {
+  readonly log: (text: string) => void;
+  /**
+   * Called for each new connection with the address of the client. If it returns false, the
+   * connection is closed at once.
+   */
+  readonly enter: (from: string) => boolean;
+  readonly leave: (from: string) => void;
+  readonly serve: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+}
+
+const headerBytesMax = 8_192;
+/** Time limit for receiving a whole request, ms. */
+const requestMs = 10_000;
+/**
+ * An idle keep-alive connection stays open for this many ms. This is longer than the interval
+ * between a load balancer's health checks, so the load balancer can reuse its connection.
+ */
+const idleMs = 65_000;
+
+const tlsRules = {minVersion: 'TLSv1.2'} as const;
+
+export interface OpenPorts {
+  readonly addresses: string[];
+  /** Replaces the certificate. Only new connections are affected. */
+  readonly renew: (tls: TlsTexts) => void;
+  /** Accepts no more connections. Requests that have begun are answered. */
+  readonly close: () => void;
+}
+
+/** Opens the ports and drops root privileges. The promise is rejected if either step fails. */
+export async function openPorts(
+  {listen, user, tls, run}: Pick<FrontSettings, 'listen' | 'user' | 'tls' | 'run'>,
+  handler: PortHandler,
+): Promise<OpenPorts> {
+  const groups = user === null ? [] : await groupsOf(user);
+  if (typeof groups === 'string') throw new Error(`user = ${user}: ${groups}`);
+  const predecessors = run === null ? [] : await otherMarks(run);
+  const servers: Server[] = [];
+  for (const {host, port} of listen) {
+    const server = create(handler, tls);
+    const address = {port, ...(host === null ? {} : {host})};
+    const isInherited = predecessors.some((one) => one.port === port);
+    if (run === null || port === 0) await once(server.listen(address), 'listening');
+    else await listenBeside(server, address, isInherited);
+    if (run !== null) await mark(run, port);
+    server.on('error', (error) => handler.log(error.message));
+    servers.push(server);
+  }
+  if (user !== null) becomeUser(user, groups);
+  return {
+    addresses: servers.map(addressOf),
+    close() {
+      for (const server of servers) {
+        // The method of the HTTP server would also cut connections whose request is on its way.
+        TcpServer.prototype.close.call(server);
+        server.prependListener('request', (_, response) =>
+          response.setHeader('connection', 'close'),
+        );
+      }
+    },
+    renew(next) {
+      for (const server of servers) {
+        if (server instanceof TlsServer) server.setSecureContext({...next, ...tlsRules});
+      }
+    },
+  };
+}
+
+/**
+ * Listens so that a successor can listen at the same time. Where the system can not do that, the
+ * successor fails once, and listens after this process was ended.
+ */
+async function listenBeside(
+  server: Server,
+  address: {readonly port: number; readonly host?: string},
+  isInherited: boolean,
+): Promise<void> {
+  if (!isInherited) {
+    // This fails if another program listens there, also one that would share the port.
+    const trial = new TcpServer((socket) => socket.destroy());
+    await once(trial.listen(address), 'listening');
+    await once(trial.close(), 'close');
+  }
+  try {
+    await once(server.listen({...address, reusePort: true}), 'listening');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTSUP') throw error;
+    await once(server.listen(address), 'listening');
+  }
+}
+
+function create({log, enter, leave, serve}: PortHandler, tls: TlsTexts | null): Server {
+  const times = {headersTimeout: requestMs, requestTimeout: requestMs};
+  const options = {...times, connectionsCheckingInterval: 1_000, maxHeaderSize: headerBytesMax};
+  const take = (request: IncomingMessage, response: ServerResponse): void => {
+    void serve(request, response).catch((error: unknown) => {
+      log(`a request failed: ${String(error)}`);
+      response.destroy();
+    });
+  };
+  const server =
+    tls === null
+      ? createServer(options, take)
+      : createTlsServer({...options, ...tls, ...tlsRules, handshakeTimeout: requestMs}, take);
+  server.keepAliveTimeout = idleMs;
+  server.on('connection', (socket: Socket) => {
+    const from = socket.remoteAddress ?? '';
+    if (enter(from)) socket.once('close', () => leave(from));
+    else socket.destroy();
+  });
+  return server;
+}
+
+function addressOf(server: Server): string {
+  const {address, family, port} = server.address() as AddressInfo;
+  return family === 'IPv6' ? `[${address}]:${port}` : `${address}:${port}`;
+}

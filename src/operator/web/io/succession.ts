@@ -1,0 +1,94 @@
+/**
+ * Lets the processes of the port outlive their parents, until new ones take their place. Each marks
+ * itself with a socket in the run directory: `web.PID` for the gate, and `web.PID.PORT` for the
+ * HTTP process. A socket that accepts a connection proves that the pid is still that process, also
+ * if it hangs. These names and SIGUSR2 are the same in every release.
+ */
+
+import {once} from 'node:events';
+import {readdir, rm} from 'node:fs/promises';
+import {connect, createServer} from 'node:net';
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {ServingList} from '../../../base/common/serving.ts';
+
+interface Mark {
+  readonly name: string;
+  readonly pid: number;
+  /** Null for a gate. */
+  readonly port: number | null;
+}
+
+/** Tells an HTTP process to accept no more connections. */
+export const retireSignal = 'SIGUSR2';
+/** It then gets this many ms for the health checks that it has accepted. */
+const lastAnswersMs = 1_200;
+const lookMs = 100;
+
+export async function mark(run: string, port: number | null): Promise<void> {
+  const name = `web.${process.pid}${port === null ? '' : `.${port}`}`;
+  await rm(`${run}/${name}`, {force: true});
+  const server = createServer((socket) => socket.destroy()).on('error', () => undefined);
+  within(run, () => server.listen(name));
+  await once(server, 'listening');
+}
+
+/** Returns the marks of the other processes that live, and removes those of the dead. */
+export async function otherMarks(run: string): Promise<readonly Mark[]> {
+  const marks: Mark[] = [];
+  for (const name of await readdir(run)) {
+    const [, pid, port] = /^web\.([1-9]\d*)(?:\.(\d+))?$/.exec(name) ?? [];
+    if (pid === undefined || Number(pid) === process.pid) continue;
+    const one = {name, pid: Number(pid), port: port === undefined ? null : Number(port)};
+    if (await lives(run, one)) marks.push(one);
+  }
+  return marks;
+}
+
+/** Ends all but this gate and its HTTP process. Gates go first, or they would start new ones. */
+export async function retireOthers(run: string, frontPid: number | null): Promise<void> {
+  const marks = (await otherMarks(run)).filter(({pid}) => pid !== frontPid);
+  const fronts = marks.filter(({port}) => port !== null);
+  const gates = marks.filter(({port}) => port === null);
+  for (const one of fronts) await signal(run, one, retireSignal);
+  if (fronts.length > 0) await sleep(lastAnswersMs);
+  for (const one of [...gates, ...fronts]) await signal(run, one, 'SIGKILL');
+}
+
+/** Resolves when a process that has lost its parent should wait no longer for a successor. */
+export async function linger(serving: () => ServingList, mostMs = Infinity): Promise<void> {
+  const lastMs = performance.now() + mostMs;
+  while (performance.now() < Math.min(lastMs, serving().closeMs)) await sleep(lookMs);
+}
+
+async function signal(run: string, one: Mark, name: NodeJS.Signals): Promise<void> {
+  if (!(await lives(run, one))) return;
+  try {
+    process.kill(one.pid, name);
+  } catch {
+    // It has just ended.
+  }
+}
+
+async function lives(run: string, {name}: Mark): Promise<boolean> {
+  const socket = within(run, () => connect(name));
+  try {
+    await once(socket, 'connect');
+    return true;
+  } catch (error) {
+    const isDead = (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
+    if (isDead) await rm(`${run}/${name}`, {force: true});
+    return false;
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** The whole path could be too long for a socket. */
+function within<Value>(folder: string, work: () => Value): Value {
+  process.chdir(folder);
+  try {
+    return work();
+  } finally {
+    process.chdir('/');
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Commands over HTTP. Each request becomes a command line of `ha`, so it has the same effect as in
+ * a terminal, and is refused for the same reasons.
+ */
+
+import {z} from 'zod';
+import {parseDuration} from '../../base/common/duration.ts';
+import {isName} from '../../base/common/ids.ts';
+import {limits} from '../../base/common/limit-table.ts';
+import type {Role} from './tokens.ts';
+
+interface Verb {
+  readonly fields: readonly ('to' | 'why' | 'for')[];
+  /**
+   * The command-line options that are added if the request has `"confirm": true`. They stand in for
+   * the confirmation prompt that `ha` shows in a terminal.
+   */
+  readonly confirm?: readonly ('force' | 'yes' | 'confirm-stopped' | 'i-have-checked')[];
+  readonly role: Role;
+}
+
+const freezing = {fields: ['why', 'for'], role: 'operate'} as const satisfies Verb;
+const plain = {fields: [], role: 'operate'} as const satisfies Verb;
+
+/**
+ * The commands that are available over HTTP, for services, nodes and the cluster. The role `admin`
+ * is required for cluster-wide commands, and for commands that could cause a split brain.
+ */
+export const verbs = {
+  services: {
+    start: {...plain, fields: ['to'], confirm: ['force', 'yes']},
+    stop: {...plain, fields: ['why']},
+    restart: plain,
+    switch: {...plain, fields: ['to']},
+    clear: {...plain, confirm: ['confirm-stopped', 'yes']},
+    takeover: {...plain, confirm: ['yes'], role: 'admin'},
+    freeze: freezing,
+    unfreeze: plain,
+  },
+  nodes: {
+    'drain': freezing,
+    'undrain': plain,
+    'freeze': freezing,
+    'unfreeze': plain,
+    'confirm-dead': {...plain, confirm: ['i-have-checked'], role: 'admin'},
+    'fence': {...plain, confirm: ['yes'], role: 'admin'},
+  },
+  cluster: {
+    freeze: {...freezing, confirm: ['yes'], role: 'admin'},
+    unfreeze: {...plain, role: 'admin'},
+  },
+} as const satisfies Readonly<Record<string, Readonly<Record<string, Verb>>>>;
+
+const waitMsMax = 600_000;
+const span = (most: number) =>
+  z.string().refine((text) => {
+    const ms = parseDuration(text);
+    return ms !== null && ms > 0 && ms <= most;
+  }, 'expected a duration such as 30s or 2h');
+
+export const orderBody = z
+  .strictObject({
+    to: z.string().refine(isName, 'expected the name of a node').optional(),
+    why: z.string().max(limits.running.whyChars.most).optional(),
+    for: span(Number.MAX_SAFE_INTEGER).optional(),
+    /** How long the request waits for the end of the command. */
+    wait: span(waitMsMax).optional(),
+    /** True for a dry run, which only reports what the command would do. */
+    dryRun: z.boolean().optional(),
+    /**
+     * Confirms a risky command. Without it, the server refuses such a command, and its response
+     * says what to check first.
+     */
+    confirm: z.boolean().optional(),
+  })
+  .meta({id: 'Order'});
+
+export type OrderBody = z.infer<typeof orderBody>;
+
+export const order = z.strictObject({
+  scope: z.enum(['services', 'nodes', 'cluster']),
+  /** The name of the service or node. Null if the command concerns the cluster. */
+  name: z.string().refine(isName).nullable(),
+  verb: z.string().max(20),
+  body: orderBody,
+});
+export type Order = z.infer<typeof order>;
+
+export interface OrderLine {
+  readonly line: readonly string[];
+  readonly role: Role;
+  /**
+   * True if the client can retry a refused command with `confirm`. That is the case if the command
+   * supports `confirm` and the request did not set it.
+   */
+  readonly mayConfirm: boolean;
+}
+
+const waitDefault = '20s';
+
+/** Time limit for a command, ms. */
+export function patienceMs({body}: Order): number {
+  return parseDuration(body.wait ?? waitDefault)!;
+}
+
+/**
+ * Matches words such as `allservices`, which make `ha` act on many services at once. They are
+ * rejected over HTTP, where a request must name a single service.
+ */
+const manyServices = /^all(?:up|down|primary|secondary)?services$/;
+
+/** Returns the command line, or what is wrong with the request. */
+export function lineOf({scope, name, verb: word, body}: Order): OrderLine | string {
+  const known = verbs[scope] as Readonly<Record<string, Verb>>;
+  const verb = Object.hasOwn(known, word) ? known[word]! : null;
+  if (verb === null) return `unknown command: expected one of ${Object.keys(known).join(', ')}`;
+  for (const field of ['to', 'why', 'for'] as const) {
+    if (body[field] !== undefined && !verb.fields.includes(field))
+      return `${word} does not accept the field "${field}"`;
+  }
+  if (name !== null && manyServices.test(name))
+    return `${name} selects several services, which is not allowed over HTTP: name just one`;
+  const isConfirmed = body.confirm === true;
+  if (isConfirmed && verb.confirm === undefined)
+    return `${word} does not accept the field "confirm"`;
+  const options = verb.fields.flatMap((field) => {
+    const value = body[field];
+    const option = field === 'to' && word === 'start' ? 'node' : field;
+    return value === undefined ? [] : [`--${option}=${value}`];
+  });
+  const line = [
+    word,
+    ...subjectOf(scope, name, word),
+    ...options,
+    ...(isConfirmed ? verb.confirm!.map((option) => `--${option}`) : []),
+    body.dryRun === true ? '--dry-run' : `--wait=${body.wait ?? waitDefault}`,
+    '--json',
+  ];
+  const mayConfirm = verb.confirm !== undefined && !isConfirmed;
+  return {line, role: isConfirmed ? 'admin' : verb.role, mayConfirm};
+}
+
+function subjectOf(scope: Order['scope'], name: string | null, verb: string): readonly string[] {
+  if (scope === 'cluster') return ['--all'];
+  const isFreeze = verb === 'freeze' || verb === 'unfreeze';
+  return scope === 'nodes' && isFreeze ? [`--node=${name!}`] : [name!];
+}

@@ -1,0 +1,136 @@
+/** A dialog that says why a service or node is in its state, and offers commands for it. */
+
+import type {ComponentChildren, JSX} from 'preact';
+import {useEffect, useRef, useState} from 'preact/hooks';
+import {reasons} from '../../../base/common/reasons.ts';
+import {readinessTexts} from '../../status/checks.ts';
+import {holdText, stateText} from '../../status/guard.ts';
+import {ask, errorOf} from './ask.ts';
+import {State} from './marks.tsx';
+import {shownState, type InstanceStatus, type Status} from './status.ts';
+
+interface DialogProps {
+  readonly title: string;
+  readonly close: () => void;
+  readonly children: ComponentChildren;
+}
+
+export function Dialog({title, close, children}: DialogProps): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => {
+    dialog.current?.showModal();
+    dialog.current?.addEventListener('close', close);
+  }, []);
+  return (
+    <dialog ref={dialog} aria-labelledby="dialog-title">
+      <header>
+        <h2 id="dialog-title">{title}</h2>
+        <button type="button" onClick={() => dialog.current?.close()}>
+          Close
+        </button>
+      </header>
+      {children}
+    </dialog>
+  );
+}
+
+/** Maximum number of services shown for a node. */
+const namesMax = 20;
+
+export function NodeText({
+  name,
+  status,
+}: {
+  readonly name: string;
+  readonly status: Status;
+}): JSX.Element {
+  const {state = 'UNKNOWN', since = null, addresses = {}} = status.nodes[name] ?? {};
+  const owned = Object.entries(status.services).filter(([, {owner}]) => owner === name);
+  const named = owned.slice(0, namesMax).map(([service]) => service);
+  const rest = owned.length > namesMax ? ` and ${owned.length - namesMax} more` : '';
+  const guard = name === status.node ? status.guard : null;
+  const held = Object.values(status.services).filter(({instances}) => instances[name]?.hold);
+  return (
+    <section>
+      <State word={state} />
+      {since !== null && <p>Since {new Date(since).toLocaleString()}</p>}
+      <p>{named.length === 0 ? 'Runs no service.' : `Runs ${named.join(', ')}${rest}.`}</p>
+      {guard && <p>Guard: {stateText(guard, held.length)}.</p>}
+      {Object.entries(addresses).map(([link, address]) => (
+        <p key={link}>
+          {link}: {address}
+        </p>
+      ))}
+    </section>
+  );
+}
+
+interface Explained {
+  readonly nodes: Readonly<Record<string, Status | null>>;
+}
+
+/** Shows the output of `ha explain`, in which each reachable node reports its own state. */
+export function ServiceText({
+  name,
+  status,
+}: {
+  readonly name: string;
+  readonly status: Status;
+}): JSX.Element {
+  const [told, setTold] = useState<Explained | string | null>(null);
+  useEffect(() => {
+    void ask(`/v1/services/${encodeURIComponent(name)}/explain`).then((reply) =>
+      setTold(reply.status === 200 ? (reply.body as Explained) : errorOf(reply)),
+    );
+    // Reload the explanation with every new status, to keep the dialog in step with the page.
+  }, [name, status.at]);
+  const service = status.services[name];
+  if (service === undefined) return <p>{name} is not configured any more.</p>;
+  const nodes = told !== null && typeof told === 'object' ? told.nodes : {};
+  return (
+    <section class="explain">
+      {service.nodes.map((node) => {
+        const state = nodes[node]?.services[name]?.instances[node] ?? service.instances[node];
+        const {guard} = nodes[node] ?? status;
+        const held = guard && state?.hold && holdText({...guard, ...state.hold}, service.class);
+        const shown = {...state, state: shownState(status, node, state?.state)};
+        return <Instance key={node} node={node} state={shown} held={held ?? null} />;
+      })}
+      {typeof told === 'string' && <p class="bad">{told}</p>}
+    </section>
+  );
+}
+
+function Instance({
+  node,
+  state,
+  held,
+}: {
+  readonly node: string;
+  readonly state: InstanceStatus;
+  readonly held: string | null;
+}): JSX.Element {
+  const {reason, detail, waiting, freeze, readiness} = state;
+  return (
+    <div class="instance">
+      <h3>{node}</h3>
+      <State word={state.state} />
+      {reason !== undefined && <p>{sentence(reason, detail)}</p>}
+      {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
+      {held !== null && <p>{held}</p>}
+      {readiness && readinessTexts(readiness).map((text) => <p key={text}>Readiness: {text}</p>)}
+      {freeze && (
+        <p>
+          Frozen by {freeze.by}
+          {freeze.why === '' ? '' : `: ${freeze.why}`}
+          {freeze.until === null ? '' : `, until ${new Date(freeze.until).toLocaleString()}`}
+        </p>
+      )}
+    </div>
+  );
+}
+
+function sentence(reason: string, detail = ''): string {
+  const general = (reasons as Readonly<Record<string, string>>)[reason] ?? reason;
+  return detail === '' ? general : `${general} (${detail})`;
+}

@@ -1,0 +1,121 @@
+/**
+ * Updates the data that the page shows: the status, the journals of all nodes, and the replication
+ * lag.
+ */
+
+import type {LagTrace} from '../../../base/common/lag-trace.ts';
+import {ask, errorOf} from './ask.ts';
+import {follow} from './events.ts';
+import {Journals, type Told} from './journals.ts';
+import type {Status} from './status.ts';
+
+export interface Sight {
+  /** The last status. Null before the first answer. */
+  readonly status: Status | null;
+  /** When the last status arrived, by the clock of the browser, ms. */
+  readonly seenMs: number;
+  /** Why there is no newer status. Null if the node answers. */
+  readonly fault: string | null;
+  readonly needsToken: boolean;
+  /** Null until the journals have been read. */
+  readonly told: Told | null;
+  readonly lags: readonly LagTrace[];
+}
+
+export const nothing: Sight = {
+  status: null,
+  seenMs: 0,
+  fault: null,
+  needsToken: false,
+  told: null,
+  lags: [],
+};
+
+const statusMs = 2_000;
+const leastMsMax = 4_000;
+/** The polling interval while the browser tab is in the background. */
+const hiddenMs = 30_000;
+const lagsMs = 60_000;
+
+export class Feed {
+  readonly #show: (sight: Sight) => void;
+  #sight = nothing;
+  readonly #journals = new Journals();
+  /** True if another refresh was requested while a status request was already in progress. */
+  #isWanted = false;
+  #endPause: () => void = () => undefined;
+  #lagsReadMs = -Infinity;
+
+  constructor(show: (sight: Sight) => void) {
+    this.#show = show;
+  }
+
+  start(): void {
+    void this.#readStatus();
+    void follow(() => this.refresh());
+    document.addEventListener('visibilitychange', () => this.#wake());
+  }
+
+  /** Reads the status as soon as possible, for example after a command or with a new token. */
+  refresh(): void {
+    this.#journals.outdate();
+    this.#wake();
+  }
+
+  #wake(): void {
+    this.#isWanted = true;
+    this.#endPause();
+  }
+
+  async #readStatus(): Promise<never> {
+    for (;;) {
+      this.#isWanted = false;
+      const askedMs = performance.now();
+      const reply = await ask('/v1/status');
+      if (reply.status === 200) {
+        const status = reply.body as Status;
+        this.#set({status, seenMs: Date.now(), fault: null, needsToken: false});
+        void this.#readJournals(status);
+        void this.#readLags(status);
+      } else {
+        this.#set({fault: errorOf(reply), needsToken: reply.status === 401});
+      }
+      await this.#pause(performance.now() - askedMs);
+    }
+  }
+
+  /**
+   * Waits until the next status request is due, or until a cluster event arrives. The minimum wait
+   * grows with the duration of the last request (`tookMs`), so that a slow server is not flooded.
+   */
+  async #pause(tookMs: number): Promise<void> {
+    const leastMs = Math.min(leastMsMax, 250 + 4 * tookMs);
+    await new Promise((resolve) => setTimeout(resolve, leastMs));
+    if (this.#isWanted) return;
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, document.hidden ? hiddenMs : statusMs);
+      this.#endPause = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  async #readJournals(status: Status): Promise<void> {
+    const told = await this.#journals.read(status);
+    if (told !== null) this.#set({told});
+  }
+
+  async #readLags({copies}: Status): Promise<void> {
+    const nowMs = performance.now();
+    if (copies.length === 0 || nowMs - this.#lagsReadMs < lagsMs) return;
+    this.#lagsReadMs = nowMs;
+    const reply = await ask('/v1/copies');
+    if (reply.status === 200) this.#set({lags: reply.body as readonly LagTrace[]});
+  }
+
+  #set(change: Partial<Sight>): void {
+    this.#sight = {...this.#sight, ...change};
+    this.#show(this.#sight);
+  }
+}
