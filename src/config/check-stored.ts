@@ -8,7 +8,7 @@ import {
 } from '../base/common/stored-values.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
-import {storedOf, type ResourceConfig} from './resources/table.ts';
+import {storedOf, type ResourceConfig} from '../drivers/types.ts';
 
 /**
  * Returns the key under which `HostFacts.stored` holds the problem, if any, that was found for

@@ -6,8 +6,8 @@
  */
 
 import type {Report} from './findings.ts';
-import {checkOnlyKind} from './resources/app.ts';
-import {flagKind} from './resources/fs-flag.ts';
+import {checkOnlyKind} from '../drivers/app/forking/type.ts';
+import {flagKind} from '../drivers/fs/flag/type.ts';
 import type {KnownSection, SortedSections} from './service-sections.ts';
 
 /** The name of the added resource, in the form of a section name. */

@@ -8,7 +8,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {Steps} from '../base/common/steps.ts';
 import {remedyOf, writerMessage} from '../base/common/foreign-writer.ts';
 import {alertScripts, alertSecrets} from './alert.ts';
-import {arrayFiles, copyAdvice} from './array-host.ts';
+import {arrayFiles, copyAdvice} from '../drivers/array/config/array-host.ts';
 import {credentialPaths} from './arbitrator.ts';
 import {judgedPath} from './check-stored.ts';
 import {clusterFile} from './cluster-file.ts';
@@ -18,7 +18,7 @@ import {fencesOn} from './fence-host.ts';
 import type {Report} from './findings.ts';
 import type {Place} from './place.ts';
 import {triggerPrograms} from './resources/base.ts';
-import {needsOf, storedOf} from './resources/table.ts';
+import {needsOf, storedOf} from '../drivers/types.ts';
 import {serviceOfFile} from './service-names.ts';
 import type {ClusterConfig, ServiceConfig} from './types.ts';
 

@@ -8,7 +8,7 @@
 import {digestText} from '../base/common/hash.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isSecretName} from '../base/common/secret-names.ts';
-import {kindOf} from './resources/table.ts';
+import {kindOf} from '../drivers/types.ts';
 import type {ClusterConfig, Endpoint, FenceConfig, ResourceConfig, ServiceConfig} from './types.ts';
 
 /**

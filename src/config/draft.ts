@@ -5,7 +5,7 @@
 
 import {nodeName, type NodeName} from '../base/common/ids.ts';
 import {mediaMax} from '../base/common/limits.ts';
-import {readArrays} from './array.ts';
+import {readArrays} from '../drivers/array/config/array.ts';
 import {readArbitrator} from './arbitrator.ts';
 import {clusterFile, readClusterFile, type ClusterSections} from './cluster-file.ts';
 import type {ConfigFiles} from './config-files.ts';

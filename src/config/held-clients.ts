@@ -3,7 +3,7 @@
 import {holdsAny, type HeldPorts} from '../base/common/hold.ts';
 import type {Report} from './findings.ts';
 import type {HostFacts} from './host-facts.ts';
-import type {IpResource} from './resources/ip.ts';
+import type {IpResource} from '../drivers/ip/address/type.ts';
 import type {ResourceConfig} from './types.ts';
 
 /** The server, and rpcbind, which a client of version 3 asks before it mounts. */

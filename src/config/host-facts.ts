@@ -5,7 +5,7 @@
 import type {FenceSeconds} from '../base/common/fence-agent.ts';
 import type {ForeignWriter} from '../base/common/foreign-writer.ts';
 import type {Lack} from '../base/common/lack.ts';
-import type {OcfMetadata} from './ocf/metadata.ts';
+import type {OcfMetadata} from '../drivers/app/ocf/config/metadata.ts';
 
 /** What this host reports about a fence agent or command. */
 export interface FenceProgramFact {

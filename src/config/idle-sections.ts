@@ -7,7 +7,7 @@
 import type {Report} from './findings.ts';
 import type {IniDocument, IniSection} from './ini.ts';
 import {nearest} from './nearest.ts';
-import {targetExample} from './resources/copy.ts';
+import {targetExample} from '../drivers/copy/config/copy.ts';
 
 /** Returns the keys that are set in the section or in [DEFAULT], including per-node keys. */
 function keysFor(section: IniSection, {sections}: IniDocument): readonly string[] {

@@ -22,7 +22,7 @@ import {readSection, type Section} from './section.ts';
 import type {IniSection} from './ini.ts';
 import {baseDefaults} from './resources/base.ts';
 import {readLeftovers} from './resources/leftovers.ts';
-import type {ScriptResource} from './resources/script.ts';
+import type {ScriptResource} from '../drivers/script/type.ts';
 import {readRetries} from './start-retries.ts';
 import {readTrack, type TrackDefaults} from './track.ts';
 import type {ServiceConfig} from './types.ts';

@@ -24,7 +24,7 @@ import type {LauncherFolder} from './launcher-folder.ts';
 import {resourcesMax} from './limits.ts';
 import {checkMembers} from './members.ts';
 import {watchOtherNodes} from './other-nodes.ts';
-import {withPauseImages} from './pause-image.ts';
+import {withPauseImages} from '../drivers/container/image/config/pause-image.ts';
 import type {Place} from './place.ts';
 import {serviceActions, serviceTriggerKeys} from './resources/action-keys.ts';
 import {

@@ -12,11 +12,11 @@ import {copiesNothing, onlyChecks} from './idle-sections.ts';
 import {unquote, type IniDocument, type IniSection} from './ini.ts';
 import {instead} from './language/generations.ts';
 import {didYouMean} from './nearest.ts';
-import {appKind, checkOnlyKind} from './resources/app.ts';
+import {appKind, checkOnlyKind} from '../drivers/app/forking/type.ts';
 import type {ResourceKind, SectionMatch} from './resources/kind.ts';
-import {reservationKeys, scsiReservationKind} from './resources/scsi-reservation.ts';
-import {rsyncKind} from './resources/sync-rsync.ts';
-import {kindList} from './resources/table.ts';
+import {reservationKeys, scsiReservationKind} from '../drivers/disk/scsireserv/type.ts';
+import {rsyncKind} from '../drivers/copy/rsync/type.ts';
+import {kindList} from '../drivers/types.ts';
 import {readBoolean} from './value.ts';
 
 /** A section of a supported type. */

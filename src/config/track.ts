@@ -6,8 +6,8 @@
 
 import {quote, type Report} from './findings.ts';
 import type {KeyTable} from './key-spec.ts';
-import {isInterface} from './resources/ip.ts';
-import type {ResourceConfig} from './resources/table.ts';
+import {isInterface} from '../drivers/ip/address/type.ts';
+import type {ResourceConfig} from '../drivers/types.ts';
 import type {Section} from './section.ts';
 import {hourMs, secondMs} from './spans.ts';
 

@@ -5,12 +5,12 @@
 
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {FilesCopy} from './files-copy.ts';
-import type {ArrayConfig} from './array.ts';
+import type {ArrayConfig} from '../drivers/array/config/array.ts';
 import type {Place} from './place.ts';
 import type {Trigger} from './resources/base.ts';
 import type {FailbackConfig} from './failback.ts';
 import type {Placement} from './placement.ts';
-import type {ResourceConfig} from './resources/table.ts';
+import type {ResourceConfig} from '../drivers/types.ts';
 import type {RoleCommands} from './role-commands.ts';
 import type {TrackCheck} from './track-checks.ts';
 import type {TrackConfig} from './track.ts';

@@ -2,7 +2,7 @@
 
 import {baseDefaults, type Trigger} from '../config/resources/base.ts';
 import type {Place} from '../config/place.ts';
-import type {ScriptResource} from '../config/resources/script.ts';
+import type {ScriptResource} from '../drivers/script/type.ts';
 import {Chance} from '../base/common/chance.ts';
 import {resourceId} from '../base/common/ids.ts';
 import type {Nature} from './resource.ts';

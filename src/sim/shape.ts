@@ -7,7 +7,7 @@ import {retryDefaults} from '../config/deadlines.ts';
 import {diskConfig} from '../config/disk-lease.ts';
 import type {Place} from '../config/place.ts';
 import {baseDefaults} from '../config/resources/base.ts';
-import type {ScriptResource} from '../config/resources/script.ts';
+import type {ScriptResource} from '../drivers/script/type.ts';
 import {plainPlacement, type Placement, type PlacementPolicy} from '../config/placement.ts';
 import {quorumOf} from '../config/quorum.ts';
 import type {

@@ -2,9 +2,13 @@
 
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import type {CopyCommandKind} from '../../src/arrays/copy-commands.ts';
-import {decideCopy} from '../../src/arrays/decide-copy.ts';
-import {copyIntents, type CopyDecision, type CopyOrder} from '../../src/arrays/copy-types.ts';
+import type {CopyCommandKind} from '../../src/drivers/array/rules/copy-commands.ts';
+import {decideCopy} from '../../src/drivers/array/rules/decide-copy.ts';
+import {
+  copyIntents,
+  type CopyDecision,
+  type CopyOrder,
+} from '../../src/drivers/array/rules/copy-types.ts';
 import {order, sight, type Situation} from './situations.ts';
 
 /** `run stop@remote`, or the kind and the reason. */

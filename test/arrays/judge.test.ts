@@ -1,8 +1,8 @@
 /** The status of a group, in the documented texts. */
 
 import {describe, expect, test} from 'vitest';
-import {judgeCopy, type CopyExpectation} from '../../src/arrays/judge-copy.ts';
-import type {GroupSight} from '../../src/arrays/copy-types.ts';
+import {judgeCopy, type CopyExpectation} from '../../src/drivers/array/rules/judge-copy.ts';
+import type {GroupSight} from '../../src/drivers/array/rules/copy-types.ts';
 import {groupIn, lastSyncMs, samples} from './samples.ts';
 
 const minuteMs = 60_000;

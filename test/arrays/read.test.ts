@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {oldestOf, readArrayTime} from '../../src/arrays/array-time.ts';
-import {parseCsvLine} from '../../src/arrays/csv.ts';
-import {groupIn as groupAmong, type GroupWanted} from '../../src/arrays/find-group.ts';
-import {readGroups} from '../../src/arrays/read-groups.ts';
-import {linkStateOf, readLinks} from '../../src/arrays/read-links.ts';
+import {oldestOf, readArrayTime} from '../../src/drivers/array/rules/array-time.ts';
+import {parseCsvLine} from '../../src/drivers/array/rules/csv.ts';
+import {groupIn as groupAmong, type GroupWanted} from '../../src/drivers/array/rules/find-group.ts';
+import {readGroups} from '../../src/drivers/array/rules/read-groups.ts';
+import {linkStateOf, readLinks} from '../../src/drivers/array/rules/read-links.ts';
 import {groupIn, lastSyncMs, samples} from './samples.ts';
 
 describe('a line with commas', () => {

@@ -1,7 +1,7 @@
 /** What two arrays print. */
 
-import {readGroups} from '../../src/arrays/read-groups.ts';
-import type {CopyGroup} from '../../src/arrays/remote-copy.ts';
+import {readGroups} from '../../src/drivers/array/rules/read-groups.ts';
+import type {CopyGroup} from '../../src/drivers/array/rules/remote-copy.ts';
 
 const asyncOptions = '"Last-Sync 2014-03-05 10:19:42 CET , Period 5m, auto_recover,over_per_alert"';
 

@@ -1,7 +1,7 @@
 /** Groups as the decisions see them. */
 
-import type {CopyOrder, CopySight, GroupSight} from '../../src/arrays/copy-types.ts';
-import type {LinkState} from '../../src/arrays/remote-copy.ts';
+import type {CopyOrder, CopySight, GroupSight} from '../../src/drivers/array/rules/copy-types.ts';
+import type {LinkState} from '../../src/drivers/array/rules/remote-copy.ts';
 import {groupIn, lastSyncMs} from './samples.ts';
 
 export interface Side {

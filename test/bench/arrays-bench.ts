@@ -4,11 +4,11 @@
  */
 
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {Hp3parResource} from '../../src/config/resources/sync-hp3par.ts';
-import {decideCopy} from '../../src/arrays/decide-copy.ts';
-import type {CopyOrder, GroupSight} from '../../src/arrays/copy-types.ts';
-import {readGroups} from '../../src/arrays/read-groups.ts';
-import {createHp3parDriver} from '../../src/drivers/sync/hp3par.ts';
+import type {Hp3parResource} from '../../src/drivers/array/hp3par/type.ts';
+import {decideCopy} from '../../src/drivers/array/rules/decide-copy.ts';
+import type {CopyOrder, GroupSight} from '../../src/drivers/array/rules/copy-types.ts';
+import {readGroups} from '../../src/drivers/array/rules/read-groups.ts';
+import {createHp3parDriver} from '../../src/drivers/array/hp3par/driver.ts';
 import {resourceId} from '../../src/base/common/ids.ts';
 import {serviceOf} from '../drivers/scripts.ts';
 import {ArraysInProcess} from '../emulators/threepar/in-process.ts';

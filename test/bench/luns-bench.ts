@@ -8,7 +8,7 @@ import {once} from 'node:events';
 import {mkdtempSync, rmSync, truncateSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {hideLuns, showLuns} from '../../src/drivers/share/trial-luns.ts';
+import {hideLuns, showLuns} from '../../src/drivers/share/iscsi/trial-luns.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor} from '../drivers/scripts.ts';

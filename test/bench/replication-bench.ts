@@ -7,10 +7,10 @@
 import {truncateSync} from 'node:fs';
 import {parseDuration} from '../../src/base/common/duration.ts';
 import {parseRetention} from '../../src/base/common/retention.ts';
-import {planCopy} from '../../src/zfs/plan-copy.ts';
-import {planRetention} from '../../src/zfs/plan-retention.ts';
-import {treeReader} from '../../src/zfs/read-tree.ts';
-import type {Tree} from '../../src/zfs/types.ts';
+import {planCopy} from '../../src/drivers/copy/zfs/rules/plan-copy.ts';
+import {planRetention} from '../../src/drivers/copy/zfs/rules/plan-retention.ts';
+import {treeReader} from '../../src/drivers/copy/zfs/rules/read-tree.ts';
+import type {Tree} from '../../src/drivers/copy/zfs/rules/types.ts';
 import {makeFolder} from '../drivers/scripts.ts';
 import {openWay} from '../drivers/zfs/ssh-way.ts';
 import {hasZfs, ZfsHost} from '../drivers/zfs/zfs-host.ts';

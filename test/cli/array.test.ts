@@ -3,7 +3,7 @@
 import {appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import type {ArrayConfig} from '../../src/config/array.ts';
+import type {ArrayConfig} from '../../src/drivers/array/config/array.ts';
 import {fingerprintOf} from '../../src/base/host/ssh.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Bench} from '../emulators/threepar/bench.ts';

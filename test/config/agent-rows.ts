@@ -1,6 +1,6 @@
 /** Texts that produce each finding about resource agents and units. */
 
-import {readOcfMetadata} from '../../src/config/ocf/metadata.ts';
+import {readOcfMetadata} from '../../src/drivers/app/ocf/config/metadata.ts';
 import type {UnitFact} from '../../src/config/host-facts.ts';
 import {twoLinks, type Texts} from './support.ts';
 

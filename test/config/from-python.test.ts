@@ -1,8 +1,8 @@
 /** The `config.py` of the proxy of OpenSVC, read and never run. */
 
 import {describe, expect, it} from 'vitest';
-import {fromPython} from '../../src/config/proxy/from-python.ts';
-import {readPython} from '../../src/config/proxy/python-data.ts';
+import {fromPython} from '../../src/drivers/array/config/proxy/from-python.ts';
+import {readPython} from '../../src/drivers/array/config/proxy/python-data.ts';
 
 const theirs = `# -*- coding: utf-8 -*-
 cli = "/opt/3PAR/bin/cli"

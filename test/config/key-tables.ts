@@ -2,7 +2,7 @@
 
 import type {KeyTable} from '../../src/config/key-spec.ts';
 import {filesCopyKeys} from '../../src/config/files-copy.ts';
-import {arrayKeys} from '../../src/config/array.ts';
+import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/fence.ts';
 import {
   clusterKeys,
@@ -14,9 +14,9 @@ import {
 } from '../../src/config/keys.ts';
 import {commonKeys} from '../../src/config/resources/common-keys.ts';
 import {subsetKeys} from '../../src/config/resources/subsets.ts';
-import {kindList} from '../../src/config/resources/table.ts';
+import {kindList} from '../../src/drivers/types.ts';
 import {pingKeys} from '../../src/config/ping.ts';
-import {allowKeys, proxyKeys} from '../../src/config/proxy/proxy-file.ts';
+import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {arbitratorKeys} from '../../src/config/arbitrator.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
 import {alertKeys} from '../../src/config/alert.ts';

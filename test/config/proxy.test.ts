@@ -2,8 +2,8 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {copyCommand} from '../../src/arrays/copy-commands.ts';
-import {readProxyFile} from '../../src/config/proxy/proxy-file.ts';
+import {copyCommand} from '../../src/drivers/array/rules/copy-commands.ts';
+import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 
 const own = `[proxy]
 certificate = /srv/proxy/server.crt

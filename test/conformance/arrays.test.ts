@@ -5,14 +5,14 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {groupIn} from '../../src/arrays/find-group.ts';
-import {readGroups} from '../../src/arrays/read-groups.ts';
+import {groupIn} from '../../src/drivers/array/rules/find-group.ts';
+import {readGroups} from '../../src/drivers/array/rules/read-groups.ts';
 import {
   groupModes,
   groupRoles,
   volumeStatuses,
   type CopyGroup,
-} from '../../src/arrays/remote-copy.ts';
+} from '../../src/drivers/array/rules/remote-copy.ts';
 
 const read = (text: string): readonly CopyGroup[] => {
   const groups = readGroups(text);

@@ -5,7 +5,7 @@
  */
 
 import {afterAll, beforeAll, expect, it} from 'vitest';
-import {createImageDriver} from '../../src/drivers/container/image.ts';
+import {createImageDriver} from '../../src/drivers/container/image/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor, makeFolder, type Folder} from '../drivers/scripts.ts';

@@ -6,8 +6,8 @@
 import {execFile} from 'node:child_process';
 import {existsSync, readFileSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {withReplicas} from '../../src/drivers/drbd/reading.ts';
-import {parseStatusJson} from '../../src/drivers/drbd/status-json.ts';
+import {withReplicas} from '../../src/drivers/disk/drbd/reading.ts';
+import {parseStatusJson} from '../../src/drivers/disk/drbd/status-json.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';
 

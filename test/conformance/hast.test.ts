@@ -4,8 +4,8 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {resourceOn} from '../../src/config/hast/on-node.ts';
-import {parseHastConf} from '../../src/config/hast/parse.ts';
+import {resourceOn} from '../../src/drivers/disk/hast/config/on-node.ts';
+import {parseHastConf} from '../../src/drivers/disk/hast/config/parse.ts';
 
 const end = 'on n1 { local /dev/a remote none }';
 

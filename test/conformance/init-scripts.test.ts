@@ -5,7 +5,7 @@
 
 import {existsSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {createScriptDriver} from '../../src/drivers/script.ts';
+import {createScriptDriver} from '../../src/drivers/script/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';

@@ -5,7 +5,7 @@
 
 import {existsSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {ocfCodes} from '../../src/drivers/ocf-codes.ts';
+import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import {canMount, inNamespace, type Said} from './in-namespace.ts';
 
 const folder = '/usr/lib/ocf/resource.d/heartbeat';

@@ -3,7 +3,7 @@
 import {existsSync} from 'node:fs';
 import {mkdir, readdir, rm, truncate, writeFile} from 'node:fs/promises';
 import {afterAll, beforeEach, describe, expect, it} from 'vitest';
-import {createRsyncDriver} from '../../src/drivers/sync/rsync.ts';
+import {createRsyncDriver} from '../../src/drivers/copy/rsync/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor, makeFolder, until, type Folder} from '../drivers/scripts.ts';

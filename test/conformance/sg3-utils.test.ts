@@ -7,7 +7,7 @@
 import {execFileSync} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {endingOf} from '../../src/drivers/scsi-reservation-text.ts';
+import {endingOf} from '../../src/drivers/disk/scsireserv/text.ts';
 
 const hasTools = existsSync('/usr/bin/sg_decode_sense');
 

@@ -6,7 +6,7 @@
 import {spawnSync} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {expect, it} from 'vitest';
-import {createUcarp} from '../../src/drivers/carp/ucarp.ts';
+import {createUcarp} from '../../src/drivers/ip/carp/ucarp.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {carpResource} from '../drivers/carp/resource.ts';
 

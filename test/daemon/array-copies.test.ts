@@ -1,9 +1,9 @@
 /** `ha sync` for groups of arrays: which it means, and what must be so before one is touched. */
 
 import {describe, expect, test} from 'vitest';
-import type {Hp3parResource} from '../../src/config/resources/sync-hp3par.ts';
-import type {SymcloneResource} from '../../src/config/resources/sync-symclone.ts';
-import type {SymsrdfsResource} from '../../src/config/resources/sync-symsrdfs.ts';
+import type {Hp3parResource} from '../../src/drivers/array/hp3par/type.ts';
+import type {SymcloneResource} from '../../src/drivers/array/symclone/type.ts';
+import type {SymsrdfsResource} from '../../src/drivers/array/symsrdfs/type.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import {
   groupsFor,

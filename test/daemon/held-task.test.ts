@@ -4,7 +4,7 @@ import {existsSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {Tasks} from '../../src/daemon/tasks/tasks.ts';
-import {createTaskDriver} from '../../src/drivers/task.ts';
+import {createTaskDriver} from '../../src/drivers/task/driver.ts';
 import type {ServiceProbe} from '../../src/failover/types.ts';
 import {nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {ZpoolResource} from '../../src/config/resources/disk-zpool.ts';
+import type {ZpoolResource} from '../../src/drivers/disk/zpool/type.ts';
 import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import type {Reply} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';

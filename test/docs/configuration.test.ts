@@ -6,8 +6,8 @@
 
 import {describe, expect, test} from 'vitest';
 import {rangeOf, unitOf, type KeySpec, type KeyTable} from '../../src/config/key-spec.ts';
-import {runKeys} from '../../src/config/resources/container-image.ts';
-import {btrfsCopyKeys} from '../../src/config/resources/sync-btrfs.ts';
+import {runKeys} from '../../src/drivers/container/image/type.ts';
+import {btrfsCopyKeys} from '../../src/drivers/copy/btrfs/type.ts';
 import {defaultKeys} from '../../src/config/keys.ts';
 import {conditionActions, triggerActions} from '../../src/config/resources/action-keys.ts';
 import {knownNames} from '../../src/config/language/names.ts';

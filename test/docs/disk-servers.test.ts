@@ -1,8 +1,8 @@
 /** docs/resources.md against what the servers of disks can do. */
 
 import {describe, expect, test} from 'vitest';
-import {iscsiServers, type IscsiShare} from '../../src/config/resources/share-iscsi.ts';
-import {servers} from '../../src/drivers/share/servers.ts';
+import {iscsiServers, type IscsiShare} from '../../src/drivers/share/iscsi/type.ts';
+import {servers} from '../../src/drivers/share/iscsi/servers.ts';
 import {page} from './pages.ts';
 
 describe('the page of the resources', () => {

@@ -15,7 +15,7 @@ import {
   unsupportedKeys,
   type Generation,
 } from '../../src/config/language/generations.ts';
-import {ocfCodes} from '../../src/drivers/ocf-codes.ts';
+import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';

@@ -7,7 +7,7 @@
 import {readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect} from 'vitest';
-import {chosenProperties, inheriting} from '../../src/zfs/commands.ts';
+import {chosenProperties, inheriting} from '../../src/drivers/copy/zfs/rules/commands.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';

@@ -2,7 +2,7 @@
 
 import {afterEach, beforeEach, expect, it} from 'vitest';
 import {hasNewLaunchers} from '../../src/cli/verbs/new-launchers.ts';
-import {createAppDriver} from '../../src/drivers/app.ts';
+import {createAppDriver} from '../../src/drivers/app/forking/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {appResource, contextFor, makeFolder, type Folder} from './scripts.ts';
 

@@ -1,10 +1,10 @@
 import {mkdir, symlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {formatElapsed} from '../../src/drivers/call.ts';
-import {createAppDriver} from '../../src/drivers/app.ts';
+import {formatElapsed} from '../../src/drivers/kit/call.ts';
+import {createAppDriver} from '../../src/drivers/app/forking/driver.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import type {AppResource} from '../../src/config/resources/app.ts';
+import type {AppResource} from '../../src/drivers/app/forking/type.ts';
 import type {ProbeOutcome, StepOutcome} from '../../src/failover/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {

@@ -3,7 +3,7 @@
 import {access} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {FlagResource} from '../../src/config/resources/fs-flag.ts';
+import type {FlagResource} from '../../src/drivers/fs/flag/type.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

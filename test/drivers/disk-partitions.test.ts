@@ -1,8 +1,8 @@
 /** The stop of a volume group on whose volumes kpartx has mapped partitions. */
 
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import type {VgResource} from '../../src/config/resources/disk-vg.ts';
-import {createVgDriver} from '../../src/drivers/disk/vg.ts';
+import type {VgResource} from '../../src/drivers/disk/vg/type.ts';
+import {createVgDriver} from '../../src/drivers/disk/vg/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {contextFor, fsResource, makeFolder, type Folder} from './scripts.ts';
 

@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {SeenOn} from '../../src/config/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../src/config/types.ts';
-import {fenceNode, powerOf} from '../../src/drivers/fence.ts';
+import {fenceNode, powerOf} from '../../src/drivers/fence/fence.ts';
 import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {makeFolder, type Folder} from './scripts.ts';

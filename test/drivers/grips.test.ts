@@ -3,9 +3,9 @@
 import {describe, expect, test} from 'vitest';
 import {reachOf} from '../../src/config/guard.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {IpResource} from '../../src/config/resources/ip.ts';
-import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
-import {call} from '../../src/drivers/call.ts';
+import type {IpResource} from '../../src/drivers/ip/address/type.ts';
+import {resourceKinds, type ResourceConfig} from '../../src/drivers/types.ts';
+import {call} from '../../src/drivers/kit/call.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {emptyGrip, noGrip} from '../../src/base/common/grip.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

@@ -1,7 +1,7 @@
 /** Every driver of the registry, given a resource that throws wherever it is looked into. */
 
 import {afterEach, describe, expect, test} from 'vitest';
-import {resourceKinds, type ResourceConfig} from '../../src/config/resources/table.ts';
+import {resourceKinds, type ResourceConfig} from '../../src/drivers/types.ts';
 import {onFault} from '../../src/base/host/faults.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import type {DriverContext} from '../../src/failover/types.ts';

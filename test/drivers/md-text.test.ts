@@ -1,7 +1,7 @@
 /** What the kernel and mdadm print about arrays. */
 
 import {describe, expect, it} from 'vitest';
-import {parseMdstat, parseUuid} from '../../src/drivers/disk/md-text.ts';
+import {parseMdstat, parseUuid} from '../../src/drivers/disk/md/text.ts';
 
 const mdstat = `Personalities : [raid1] [raid6] [raid5] [raid4] [raid0]
 md127 : active raid1 sdb1[1] sda1[0]

@@ -1,7 +1,7 @@
 /** What a driver says it would call, against the programs that `ha check` looks for. */
 
 import {describe, expect, it} from 'vitest';
-import {needsOf} from '../../src/config/resources/table.ts';
+import {needsOf} from '../../src/drivers/types.ts';
 import {createRegistry} from '../../src/drivers/registry.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, filesOf, twoLinks} from '../config/support.ts';

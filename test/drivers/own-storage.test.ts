@@ -1,9 +1,9 @@
 /** Standby storage starts only if the other nodes are known to have their own. */
 
 import {afterEach, beforeEach, expect, it} from 'vitest';
-import type {DriverHost} from '../../src/drivers/call.ts';
-import {OwnStorage, storageIdsOf} from '../../src/drivers/own-storage.ts';
-import {answer} from '../../src/drivers/verdict.ts';
+import type {DriverHost} from '../../src/drivers/kit/call.ts';
+import {OwnStorage, storageIdsOf} from '../../src/drivers/layers/own-storage.ts';
+import {answer} from '../../src/drivers/kit/verdict.ts';
 import type {Driver} from '../../src/failover/types.ts';
 import type {StorageIds} from '../../src/base/common/disk-source.ts';
 import {nodeName} from '../../src/base/common/ids.ts';

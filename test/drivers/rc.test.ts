@@ -1,7 +1,7 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {RcResource} from '../../src/config/resources/rc.ts';
-import {createRcDriver} from '../../src/drivers/rc.ts';
+import type {RcResource} from '../../src/drivers/app/rc/type.ts';
+import {createRcDriver} from '../../src/drivers/app/rc/driver.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {askReady, contextFor, makeFolder, type Folder} from './scripts.ts';
 

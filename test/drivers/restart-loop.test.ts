@@ -1,7 +1,7 @@
 /** What is restarted again and again is up whenever one looks, and not well. */
 
 import {expect, test} from 'vitest';
-import {RestartLoops} from '../../src/drivers/restart-loop.ts';
+import {RestartLoops} from '../../src/drivers/kit/restart-loop.ts';
 
 const up = {state: 'up', verifiable: true, detail: 'web runs'} as const;
 const minute = 60_000;

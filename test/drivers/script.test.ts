@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {createRegistry} from '../../src/drivers/registry.ts';
-import type {ScriptResource} from '../../src/config/resources/script.ts';
+import type {ScriptResource} from '../../src/drivers/script/type.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from './scripts.ts';

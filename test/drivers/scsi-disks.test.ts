@@ -4,8 +4,8 @@ import {mkdir, symlink} from 'node:fs/promises';
 import {dirname, join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {DiskSource} from '../../src/base/common/disk-source.ts';
-import {findDisks} from '../../src/drivers/scsi-disks.ts';
-import {hostTree} from '../../src/drivers/scsi-paths.ts';
+import {findDisks} from '../../src/drivers/disk/scsi-disks.ts';
+import {hostTree} from '../../src/drivers/disk/scsi-paths.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from './scripts.ts';
 

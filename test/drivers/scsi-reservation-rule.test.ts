@@ -5,7 +5,7 @@ import {
   obstacle,
   type LunSeen,
   type Self,
-} from '../../src/drivers/scsi-reservation-rule.ts';
+} from '../../src/drivers/disk/scsireserv/rule.ts';
 import {derivedKey, keyOf, type KeyScheme} from '../../src/base/common/reservation-key.ts';
 
 const scheme: KeyScheme = {cluster: 'ha', nodes: ['node1', 'node2', 'node3'], fixed: new Map()};

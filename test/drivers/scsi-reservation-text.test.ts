@@ -1,7 +1,7 @@
 /** Texts and exit codes of sg_persist 1.46 on Linux 6.1 (LIO, scsi_debug), and of mpathpersist. */
 
 import {describe, expect, test} from 'vitest';
-import {endingOf, parseKeys, parseReservation} from '../../src/drivers/scsi-reservation-text.ts';
+import {endingOf, parseKeys, parseReservation} from '../../src/drivers/disk/scsireserv/text.ts';
 
 describe('keys', () => {
   test.each([

@@ -3,9 +3,9 @@
 import {mkdir, rm, symlink} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterAll, beforeAll, beforeEach, describe, expect, test} from 'vitest';
-import {findLun, hostTree, type HostTree} from '../../src/drivers/scsi-paths.ts';
-import {createScsiReservationDriver} from '../../src/drivers/scsi-reservation.ts';
-import {wordsOf} from '../../src/drivers/scsi-reservation-tool.ts';
+import {findLun, hostTree, type HostTree} from '../../src/drivers/disk/scsi-paths.ts';
+import {createScsiReservationDriver} from '../../src/drivers/disk/scsireserv/driver.ts';
+import {wordsOf} from '../../src/drivers/disk/scsireserv/tool.ts';
 import {keyOf} from '../../src/base/common/reservation-key.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';

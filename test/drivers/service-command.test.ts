@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
-import {runServiceCommand} from '../../src/drivers/service-command.ts';
+import {runServiceCommand} from '../../src/drivers/service/command.ts';
 import {node1, serviceConfig, web} from '../engine/rig.ts';
 
 function faultOf(script: string, deadlineMs = 60_000): Promise<string | null> {

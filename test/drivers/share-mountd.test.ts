@@ -5,8 +5,8 @@ import {once} from 'node:events';
 import {mkdir, symlink} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test, vi} from 'vitest';
-import type {NfsShare} from '../../src/config/resources/share-nfs.ts';
-import {createMountdDriver} from '../../src/drivers/share/mountd.ts';
+import type {NfsShare} from '../../src/drivers/share/nfs/type.ts';
+import {createMountdDriver} from '../../src/drivers/share/nfs/mountd.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {exportLines} from '../../src/base/common/mountd-exports.ts';
 import {

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {sharedRead} from '../../src/drivers/shared-read.ts';
+import {sharedRead} from '../../src/drivers/kit/shared-read.ts';
 
 /** A look whose answers are given by hand, numbered by the order in which they began. */
 function looks() {

@@ -1,5 +1,5 @@
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import {SyncProgress} from '../../src/drivers/sync-progress.ts';
+import {SyncProgress} from '../../src/drivers/disk/sync-progress.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -2,9 +2,9 @@
 
 import {afterEach, expect, onTestFinished, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {SystemdResource} from '../../src/config/resources/systemd.ts';
-import type {DriverHost} from '../../src/drivers/call.ts';
-import {shownProperties} from '../../src/drivers/systemd-unit.ts';
+import type {SystemdResource} from '../../src/drivers/app/systemd/type.ts';
+import type {DriverHost} from '../../src/drivers/kit/call.ts';
+import {shownProperties} from '../../src/drivers/app/systemd/unit.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder} from './scripts.ts';
 
@@ -23,7 +23,7 @@ const resource: SystemdResource = {
 
 test('the reload before a stop counts as a stop, so it runs even without a record', async () => {
   vi.stubEnv('HA_UNIT', 'ha.service');
-  const {createSystemdDriver} = await import('../../src/drivers/systemd.ts');
+  const {createSystemdDriver} = await import('../../src/drivers/app/systemd/driver.ts');
   const folder = await makeFolder();
   onTestFinished(() => folder.remove());
   const values: Readonly<Record<string, string>> = {

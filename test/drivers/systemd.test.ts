@@ -1,8 +1,8 @@
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
-import type {SystemdResource} from '../../src/config/resources/systemd.ts';
-import {createSystemdDriver} from '../../src/drivers/systemd.ts';
-import {readUnit, unitVerdict} from '../../src/drivers/systemd-unit.ts';
+import type {SystemdResource} from '../../src/drivers/app/systemd/type.ts';
+import {createSystemdDriver} from '../../src/drivers/app/systemd/driver.ts';
+import {readUnit, unitVerdict} from '../../src/drivers/app/systemd/unit.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, makeFolder, until, type Folder} from './scripts.ts';

@@ -1,8 +1,8 @@
 /** Tasks in containers, by Debian's podman with storage of its own. */
 
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import type {ContainerTaskResource} from '../../src/config/resources/task.ts';
-import {createTaskDriver} from '../../src/drivers/task.ts';
+import type {ContainerTaskResource} from '../../src/drivers/task/type.ts';
+import {createTaskDriver} from '../../src/drivers/task/driver.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';

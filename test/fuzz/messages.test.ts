@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest';
 import {judgeAnswer} from '../../src/arbitration/etcd-answer.ts';
 import {readAnswer, readKeepAlive, type WireContext} from '../../src/arbitration/etcd-wire.ts';
 import {createSeal} from '../../src/arbitration/io/seal.ts';
-import {readForm, readReply, replyText} from '../../src/arrays/proxy-wire.ts';
+import {readForm, readReply, replyText} from '../../src/drivers/array/rules/proxy-wire.ts';
 import {LineSplitter} from '../../src/operator/control/line-splitter.ts';
 import {parseRequest} from '../../src/operator/control/parse-request.ts';
 import {requestBytesMax} from '../../src/operator/control/types.ts';

@@ -23,7 +23,7 @@ export type Outcome =
 /** One defect may take this long; a bound of seeds is reached well before. */
 const huntMsMax = 15 * 60_000;
 /** All of src/ that the simulator does not use. */
-const unused = /\/src\/(?:cli|daemon|drivers|journal)(?:\/|$)/;
+const unused = /\/src\/(?:cli|daemon|journal)(?:\/|$)/;
 /** What tests read beside the source. */
 const besideSource = ['test', 'bin', 'conf', 'docs', 'model', 'scripts'];
 

@@ -2,17 +2,17 @@
 
 import {alertKeys} from '../../src/config/alert.ts';
 import {arbitratorKeys} from '../../src/config/arbitrator.ts';
-import {arrayKeys} from '../../src/config/array.ts';
+import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/fence.ts';
 import {filesCopyKeys} from '../../src/config/files-copy.ts';
 import type {KeyTable} from '../../src/config/key-spec.ts';
 import * as keys from '../../src/config/keys.ts';
 import {pingKeys} from '../../src/config/ping.ts';
-import {allowKeys, proxyKeys} from '../../src/config/proxy/proxy-file.ts';
+import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {actionKeysOf, serviceTriggerKeys} from '../../src/config/resources/action-keys.ts';
 import {commonKeys} from '../../src/config/resources/common-keys.ts';
 import {subsetKeys} from '../../src/config/resources/subsets.ts';
-import {kindList} from '../../src/config/resources/table.ts';
+import {kindList} from '../../src/drivers/types.ts';
 import {watchdogKeys} from '../../src/config/watchdog.ts';
 import {webKeys} from '../../src/config/web.ts';
 import {isOpen, valuesFor} from './key-values.ts';

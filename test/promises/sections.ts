@@ -3,7 +3,7 @@
  * those of the recorded promises, so a section may be added here, and none changed in its meaning.
  */
 
-import {readProxyFile} from '../../src/config/proxy/proxy-file.ts';
+import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {parse, twoLinks, withDisk, type Texts} from '../config/support.ts';
 
 interface Place {

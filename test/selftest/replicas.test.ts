@@ -5,7 +5,7 @@ import {basename, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
 import {shareable} from '../../src/cli/verbs/report-platform.ts';
-import type {ArrayConfig} from '../../src/config/array.ts';
+import type {ArrayConfig} from '../../src/drivers/array/config/array.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {configuredTrials} from '../../src/operator/selftest/configured.ts';
 import {thisHost, tryOne, type Host, type Tried} from '../../src/operator/selftest/trial.ts';

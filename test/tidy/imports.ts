@@ -37,8 +37,18 @@ export function importsOf(text: string): readonly Import[] {
 const partsOf = (path: string): readonly string[] =>
   path.replace(/^src\/(?:base\/|operator\/)?/, '').split('/');
 
+/** The folder of a type also has its declaration and its rules. They are pure, unlike its driver. */
+const inDrivers: readonly (readonly [RegExp, string])[] = [
+  [/^src\/drivers\/(?:types\.ts$|.*\/type\.ts$|.*\/config\/)/, 'config'],
+  [/^src\/drivers\/array\/rules\//, 'arrays'],
+  [/^src\/drivers\/array\/io\//, 'arrays/io'],
+  [/^src\/drivers\/copy\/zfs\/rules\//, 'zfs'],
+];
+
 /** `src/heartbeat/io/socket.ts` -> `heartbeat/io`. */
 export function roomOf(path: string): string {
+  const own = inDrivers.find(([pattern]) => pattern.test(path));
+  if (own !== undefined) return own[1];
   const [room = '', below = ''] = partsOf(path);
   if (below === 'io') return `${room}/io`;
   return room === 'web' && below === 'page' ? 'web/page' : room;

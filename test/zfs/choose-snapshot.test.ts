@@ -1,8 +1,8 @@
 /** What a person types for a snapshot, and which one is meant. */
 
 import {expect, test} from 'vitest';
-import {chooseSnapshot} from '../../src/zfs/choose-snapshot.ts';
-import type {Point} from '../../src/zfs/types.ts';
+import {chooseSnapshot} from '../../src/drivers/copy/zfs/rules/choose-snapshot.ts';
+import type {Point} from '../../src/drivers/copy/zfs/rules/types.ts';
 
 const noonMs = Date.UTC(2026, 10, 20, 12);
 const hourMs = 3_600_000;

@@ -6,7 +6,7 @@ import {
   isOwnBookmark,
   isOwnSnapshot,
   snapshotName,
-} from '../../src/zfs/copy-names.ts';
+} from '../../src/drivers/copy/zfs/rules/copy-names.ts';
 
 const copy = {service: 'web', rid: 'sync#1'};
 

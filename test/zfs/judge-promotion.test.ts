@@ -1,7 +1,11 @@
 /** When a start may take a copy for the original. */
 
 import {expect, test} from 'vitest';
-import {isWhole, judgePromotion, type PromotionFacts} from '../../src/zfs/judge-promotion.ts';
+import {
+  isWhole,
+  judgePromotion,
+  type PromotionFacts,
+} from '../../src/drivers/copy/zfs/rules/judge-promotion.ts';
 
 const minuteMs = 60_000;
 const facts: PromotionFacts = {

@@ -2,9 +2,13 @@
 
 import {describe, expect, test} from 'vitest';
 import {commandLine} from '../../src/base/common/shell-word.ts';
-import {receiveCommand} from '../../src/zfs/commands.ts';
-import {parseWords, refusalOf, takesAllProperties} from '../../src/zfs/permit.ts';
-import {treeCommand} from '../../src/zfs/read-tree.ts';
+import {receiveCommand} from '../../src/drivers/copy/zfs/rules/commands.ts';
+import {
+  parseWords,
+  refusalOf,
+  takesAllProperties,
+} from '../../src/drivers/copy/zfs/rules/permit.ts';
+import {treeCommand} from '../../src/drivers/copy/zfs/rules/read-tree.ts';
 
 const roots = ['dr/a', 'dr/site/b'];
 const refused = (line: string): string | null => {

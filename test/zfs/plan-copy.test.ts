@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
-import {planCopy, type SendStep} from '../../src/zfs/plan-copy.ts';
-import type {Dataset, Point, Tree} from '../../src/zfs/types.ts';
+import {planCopy, type SendStep} from '../../src/drivers/copy/zfs/rules/plan-copy.ts';
+import type {Dataset, Point, Tree} from '../../src/drivers/copy/zfs/rules/types.ts';
 
 /** `a b #c`: snapshots and a bookmark, the letter being the guid, oldest first. */
 function dataset(points: string, changes: Partial<Dataset> = {}): Dataset {

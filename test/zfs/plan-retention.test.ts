@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import {describe, expect, test} from 'vitest';
 import {parseRetention, type KeepRule} from '../../src/base/common/retention.ts';
-import {planRetention} from '../../src/zfs/plan-retention.ts';
-import type {Point} from '../../src/zfs/types.ts';
+import {planRetention} from '../../src/drivers/copy/zfs/rules/plan-retention.ts';
+import type {Point} from '../../src/drivers/copy/zfs/rules/types.ts';
 
 const hourMs = 3_600_000;
 const midnightMs = Date.UTC(2026, 10, 1);

@@ -1,7 +1,11 @@
 /** Rows of `zfs list` and `zfs get`: both say the same, and a line that is none of them ends it. */
 
 import {describe, expect, test} from 'vitest';
-import {treeCommand, treeReader, type TreeQuestion} from '../../src/zfs/read-tree.ts';
+import {
+  treeCommand,
+  treeReader,
+  type TreeQuestion,
+} from '../../src/drivers/copy/zfs/rules/read-tree.ts';
 
 const question = {dataset: 'tank/a', recursive: true};
 const names = ['type', 'guid', 'createtxg', 'creation', 'userrefs', 'readonly', 'ha:copy'];

@@ -1,7 +1,7 @@
 /** What `zfs allow` says, and what an account that takes copies lacks by it. */
 
 import {expect, test} from 'vitest';
-import {copyRights, readGrants, rightsFault} from '../../src/zfs/rights.ts';
+import {copyRights, readGrants, rightsFault} from '../../src/drivers/copy/zfs/rules/rights.ts';
 import {naming} from '../naming.ts';
 
 const all = copyRights.join(',');

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {formatBytes} from '../../src/base/common/size.ts';
-import {complaintsOf, sendProgress} from '../../src/zfs/send-progress.ts';
+import {complaintsOf, sendProgress} from '../../src/drivers/copy/zfs/rules/send-progress.ts';
 
 const begin =
   'incremental\ta\ttank/a@b\t1048576\nincremental\tb\ttank/a@c\t1048576\nsize\t2097152\n';

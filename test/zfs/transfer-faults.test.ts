@@ -1,7 +1,7 @@
 /** Words of ZFS and ssh, each with the remedy that fits: the cause is named, not what followed. */
 
 import {expect, test} from 'vitest';
-import {faultOfTransfer} from '../../src/zfs/transfer-faults.ts';
+import {faultOfTransfer} from '../../src/drivers/copy/zfs/rules/transfer-faults.ts';
 
 const say = (receiver: string, sender = '') =>
   faultOfTransfer({to: 'dr/a', last: 'b', node: 'node2', receiver, sender});

@@ -1,6 +1,6 @@
 /** Something that an operating system can not do. `ha check` refuses a resource that needs it. */
 export interface Lack {
-  /** Types of resources, as in config/resources/table.ts. */
+  /** Types of resources, as in drivers/types.ts. */
   readonly types: readonly string[];
   /** Absent if the system lacks these types altogether. */
   readonly when?: {

@@ -6,7 +6,7 @@
  */
 
 import {shellWord} from '../../base/common/shell-word.ts';
-import {copyRights, makerRights} from '../../zfs/rights.ts';
+import {copyRights, makerRights} from '../../drivers/copy/zfs/rules/rights.ts';
 import type {CopyPartner} from './copy-partners.ts';
 
 export const copyUser = 'ha-copy';

@@ -10,7 +10,12 @@ import {checkProgram} from '../../base/host/check-program.ts';
 import {run} from '../../base/host/run.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
-import {marksAsPlain, parseWords, refusalOf, takesAllProperties} from '../../zfs/permit.ts';
+import {
+  marksAsPlain,
+  parseWords,
+  refusalOf,
+  takesAllProperties,
+} from '../../drivers/copy/zfs/rules/permit.ts';
 import {accountFaults, checkLine, type Ask} from './account-faults.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {World} from '../terminal/process-context.ts';

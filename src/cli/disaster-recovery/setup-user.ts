@@ -12,7 +12,7 @@ import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {remoteOptions} from '../../base/common/remote-shell.ts';
 import {bad, dim, good, type Line, type Piece} from '../../operator/status/lines.ts';
 import {table} from '../../operator/status/table.ts';
-import {faultOfTransfer} from '../../zfs/transfer-faults.ts';
+import {faultOfTransfer} from '../../drivers/copy/zfs/rules/transfer-faults.ts';
 import {checkLine} from './account-faults.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import {copyUser, receiverScript, senderScript, type Keyed} from './copy-account.ts';

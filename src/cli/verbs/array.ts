@@ -5,10 +5,10 @@
  * it. No daemon is needed.
  */
 
-import {createArrayClient} from '../../arrays/io/array-client.ts';
-import {arrayQuestions, type ArrayQuestions} from '../../arrays/io/array-questions.ts';
-import type {CopyGroup} from '../../arrays/remote-copy.ts';
-import type {ArrayConfig} from '../../config/array.ts';
+import {createArrayClient} from '../../drivers/array/io/array-client.ts';
+import {arrayQuestions, type ArrayQuestions} from '../../drivers/array/io/array-questions.ts';
+import type {CopyGroup} from '../../drivers/array/rules/remote-copy.ts';
+import type {ArrayConfig} from '../../drivers/array/config/array.ts';
 import {setKey} from '../../config/edit-ini.ts';
 import {clusterFile} from '../../config/cluster-file.ts';
 import {nearest} from '../../config/nearest.ts';

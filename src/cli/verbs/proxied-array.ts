@@ -3,10 +3,10 @@
  * would send, which reveals any rule that is missing in the proxy's configuration.
  */
 
-import {groupIn} from '../../arrays/find-group.ts';
-import {createArrayClient} from '../../arrays/io/array-client.ts';
-import {arrayQuestions} from '../../arrays/io/array-questions.ts';
-import type {ArrayConfig} from '../../config/array.ts';
+import {groupIn} from '../../drivers/array/rules/find-group.ts';
+import {createArrayClient} from '../../drivers/array/io/array-client.ts';
+import {arrayQuestions} from '../../drivers/array/io/array-questions.ts';
+import type {ArrayConfig} from '../../drivers/array/config/array.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';

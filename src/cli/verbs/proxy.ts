@@ -5,11 +5,15 @@
  */
 
 import {resolve} from 'node:path';
-import {arrayFiles} from '../../config/array-host.ts';
+import {arrayFiles} from '../../drivers/array/config/array-host.ts';
 import {readBounded, within} from '../../config/io/bounded.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../config/limits.ts';
-import {proxyFile, readProxyFile, type ProxyOutcome} from '../../config/proxy/proxy-file.ts';
+import {
+  proxyFile,
+  readProxyFile,
+  type ProxyOutcome,
+} from '../../drivers/array/config/proxy/proxy-file.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {writerSentence} from '../../base/common/foreign-writer.ts';
@@ -59,7 +63,7 @@ async function check(invocation: Invocation): Promise<number> {
   const {config, findings} = outcome.value;
   if (findings.length > 0) printLines(world, findingLines(paths.conf, findings));
   if (config === null) return exitCodes.configuration;
-  const {checkProxy} = await import('../../arrays/io/proxy-check.ts');
+  const {checkProxy} = await import('../../drivers/array/io/proxy-check.ts');
   const {errors, warnings} = await checkProxy(config, config.arrays.flatMap(arrayFiles));
   const lines = [...errors, ...warnings.map((text) => `warning: ${text}`)];
   // The line "0 errors" must not stand above an error.
@@ -69,7 +73,7 @@ async function check(invocation: Invocation): Promise<number> {
 }
 
 async function convert({world}: Invocation, file: string): Promise<number> {
-  const {fromPython} = await import('../../config/proxy/from-python.ts');
+  const {fromPython} = await import('../../drivers/array/config/proxy/from-python.ts');
   const source = await textIn(resolve(file));
   const text = source.ok ? fromPython(source.value, file) : err([source.error]);
   if (!text.ok) {
@@ -82,7 +86,7 @@ async function convert({world}: Invocation, file: string): Promise<number> {
 
 async function serve(invocation: Invocation): Promise<number> {
   const {world} = invocation;
-  const {runProxy} = await import('../../arrays/io/proxy-process.ts');
+  const {runProxy} = await import('../../drivers/array/io/proxy-process.ts');
   return runProxy({
     async load() {
       const outcome = await load(invocation);

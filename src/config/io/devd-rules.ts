@@ -1,7 +1,7 @@
 /** Reads the rules of devd(8) for CARP, with the scripts that they run. It runs none of them. */
 
 import {readdir} from 'node:fs/promises';
-import {carpRulesIn} from '../hast/old-failover.ts';
+import {carpRulesIn} from '../../drivers/disk/hast/config/old-failover.ts';
 import type {DevdRule} from '../host-facts.ts';
 import {readBounded} from './bounded.ts';
 

@@ -2,7 +2,7 @@
 
 import {run} from '../../base/host/run.ts';
 import type {UnitFact} from '../host-facts.ts';
-import {readUnitFacts, unitProperties} from '../units.ts';
+import {readUnitFacts, unitProperties} from '../../drivers/app/systemd/config/check-host.ts';
 
 /**
  * Returns what systemd reports about the units. Returns undefined if systemd does not run here or

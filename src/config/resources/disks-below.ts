@@ -7,8 +7,8 @@
  */
 
 import {type DiskSource, isVolume, sourcesOf} from '../../base/common/disk-source.ts';
-import type {ScsiReservation} from './scsi-reservation.ts';
-import type {ResourceConfig, ResourceOf} from './table.ts';
+import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
+import type {ResourceConfig, ResourceOf} from '../../drivers/types.ts';
 
 /** How many layers of stacked devices are followed. The limit prevents an endless loop. */
 const layersMax = 8;

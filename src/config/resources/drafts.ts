@@ -2,16 +2,16 @@
 
 import {startRank} from '../../base/common/families.ts';
 import {silent, type Report} from '../findings.ts';
-import {impliedLaunchers, type AppResource} from './app.ts';
+import {impliedLaunchers, type AppResource} from '../../drivers/app/forking/type.ts';
 import {heedTags} from './base.ts';
 import {settleReservations} from './disks-below.ts';
 import {checkEncapsulated, disabledWithContainer} from './encapsulated.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
 import {withPlugs} from './plugs.ts';
 import {checkRequirements} from './requirements.ts';
-import {withSettings, type ScsiReservation} from './scsi-reservation.ts';
+import {withSettings, type ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {withStandbyChecked} from './standby.ts';
-import type {ResourceConfig} from './table.ts';
+import type {ResourceConfig} from '../../drivers/types.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {

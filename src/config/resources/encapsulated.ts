@@ -5,7 +5,7 @@
  */
 
 import type {Report} from '../findings.ts';
-import {kindOf, type ResourceConfig} from './table.ts';
+import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 
 export function checkEncapsulated(
   resources: readonly ResourceConfig[],

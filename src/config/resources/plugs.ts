@@ -5,8 +5,8 @@
 
 import type {Report} from '../findings.ts';
 import {quote} from '../findings.ts';
-import type {ImageContainer} from './container-image.ts';
-import type {ResourceConfig, ResourceOf} from './table.ts';
+import type {ImageContainer} from '../../drivers/container/image/type.ts';
+import type {ResourceConfig, ResourceOf} from '../../drivers/types.ts';
 
 export function withPlugs(
   resources: readonly ResourceConfig[],

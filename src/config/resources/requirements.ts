@@ -7,7 +7,7 @@
 import type {Report} from '../findings.ts';
 import type {Condition} from '../key-spec.ts';
 import type {Requirement} from './base.ts';
-import type {ResourceConfig} from './table.ts';
+import type {ResourceConfig} from '../../drivers/types.ts';
 
 /**
  * Reports each condition that can never be true. `resources` must be in start order. `refused`

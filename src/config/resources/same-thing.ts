@@ -1,7 +1,7 @@
 /** Compares resources of different services: do they stand for the same thing on the host? */
 
 import {baseDefaults} from './base.ts';
-import {kindOf, type ResourceConfig} from './table.ts';
+import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 
 /** These say how a resource is handled, not what it is. */
 const handling: ReadonlySet<string> = new Set([

@@ -2,14 +2,14 @@
  * Checks resources with `standby = yes`, which stay up on nodes where their service does not run.
  * There are two rules:
  * - A standby resource must be safe to run on two nodes at once. Storage is, if each node has its
- *   own. The file must show a sign of that, and the nodes measure it (drivers/own-storage.ts).
+ *   own. The file must show a sign of that, and the nodes measure it (drivers/layers/own-storage.ts).
  * - The service needs at least one non-standby resource, to show which node is active.
  */
 
 import {isVolume} from '../../base/common/disk-source.ts';
 import type {Report} from '../findings.ts';
 import {makes} from './disks-below.ts';
-import {kindOf, type ResourceConfig, type ResourceOf} from './table.ts';
+import {kindOf, type ResourceConfig, type ResourceOf} from '../../drivers/types.ts';
 
 type Storage = ResourceOf<'disk.vg' | 'disk.lv' | 'fs'>;
 

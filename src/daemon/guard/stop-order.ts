@@ -2,7 +2,7 @@
 
 import {deserialize, serialize} from 'node:v8';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {DriverHost} from '../../drivers/call.ts';
+import type {DriverHost} from '../../drivers/kit/call.ts';
 
 export type StopperSetup = Pick<DriverHost, 'node' | 'environment'>;
 

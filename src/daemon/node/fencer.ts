@@ -3,7 +3,7 @@
 import {isBlind, SeenOn} from '../../config/fence-seen.ts';
 import {powerDeviceOf} from '../../config/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {fenceNode, powerOf, type Fenced, type FencePorts} from '../../drivers/fence.ts';
+import {fenceNode, powerOf, type Fenced, type FencePorts} from '../../drivers/fence/fence.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {PowerReport} from '../../failover/types.ts';

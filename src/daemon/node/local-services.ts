@@ -4,7 +4,7 @@
  */
 
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import {arrayIn} from '../../config/array.ts';
+import {arrayIn} from '../../drivers/array/config/array.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';

@@ -1,8 +1,8 @@
 /** Runs the `[track#N]` checks and the commands such as `on_passive` that the engine asks for. */
 
-import type {DriverHost} from '../../drivers/call.ts';
+import type {DriverHost} from '../../drivers/kit/call.ts';
 import {settled} from '../../base/host/faults.ts';
-import {runServiceCommand} from '../../drivers/service-command.ts';
+import {runServiceCommand} from '../../drivers/service/command.ts';
 import type {Input, RunCommand} from '../../engine/state/types.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {ActionNews} from '../log/action-news.ts';

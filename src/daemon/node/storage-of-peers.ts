@@ -1,4 +1,4 @@
-/** Asks another node for the UUIDs of a service's storage (drivers/own-storage.ts). */
+/** Asks another node for the UUIDs of a service's storage (drivers/layers/own-storage.ts). */
 
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import {protocolVersion} from '../../operator/control/types.ts';

@@ -6,7 +6,7 @@
 
 import {heldAddresses, type HeldAddress} from '../../config/held-clients.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {withRest} from '../../drivers/call.ts';
+import {withRest} from '../../drivers/kit/call.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import {orLate} from '../../base/host/in-time.ts';
 import {filter} from '../../base/host/packet-filter.ts';

@@ -13,7 +13,7 @@ import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Request} from '../../operator/control/types.ts';
 import {protocolVersion} from '../../operator/control/types.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {concerns} from '../../drivers/hinted-resources.ts';
+import {concerns} from '../../drivers/service/hinted-resources.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Hint} from '../../base/common/hint.ts';

@@ -4,9 +4,9 @@
  * array, and choose the commands that are needed.
  */
 
-import type {ArrayCopy} from '../../config/resources/table.ts';
+import type {ArrayCopy} from '../../drivers/types.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {CopyRun} from '../../drivers/sync/hp3par.ts';
+import type {CopyRun} from '../../drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import {isSelected} from '../../failover/selection.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -14,7 +14,7 @@ import {differenceLines, differingParts, type FileTable} from '../../config/diff
 import {clusterPart, partDigests} from '../../config/digest.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import {mapBounded} from '../../config/io/bounded.ts';
-import {poolsOn} from '../../config/pools.ts';
+import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {AlarmView} from '../../engine/state/view.ts';

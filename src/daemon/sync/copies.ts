@@ -6,7 +6,7 @@
 
 import {readBundle} from '../../config/io/service-bundle.ts';
 import {dayMs} from '../../config/spans.ts';
-import {isDataCopy} from '../../config/resources/table.ts';
+import {isDataCopy} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Request} from '../../operator/control/types.ts';
@@ -16,7 +16,7 @@ import {isSelected, unknownWord, type Named} from '../../failover/selection.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import type {LastRun} from '../../base/common/copy-readiness.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
-import {serviceRid} from '../../drivers/service-triggers.ts';
+import {serviceRid} from '../../drivers/service/triggers.ts';
 import {settled} from '../../base/host/faults.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceTypeName} from '../../base/common/families.ts';

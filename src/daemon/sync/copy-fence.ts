@@ -8,7 +8,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {DrbdDisk} from '../../config/resources/disk-drbd.ts';
+import type {DrbdDisk} from '../../drivers/disk/drbd/type.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {Exchange, Reply} from '../../operator/control/io/session.ts';

@@ -1,6 +1,6 @@
 /** Decides which nodes get the data of a sync resource. */
 
-import type {DataCopyResource} from '../../config/resources/table.ts';
+import type {DataCopyResource} from '../../drivers/types.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';

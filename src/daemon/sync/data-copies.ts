@@ -8,13 +8,13 @@
  * ZFS and btrfs protect the receiver's own data by themselves. For rsync, `Folders` does it.
  */
 
-import {isDataCopy, type DataCopyResource} from '../../config/resources/table.ts';
-import type {RsyncResource} from '../../config/resources/sync-rsync.ts';
+import {isDataCopy, type DataCopyResource} from '../../drivers/types.ts';
+import type {RsyncResource} from '../../drivers/copy/rsync/type.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Request} from '../../operator/control/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {Untimed} from '../../drivers/outcome.ts';
-import type {Copier, CopyOutcome} from '../../drivers/sync/copier.ts';
+import type {Untimed} from '../../drivers/kit/outcome.ts';
+import type {Copier, CopyOutcome} from '../../drivers/copy/copier.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -7,7 +7,7 @@
  * of this in advance. Running services are not affected.
  */
 
-import {poolsOn} from '../../config/pools.ts';
+import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView} from '../../engine/state/view.ts';
 import {hostIdFault, type HostId} from '../../base/common/host-id.ts';

@@ -7,10 +7,10 @@
  * - `SERVICE/RID`: this node receives the data.
  */
 
-import type {DataCopyResource} from '../../config/resources/table.ts';
+import type {DataCopyResource} from '../../drivers/types.ts';
 import {mainNodes} from '../../config/sites.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
-import type {DatasetTime} from '../../drivers/sync/copier.ts';
+import type {DatasetTime} from '../../drivers/copy/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import type {CopyLag, CopyRefusal, CopyView} from '../../base/common/copy-view.ts';
 import type {LagTrace} from '../../base/common/lag-trace.ts';

@@ -4,14 +4,14 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {AnyTask} from '../../config/resources/task.ts';
+import type {AnyTask} from '../../drivers/task/type.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {Reply} from '../../operator/control/io/session.ts';
 import {protocolVersion, runDetailCharsMax} from '../../operator/control/types.ts';
 import type {Request} from '../../operator/control/types.ts';
 import {printable} from '../../base/host/output.ts';
-import {taskLabel, type TaskDriver} from '../../drivers/task.ts';
+import {taskLabel, type TaskDriver} from '../../drivers/task/driver.ts';
 import {unmetOf} from '../../failover/conditions.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import {Scheduler, type Job, type RunEnd} from '../../failover/io/scheduler.ts';

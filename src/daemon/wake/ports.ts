@@ -1,7 +1,7 @@
 /** What waking the clients needs from the daemon, and how that is read from the engine. */
 
 import {networkInterfaces} from 'node:os';
-import type {IpResource} from '../../config/resources/ip.ts';
+import type {IpResource} from '../../drivers/ip/address/type.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';

@@ -6,9 +6,9 @@
  */
 
 import {readdir} from 'node:fs/promises';
-import type {ImageContainer} from '../../config/resources/container-image.ts';
+import type {ImageContainer} from './image/type.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {call, type DriverHost} from '../call.ts';
+import {call, type DriverHost} from '../kit/call.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
 
 export type Engine = 'docker' | 'podman';

@@ -5,8 +5,8 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {call, type DriverHost} from '../call.ts';
-import {sentence} from '../outcome.ts';
+import {call, type DriverHost} from '../kit/call.ts';
+import {sentence} from '../kit/outcome.ts';
 import {containerOf, lxcPlace} from './enter.ts';
 import {engineOf} from './engine.ts';
 

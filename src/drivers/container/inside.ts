@@ -7,11 +7,11 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {emptyGrip} from '../../base/common/grip.ts';
-import {withRest} from '../call.ts';
-import {refused, timed} from '../outcome.ts';
-import {answer} from '../verdict.ts';
+import {withRest} from '../kit/call.ts';
+import {refused, timed} from '../kit/outcome.ts';
+import {answer} from '../kit/verdict.ts';
 import {containerOf} from './enter.ts';
-import {unmeasured} from '../ready/answers.ts';
+import {unmeasured} from '../kit/ready/answers.ts';
 
 export function insideContainer(
   driver: Driver,

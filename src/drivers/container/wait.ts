@@ -3,7 +3,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import {withRest} from '../call.ts';
+import {withRest} from '../kit/call.ts';
 
 /** The first and the longest pause between two attempts, ms. */
 const pauseMsMin = 50;

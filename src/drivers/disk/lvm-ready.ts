@@ -1,8 +1,8 @@
 /** Finds the disks of a volume group or a logical volume, for their checks of readiness. */
 
 import type {Readiness} from '../../base/common/readiness.ts';
-import {call} from '../call.ts';
-import {notReady, unknown, type Asking} from '../ready/answers.ts';
+import {call} from '../kit/call.ts';
+import {notReady, unknown, type Asking} from '../kit/ready/answers.ts';
 import {parsePhysicals, physicalsCommand} from './volume-group.ts';
 
 /** The answer if LVM has given no report. Only its own "not found" is certain. */

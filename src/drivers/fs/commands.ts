@@ -1,6 +1,6 @@
 /** The commands for each type of file system. */
 
-import type {FsResource} from '../../config/resources/fs.ts';
+import type {FsResource} from './mount/type.ts';
 import {system} from '../../base/os/system.ts';
 
 /** Returns the mount command. If `loop` is true, mount(8) creates a loop device for the image. */

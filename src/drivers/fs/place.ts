@@ -3,9 +3,9 @@
  * the mount table of a container can be read through its first process.
  */
 
-import type {FsResource} from '../../config/resources/fs.ts';
+import type {FsResource} from './mount/type.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {DriverHost} from '../call.ts';
+import type {DriverHost} from '../kit/call.ts';
 import {containerPid} from '../container/first-process.ts';
 import {mountsOf, rootOf} from '../../base/os/linux/mounts.ts';
 import {readMounts, type MountsRead} from './read-mounts.ts';

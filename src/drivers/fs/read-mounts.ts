@@ -2,7 +2,7 @@
 
 import {stat, statfs} from 'node:fs/promises';
 import {inTime} from '../../base/host/in-time.ts';
-import {sharedRead} from '../shared-read.ts';
+import {sharedRead} from '../kit/shared-read.ts';
 import {system} from '../../base/os/system.ts';
 import {query} from '../../base/host/query.ts';
 import type {Mount} from './mount-table.ts';

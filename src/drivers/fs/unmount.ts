@@ -10,8 +10,8 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import {call, withRest, type DriverHost} from '../call.ts';
-import {sentence} from '../outcome.ts';
+import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {sentence} from '../kit/outcome.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
 import type {Holder} from '../../base/os/parts/storage.ts';
 import {holdersOf, holdersText} from './holders.ts';

@@ -4,11 +4,11 @@
  * is mounted with mount(8) instead of `zfs mount`.
  */
 
-import type {FsResource} from '../../config/resources/fs.ts';
+import type {FsResource} from './mount/type.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../call.ts';
-import {sentence} from '../outcome.ts';
+import {call, type DriverHost} from '../kit/call.ts';
+import {sentence} from '../kit/outcome.ts';
 import {mountCommand} from './commands.ts';
 
 export interface Dataset {

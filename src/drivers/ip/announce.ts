@@ -5,7 +5,7 @@
  * has the present hardware address.
  */
 
-import type {IpResource} from '../../config/resources/ip.ts';
+import type {IpResource} from './address/type.ts';
 import type {Driver} from '../../failover/types.ts';
 import type {Hint} from '../../base/common/hint.ts';
 import type {ServiceName} from '../../base/common/ids.ts';

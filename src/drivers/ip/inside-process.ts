@@ -3,11 +3,11 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {IpResource} from '../../config/resources/ip.ts';
+import type {IpResource} from './address/type.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {Announcer} from './announce.ts';
 import {insideCodes, taskVariable, type InsideTask} from './inside.ts';
-import {createIpDriver} from './ip.ts';
+import {createIpDriver} from './address/driver.ts';
 import {readInterfaces} from './read-interfaces.ts';
 
 /** A process is too dear for a whole series: it ends after the first five announcements. */

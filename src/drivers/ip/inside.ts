@@ -6,16 +6,16 @@
 
 import {readFile} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
-import type {IpResource} from '../../config/resources/ip.ts';
+import type {IpResource} from './address/type.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {sameAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import {call, withRest, type Call, type DriverHost} from '../call.ts';
+import {call, withRest, type Call, type DriverHost} from '../kit/call.ts';
 import {containerPid} from '../container/first-process.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
-import {outcomeOf, refused, type Untimed} from '../outcome.ts';
-import {answer} from '../verdict.ts';
+import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
+import {answer} from '../kit/verdict.ts';
 import {parseIfInet6} from './read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
 

@@ -13,9 +13,9 @@ import {
   type IpAddress,
 } from '../../base/common/ip-address.ts';
 import {listBytesMax} from '../../base/common/limits.ts';
-import {sentence} from '../outcome.ts';
+import {sentence} from '../kit/outcome.ts';
 import {run} from '../../base/host/run.ts';
-import {sharedRead} from '../shared-read.ts';
+import {sharedRead} from '../kit/shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
 import {system} from '../../base/os/system.ts';
 import type {KernelAddresses} from '../../base/os/parts/sockets.ts';

@@ -1,13 +1,13 @@
 /** Checks an interface for the drivers of addresses, with one list for all services. */
 
 import {networkInterfaces} from 'node:os';
-import type {IpResource} from '../../config/resources/ip.ts';
+import type {IpResource} from './address/type.ts';
 import {parseAddress, sameNetwork} from '../../base/common/ip-address.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
-import {ready, unknown, type Asking} from '../ready/answers.ts';
-import {withTools} from '../ready/programs.ts';
-import {unlessProvided} from '../ready/provided.ts';
-import {recentReads} from '../shared-read.ts';
+import {ready, unknown, type Asking} from '../kit/ready/answers.ts';
+import {withTools} from '../kit/ready/programs.ts';
+import {unlessProvided} from '../kit/ready/provided.ts';
+import {recentReads} from '../kit/shared-read.ts';
 import type {Interface} from './interfaces.ts';
 import {listCommand, readInterfaces} from './read-interfaces.ts';
 import {system} from '../../base/os/system.ts';

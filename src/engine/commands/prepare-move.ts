@@ -4,7 +4,7 @@
  * is refused there if no node is ready.
  */
 
-import {isDataCopy} from '../../config/resources/table.ts';
+import {isDataCopy} from '../../drivers/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';

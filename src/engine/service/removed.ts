@@ -6,7 +6,7 @@
 
 import {fromText} from '../../config/as-text.ts';
 import {isSameThing} from '../../config/resources/same-thing.ts';
-import {kindOf} from '../../config/resources/table.ts';
+import {kindOf} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';

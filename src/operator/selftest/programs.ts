@@ -1,17 +1,17 @@
 /** Trials of the drivers' programs that need no configuration. Each uses the driver's parser. */
 
-import type {IscsiShare} from '../../config/resources/share-iscsi.ts';
-import {membersCommand, parseMembers} from '../../drivers/disk/md-text.ts';
+import type {IscsiShare} from '../../drivers/share/iscsi/type.ts';
+import {membersCommand, parseMembers} from '../../drivers/disk/md/text.ts';
 import {parseReport, reportCommand} from '../../drivers/disk/volume-group.ts';
-import {parseHastList} from '../../drivers/hast/hastctl-text.ts';
+import {parseHastList} from '../../drivers/disk/hast/hastctl-text.ts';
 import {parseCarpLines} from '../../base/host/carp/ifconfig-text.ts';
-import {servers} from '../../drivers/share/servers.ts';
-import {statusCommand} from '../../drivers/zfs/look-pool.ts';
-import {parsePoolDisks, poolDisksCommand} from '../../drivers/zfs/pool-disks.ts';
-import {parseStatus, saysAbsent} from '../../drivers/zfs/pool-text.ts';
+import {servers} from '../../drivers/share/iscsi/servers.ts';
+import {statusCommand} from '../../drivers/disk/zpool/look-pool.ts';
+import {parsePoolDisks, poolDisksCommand} from '../../drivers/disk/zpool/pool-disks.ts';
+import {parseStatus, saysAbsent} from '../../drivers/disk/zpool/pool-text.ts';
 import type {SystemName} from '../../base/os/port.ts';
 import {systemOf} from '../../base/os/system.ts';
-import {treeCommand, treeReader} from '../../zfs/read-tree.ts';
+import {treeCommand, treeReader} from '../../drivers/copy/zfs/rules/read-tree.ts';
 import {ask, output, verdict, type Trial, type Verdict} from './trial.ts';
 
 const namesMax = 8;

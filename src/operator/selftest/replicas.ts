@@ -3,19 +3,24 @@
  * that is old or suspended, and a word that ha does not know.
  */
 
-import {isRestored, isRestoring, stageOf, type CloneSession} from '../../arrays/clone-sessions.ts';
-import {wordsUnknown} from '../../arrays/decide-parts.ts';
-import {groupIn} from '../../arrays/find-group.ts';
-import {createArrayClient, type ArrayAccessor} from '../../arrays/io/array-client.ts';
-import {arrayQuestions} from '../../arrays/io/array-questions.ts';
-import {linkStateOf} from '../../arrays/read-links.ts';
-import {wordOf} from '../../arrays/srdf-pairs.ts';
-import type {ResourceOf} from '../../config/resources/table.ts';
+import {
+  isRestored,
+  isRestoring,
+  stageOf,
+  type CloneSession,
+} from '../../drivers/array/rules/clone-sessions.ts';
+import {wordsUnknown} from '../../drivers/array/rules/decide-parts.ts';
+import {groupIn} from '../../drivers/array/rules/find-group.ts';
+import {createArrayClient, type ArrayAccessor} from '../../drivers/array/io/array-client.ts';
+import {arrayQuestions} from '../../drivers/array/io/array-questions.ts';
+import {linkStateOf} from '../../drivers/array/rules/read-links.ts';
+import {wordOf} from '../../drivers/array/rules/srdf-pairs.ts';
+import type {ResourceOf} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {lookAt} from '../../drivers/drbd/drbdadm.ts';
-import {describeDrbd, isConnected} from '../../drivers/drbd/judge.ts';
-import {look as lookAtClones} from '../../drivers/sync/symclone.ts';
-import {look as lookAtPairs} from '../../drivers/sync/symsrdfs.ts';
+import {lookAt} from '../../drivers/disk/drbd/drbdadm.ts';
+import {describeDrbd, isConnected} from '../../drivers/disk/drbd/judge.ts';
+import {look as lookAtClones} from '../../drivers/array/symclone/driver.ts';
+import {look as lookAtPairs} from '../../drivers/array/symsrdfs/driver.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {contextOf, verdict, type Called, type Verdict} from './trial.ts';
 

@@ -2,10 +2,10 @@
 
 import {writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {arrayQueueMax, createArrayClient} from '../../../src/arrays/io/array-client.ts';
-import {arrayQuestions} from '../../../src/arrays/io/array-questions.ts';
-import type {ArrayReply} from '../../../src/arrays/io/attempt.ts';
-import type {ArrayConfig} from '../../../src/config/array.ts';
+import {arrayQueueMax, createArrayClient} from '../../../src/drivers/array/io/array-client.ts';
+import {arrayQuestions} from '../../../src/drivers/array/io/array-questions.ts';
+import type {ArrayReply} from '../../../src/drivers/array/io/attempt.ts';
+import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {readHostKey} from '../../../src/base/host/ssh.ts';
 import {Bench} from '../../emulators/threepar/bench.ts';
 import {hasSshd} from '../../sshd.ts';

@@ -6,7 +6,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {copyReasons} from '../../../src/arrays/copy-types.ts';
+import {copyReasons} from '../../../src/drivers/array/rules/copy-types.ts';
 import type {StepOutcome} from '../../../src/failover/types.ts';
 import {Run, states, type Order, type Start} from './interruptions.ts';
 

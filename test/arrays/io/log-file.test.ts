@@ -12,7 +12,7 @@ import {
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, expect, test} from 'vitest';
-import {LogFile} from '../../../src/arrays/io/log-file.ts';
+import {LogFile} from '../../../src/drivers/array/io/log-file.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ha-log-'));
 const folder = (): string => mkdtempSync(join(base, 'log-'));

@@ -4,12 +4,12 @@ import {chownSync, copyFileSync, readFileSync, renameSync, writeFileSync} from '
 import {request} from 'node:https';
 import {userInfo} from 'node:os';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {createArrayClient} from '../../../src/arrays/io/array-client.ts';
-import type {ArrayReply} from '../../../src/arrays/io/attempt.ts';
-import {ProxyServer} from '../../../src/arrays/io/proxy-server.ts';
-import {formOf} from '../../../src/arrays/proxy-wire.ts';
-import type {ArrayConfig} from '../../../src/config/array.ts';
-import type {ProxyConfig} from '../../../src/config/proxy/proxy-file.ts';
+import {createArrayClient} from '../../../src/drivers/array/io/array-client.ts';
+import type {ArrayReply} from '../../../src/drivers/array/io/attempt.ts';
+import {ProxyServer} from '../../../src/drivers/array/io/proxy-server.ts';
+import {formOf} from '../../../src/drivers/array/rules/proxy-wire.ts';
+import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
+import type {ProxyConfig} from '../../../src/drivers/array/config/proxy/proxy-file.ts';
 import {Bench} from '../../emulators/threepar/bench.ts';
 import {makeCertificate, Proxy, type ProxyFacts} from '../../emulators/threepar/proxy.ts';
 import {hasSshd} from '../../sshd.ts';

@@ -3,11 +3,11 @@
 import {once} from 'node:events';
 import {unknownHost} from '../../../src/config/host-facts.ts';
 import {parseConfig} from '../../../src/config/parse.ts';
-import {isDataCopy, type DataCopyResource} from '../../../src/config/resources/table.ts';
+import {isDataCopy, type DataCopyResource} from '../../../src/drivers/types.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
-import type {DriverHost} from '../../../src/drivers/call.ts';
+import type {DriverHost} from '../../../src/drivers/kit/call.ts';
 import {createRegistry} from '../../../src/drivers/registry.ts';
-import type {Copier} from '../../../src/drivers/sync/copier.ts';
+import type {Copier} from '../../../src/drivers/copy/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {noGrip} from '../../../src/base/common/grip.ts';

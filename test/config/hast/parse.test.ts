@@ -2,9 +2,9 @@
 
 import {describe, expect, it} from 'vitest';
 import fc from 'fast-check';
-import {namesOfHost, resourceOn} from '../../../src/config/hast/on-node.ts';
-import {parseHastConf} from '../../../src/config/hast/parse.ts';
-import type {HastConf} from '../../../src/config/hast/types.ts';
+import {namesOfHost, resourceOn} from '../../../src/drivers/disk/hast/config/on-node.ts';
+import {parseHastConf} from '../../../src/drivers/disk/hast/config/parse.ts';
+import type {HastConf} from '../../../src/drivers/disk/hast/config/types.ts';
 import {naming} from '../../naming.ts';
 
 const seed = `

@@ -3,14 +3,14 @@ import {existsSync, readdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {describe, expect, test} from 'vitest';
-import {checkParameters} from '../../../src/config/ocf/check-parameters.ts';
+import {checkParameters} from '../../../src/drivers/app/ocf/config/check-parameters.ts';
 import {
   advisedMs,
   hasAction,
   ocfTimeMs,
   readOcfMetadata,
   type OcfMetadata,
-} from '../../../src/config/ocf/metadata.ts';
+} from '../../../src/drivers/app/ocf/config/metadata.ts';
 
 const actions = ['start', 'stop', 'monitor'].map((name) => `<action name="${name}"/>`).join('');
 

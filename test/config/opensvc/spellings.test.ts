@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {decodeText} from '../../../src/config/io/decode-text.ts';
 import {parse, render, twoLinks} from '../support.ts';
-import {rsyncArguments} from '../../../src/drivers/sync/rsync.ts';
+import {rsyncArguments} from '../../../src/drivers/copy/rsync/driver.ts';
 import {accepted, readService} from './read.ts';
 import {systemOf} from '../../../src/base/os/system.ts';
 

@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest';
 import {findingLines} from '../../../src/cli/config/config-lines.ts';
 import {loadConfig} from '../../../src/config/io/read-directory.ts';
 import {storedForms} from '../../../src/config/language/generations.ts';
-import {storedOf} from '../../../src/config/resources/table.ts';
+import {storedOf} from '../../../src/drivers/types.ts';
 import {fitsPattern} from '../../../src/base/common/stored-values.ts';
 import {toText} from '../../../src/operator/status/lines.ts';
 import {makeFolder} from '../../drivers/scripts.ts';

@@ -3,7 +3,7 @@
 import {spawnSync} from 'node:child_process';
 import {dirname, join} from 'node:path';
 import {describe, expect, it} from 'vitest';
-import type {AppResource} from '../../../src/config/resources/app.ts';
+import type {AppResource} from '../../../src/drivers/app/forking/type.ts';
 import {accepted, readService} from './read.ts';
 
 const service = (start: string, defaults = ''): string =>

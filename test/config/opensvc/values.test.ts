@@ -5,7 +5,7 @@ import {describe, expect, it} from 'vitest';
 import {withOwnFlag} from '../../../src/config/copies-only.ts';
 import {silent} from '../../../src/config/findings.ts';
 import {readIni} from '../../../src/config/ini.ts';
-import type {AppResource} from '../../../src/config/resources/app.ts';
+import type {AppResource} from '../../../src/drivers/app/forking/type.ts';
 import {sortSections} from '../../../src/config/service-sections.ts';
 import {accepted, readService} from './read.ts';
 

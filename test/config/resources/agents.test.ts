@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {spanMs, readUnitFacts} from '../../../src/config/units.ts';
+import {spanMs, readUnitFacts} from '../../../src/drivers/app/systemd/config/check-host.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';
 import {naming} from '../../naming.ts';

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import type {ScsiReservation} from '../../../src/config/resources/scsi-reservation.ts';
+import type {ScsiReservation} from '../../../src/drivers/disk/scsireserv/type.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {keyOf, ownerOf} from '../../../src/base/common/reservation-key.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {namedPaths} from '../../../src/config/parse.ts';
-import type {IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
+import type {IscsiShare} from '../../../src/drivers/share/iscsi/type.ts';
 import {filesOf, parse, render, twoLinks} from '../support.ts';
 import {naming} from '../../naming.ts';
 

@@ -1,7 +1,7 @@
 /** `[sync#N]` with `type = rsync`: its keys, its defaults, and ends that would delete a system. */
 
 import {describe, expect, test} from 'vitest';
-import type {RsyncResource} from '../../../src/config/resources/sync-rsync.ts';
+import type {RsyncResource} from '../../../src/drivers/copy/rsync/type.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {accept, parse, render, twoLinks} from '../support.ts';
 

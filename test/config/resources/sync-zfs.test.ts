@@ -1,7 +1,7 @@
 /** `[sync#N]` with `type = zfs`: its keys, and names that would be another thing for a command. */
 
 import {describe, expect, test} from 'vitest';
-import type {ZfsCopyResource} from '../../../src/config/resources/sync-zfs.ts';
+import type {ZfsCopyResource} from '../../../src/drivers/copy/zfs/type.ts';
 import {parse, render, twoLinks} from '../support.ts';
 
 function read(

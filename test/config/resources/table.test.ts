@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {commonKeys} from '../../../src/config/resources/common-keys.ts';
 import type {KeySpec} from '../../../src/config/key-spec.ts';
-import {kindList, resourceKinds} from '../../../src/config/resources/table.ts';
+import {kindList, resourceKinds} from '../../../src/drivers/types.ts';
 import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';
 
 describe('the kinds of resources', () => {

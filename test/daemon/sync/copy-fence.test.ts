@@ -2,11 +2,11 @@
 
 import {describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
+import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
 import type {Reply} from '../../../src/operator/control/io/session.ts';
 import type {Request} from '../../../src/operator/control/types.ts';
 import {CopyFence, type FenceRequest} from '../../../src/daemon/sync/copy-fence.ts';
-import type {PeerPart} from '../../../src/drivers/drbd/reading.ts';
+import type {PeerPart} from '../../../src/drivers/disk/drbd/reading.ts';
 import type {CopyFate} from '../../../src/base/common/copy-fate.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';

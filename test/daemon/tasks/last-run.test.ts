@@ -4,7 +4,7 @@ import {expect, onTestFinished, test} from 'vitest';
 import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
 import type {Request} from '../../../src/operator/control/types.ts';
 import {Tasks} from '../../../src/daemon/tasks/tasks.ts';
-import {createTaskDriver} from '../../../src/drivers/task.ts';
+import {createTaskDriver} from '../../../src/drivers/task/driver.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import type {JobRun} from '../../../src/base/common/schedule/types.ts';
 import {accept, twoLinks} from '../../config/support.ts';

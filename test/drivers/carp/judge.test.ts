@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {judgeCarp} from '../../../src/drivers/carp/judge.ts';
+import {judgeCarp} from '../../../src/drivers/ip/carp/judge.ts';
 import {parseCarpLines} from '../../../src/base/host/carp/ifconfig-text.ts';
 import {carpResource} from './resource.ts';
 

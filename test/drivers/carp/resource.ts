@@ -1,7 +1,7 @@
 /** The resource of these tests: 10.0.0.10 as vhid 1 on em0. */
 
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {CarpResource} from '../../../src/config/resources/ip-carp.ts';
+import type {CarpResource} from '../../../src/drivers/ip/carp/type.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 
 export function carpResource(changes: Partial<CarpResource> = {}): CarpResource {

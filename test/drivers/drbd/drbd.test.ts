@@ -3,9 +3,9 @@
 import {mkdir, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
-import {createDrbdDriver, partOf} from '../../../src/drivers/drbd/drbd.ts';
-import {outdate} from '../../../src/drivers/drbd/outdate.ts';
+import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
+import {createDrbdDriver, partOf} from '../../../src/drivers/disk/drbd/driver.ts';
+import {outdate} from '../../../src/drivers/disk/drbd/outdate.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {DrbdPair, type DrbdNode} from '../../emulators/drbd/pair.ts';

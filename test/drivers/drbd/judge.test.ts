@@ -1,11 +1,11 @@
 /** What drbdsetup prints, what it means for the service, and when a copy may be promoted. */
 
 import {describe, expect, it} from 'vitest';
-import {judgeDrbd} from '../../../src/drivers/drbd/judge.ts';
-import {decidePromotion, type PromotionFacts} from '../../../src/drivers/drbd/promotion.ts';
-import {withReplicas, type DrbdReading} from '../../../src/drivers/drbd/reading.ts';
-import {parseStatusJson} from '../../../src/drivers/drbd/status-json.ts';
-import {parseStatus} from '../../../src/drivers/drbd/status-text.ts';
+import {judgeDrbd} from '../../../src/drivers/disk/drbd/judge.ts';
+import {decidePromotion, type PromotionFacts} from '../../../src/drivers/disk/drbd/promotion.ts';
+import {withReplicas, type DrbdReading} from '../../../src/drivers/disk/drbd/reading.ts';
+import {parseStatusJson} from '../../../src/drivers/disk/drbd/status-json.ts';
+import {parseStatus} from '../../../src/drivers/disk/drbd/status-text.ts';
 
 /** DRBD 9 with two volumes and three nodes; long lines go on in the next. */
 const nine = `r1 node-id:2 role:Secondary suspended:no force-io-failures:no

@@ -2,8 +2,8 @@
 
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {deviceFact} from '../../../src/config/io/host.ts';
-import type {FsResource} from '../../../src/config/resources/fs.ts';
-import {createFsDriver} from '../../../src/drivers/fs/fs.ts';
+import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
+import {createFsDriver} from '../../../src/drivers/fs/mount/driver.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {parse, twoLinks} from '../../config/support.ts';
 import {naming} from '../../naming.ts';

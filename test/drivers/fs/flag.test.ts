@@ -1,8 +1,8 @@
 import {access, mkdir, readdir, rm, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {FlagResource} from '../../../src/config/resources/fs-flag.ts';
-import {createFlagDriver} from '../../../src/drivers/fs/flag.ts';
+import type {FlagResource} from '../../../src/drivers/fs/flag/type.ts';
+import {createFlagDriver} from '../../../src/drivers/fs/flag/driver.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 

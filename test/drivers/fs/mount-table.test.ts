@@ -1,10 +1,10 @@
 import {describe, expect, it} from 'vitest';
-import type {FsResource} from '../../../src/config/resources/fs.ts';
+import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {Identity} from '../../../src/drivers/fs/device-identity.ts';
 import {parseMountInfo} from '../../../src/base/os/linux/mounts.ts';
 import {numbersOf} from '../../../src/drivers/fs/device-identity.ts';
-import {judgeMount, subvolumesBeside} from '../../../src/drivers/fs/judge-mount.ts';
+import {judgeMount, subvolumesBeside} from '../../../src/drivers/fs/mount/judge-mount.ts';
 import {
   bindIdentity,
   mountAround,

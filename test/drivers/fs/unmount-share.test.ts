@@ -5,7 +5,7 @@ import {unmount} from '../../../src/drivers/fs/unmount.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {FsResource} from '../../../src/config/resources/fs.ts';
+import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
 
 /** How long the server takes for an answer, ms. */
 const server = vi.hoisted(() => ({answerMs: 0}));

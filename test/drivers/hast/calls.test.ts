@@ -1,8 +1,8 @@
 /** How many calls of hastctl run at a time. No process is started: the test answers each call. */
 
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import type {HastDisk} from '../../../src/config/resources/disk-hast.ts';
-import {createHastDriver} from '../../../src/drivers/hast/hast.ts';
+import type {HastDisk} from '../../../src/drivers/disk/hast/type.ts';
+import {createHastDriver} from '../../../src/drivers/disk/hast/driver.ts';
 import {overseeRuns, type RunResult} from '../../../src/base/host/run.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {asking, contextFor, fsResource} from '../scripts.ts';

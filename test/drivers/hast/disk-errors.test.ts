@@ -1,9 +1,9 @@
 /** The line of errors is that of sbin/hastctl/hastctl.c. */
 
 import {expect, test} from 'vitest';
-import {parseHastList} from '../../../src/drivers/hast/hastctl-text.ts';
-import {judgeSights, type HastSight} from '../../../src/drivers/hast/judge.ts';
-import {hastReadiness} from '../../../src/drivers/hast/ready.ts';
+import {parseHastList} from '../../../src/drivers/disk/hast/hastctl-text.ts';
+import {judgeSights, type HastSight} from '../../../src/drivers/disk/hast/judge.ts';
+import {hastReadiness} from '../../../src/drivers/disk/hast/ready.ts';
 import {naming} from '../../naming.ts';
 
 function sights(role: string, writes: number): readonly HastSight[] {

@@ -3,10 +3,10 @@
 import {existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {HastDisk} from '../../../src/config/resources/disk-hast.ts';
-import {CaughtUp} from '../../../src/drivers/hast/caught-up.ts';
-import {createHastDriver} from '../../../src/drivers/hast/hast.ts';
-import {parseHastList} from '../../../src/drivers/hast/hastctl-text.ts';
+import type {HastDisk} from '../../../src/drivers/disk/hast/type.ts';
+import {CaughtUp} from '../../../src/drivers/disk/hast/caught-up.ts';
+import {createHastDriver} from '../../../src/drivers/disk/hast/driver.ts';
+import {parseHastList} from '../../../src/drivers/disk/hast/hastctl-text.ts';
 import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {HastPair, type HastNode} from '../../emulators/hast/pair.ts';

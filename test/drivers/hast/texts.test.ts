@@ -6,10 +6,10 @@ import {
   describeSync,
   parseHastList,
   type HastReading,
-} from '../../../src/drivers/hast/hastctl-text.ts';
-import {judgeSights, type HastSight} from '../../../src/drivers/hast/judge.ts';
-import {SplitBrains} from '../../../src/drivers/hast/split-brain.ts';
-import {usersOf} from '../../../src/drivers/hast/device-users.ts';
+} from '../../../src/drivers/disk/hast/hastctl-text.ts';
+import {judgeSights, type HastSight} from '../../../src/drivers/disk/hast/judge.ts';
+import {SplitBrains} from '../../../src/drivers/disk/hast/split-brain.ts';
+import {usersOf} from '../../../src/drivers/disk/hast/device-users.ts';
 import {naming} from '../../naming.ts';
 
 const newest = `disk1:

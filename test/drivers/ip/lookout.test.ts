@@ -6,7 +6,7 @@ import {canUnshare, inOwnNetwork} from './own-network.ts';
 
 /** A stall of the machine lets a search lapse, so each answer is asked for until it comes. */
 const beginning = (name: string, prefix: number): string => `
-  const {Lookout} = await from('drivers/ip/lookout.ts');
+  const {Lookout} = await from('drivers/ip/address/lookout.ts');
   const resource = ip('${name}', ${prefix});
   const hardwareOf = async () => ['02:00:00:00:00:02'];
   const change = (host, verb) => sh('ip -n ' + host + ' addr ' + verb +

@@ -25,7 +25,7 @@ const network = `set -e; mount -t tmpfs tmpfs /run
 
 const beginning = `
   import {execSync} from 'node:child_process';
-  import {createIpDriver} from '${source}drivers/ip/ip.ts';
+  import {createIpDriver} from '${source}drivers/ip/address/driver.ts';
   import {parseAddress} from '${source}base/common/ip-address.ts';
   const from = (path) => import('${source}' + path);
   const sh = (line) => execSync(line, {encoding: 'utf8'});

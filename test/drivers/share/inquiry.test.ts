@@ -1,7 +1,7 @@
 import {once} from 'node:events';
 import {createServer, type AddressInfo, type Socket} from 'node:net';
 import {expect, test} from 'vitest';
-import {inquire} from '../../../src/drivers/share/inquiry.ts';
+import {inquire} from '../../../src/drivers/share/iscsi/inquiry.ts';
 
 test.each([
   ['ends', (socket: Socket) => socket.end()],

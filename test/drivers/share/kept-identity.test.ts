@@ -2,8 +2,8 @@
 
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {IscsiShare} from '../../../src/config/resources/share-iscsi.ts';
-import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/kept-identity.ts';
+import type {IscsiShare} from '../../../src/drivers/share/iscsi/type.ts';
+import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/iscsi/kept-identity.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';

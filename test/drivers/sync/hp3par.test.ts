@@ -1,10 +1,10 @@
 /** `sync.hp3par`: what a start sends, what it never sends, and what the status says. */
 
 import {describe, expect, test} from 'vitest';
-import {createArrayPool} from '../../../src/arrays/io/array-pool.ts';
-import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts';
+import {createArrayPool} from '../../../src/drivers/array/io/array-pool.ts';
+import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
+import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import type {ProofClass} from '../../../src/base/common/proof.ts';

@@ -1,11 +1,11 @@
 /** The relocation of a service between two sites, over a real sshd in front of each array. */
 
 import {describe, expect, test} from 'vitest';
-import {createArrayPool} from '../../../src/arrays/io/array-pool.ts';
+import {createArrayPool} from '../../../src/drivers/array/io/array-pool.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {Hp3parResource} from '../../../src/config/resources/sync-hp3par.ts';
-import type {ArrayConfig} from '../../../src/config/array.ts';
-import {createHp3parDriver, type CopyRun} from '../../../src/drivers/sync/hp3par.ts';
+import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
+import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
+import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {Bench, type Door} from '../../emulators/threepar/bench.ts';

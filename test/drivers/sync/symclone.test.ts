@@ -2,8 +2,11 @@
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {SymcloneResource} from '../../../src/config/resources/sync-symclone.ts';
-import {createSymcloneDriver, type CloneDriver} from '../../../src/drivers/sync/symclone.ts';
+import type {SymcloneResource} from '../../../src/drivers/array/symclone/type.ts';
+import {
+  createSymcloneDriver,
+  type CloneDriver,
+} from '../../../src/drivers/array/symclone/driver.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import type {Box} from '../../emulators/symcli.ts';
 import {quickNode} from '../../quick-node.ts';

@@ -10,7 +10,7 @@ import {expect, test} from 'vitest';
 import {accountFaults} from '../../../src/cli/disaster-recovery/account-faults.ts';
 import {receiverScript} from '../../../src/cli/disaster-recovery/copy-account.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {copyRights} from '../../../src/zfs/rights.ts';
+import {copyRights} from '../../../src/drivers/copy/zfs/rules/rights.ts';
 import {makeFolder} from '../scripts.ts';
 import {makeZfsRig, zfsCopy} from './zfs-rig.ts';
 import {naming} from '../../naming.ts';

@@ -1,8 +1,8 @@
 /** What only OpenZFS can do for a copy, against an emulator: go on, from bookmarks, encrypted. */
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {originOf} from '../../../src/config/resources/sync-zfs.ts';
-import {createOriginDriver} from '../../../src/drivers/sync/zfs/origin.ts';
+import {originOf} from '../../../src/drivers/copy/zfs/type.ts';
+import {createOriginDriver} from '../../../src/drivers/copy/zfs/origin.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {parseRetention, type KeepRule} from '../../../src/base/common/retention.ts';

@@ -4,7 +4,7 @@
  */
 
 import {afterEach, describe, expect, test, vi} from 'vitest';
-import {parseWords} from '../../../src/zfs/permit.ts';
+import {parseWords} from '../../../src/drivers/copy/zfs/rules/permit.ts';
 import {emptyDataset, type Snap} from '../../emulators/openzfs/dataset.ts';
 import type {Cut} from '../../emulators/openzfs/pair.ts';
 import {makeZfsRig, zfsCopy, type ZfsRig} from './zfs-rig.ts';

@@ -1,8 +1,8 @@
 /** What a ZFS copy says about its origin, and the starts that it refuses. Against an emulator. */
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {originOf} from '../../../src/config/resources/sync-zfs.ts';
-import {createOriginDriver} from '../../../src/drivers/sync/zfs/origin.ts';
+import {originOf} from '../../../src/drivers/copy/zfs/type.ts';
+import {createOriginDriver} from '../../../src/drivers/copy/zfs/origin.ts';
 import type {LastRun} from '../../../src/base/common/copy-readiness.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {emptyDataset} from '../../emulators/openzfs/dataset.ts';

@@ -1,9 +1,9 @@
 /** A copy from `tank/a` on one host to `dr/site/a` on another, each with an emulated OpenZFS. */
 
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {ZfsCopyResource} from '../../../src/config/resources/sync-zfs.ts';
-import type {Copier, CopyOutcome} from '../../../src/drivers/sync/copier.ts';
-import {createZfsCopyDriver} from '../../../src/drivers/sync/zfs/zfs.ts';
+import type {ZfsCopyResource} from '../../../src/drivers/copy/zfs/type.ts';
+import type {Copier, CopyOutcome} from '../../../src/drivers/copy/copier.ts';
+import {createZfsCopyDriver} from '../../../src/drivers/copy/zfs/driver.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {emptyDataset, type Dataset} from '../../emulators/openzfs/dataset.ts';

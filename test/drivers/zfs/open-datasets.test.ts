@@ -1,14 +1,14 @@
 /** Keys and volumes after an import or a promotion. Two scripts play OpenZFS. */
 
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
-import type {FsResource} from '../../../src/config/resources/fs.ts';
-import type {ZpoolResource} from '../../../src/config/resources/disk-zpool.ts';
-import {originOf} from '../../../src/config/resources/sync-zfs.ts';
-import {untilDevice} from '../../../src/drivers/share/volume-device.ts';
-import {createOriginDriver} from '../../../src/drivers/sync/zfs/origin.ts';
-import {createZpoolDriver} from '../../../src/drivers/zfs/zpool.ts';
+import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
+import type {ZpoolResource} from '../../../src/drivers/disk/zpool/type.ts';
+import {originOf} from '../../../src/drivers/copy/zfs/type.ts';
+import {untilDevice} from '../../../src/drivers/share/iscsi/volume-device.ts';
+import {createOriginDriver} from '../../../src/drivers/copy/zfs/origin.ts';
+import {createZpoolDriver} from '../../../src/drivers/disk/zpool/driver.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {faultOfTransfer} from '../../../src/zfs/transfer-faults.ts';
+import {faultOfTransfer} from '../../../src/drivers/copy/zfs/rules/transfer-faults.ts';
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {zfsCopy} from '../sync/zfs-rig.ts';

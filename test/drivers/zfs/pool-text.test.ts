@@ -2,14 +2,14 @@
 
 import {describe, expect, it} from 'vitest';
 import {judgeDataset, parseProperties} from '../../../src/drivers/fs/zfs-dataset.ts';
-import {judgePool} from '../../../src/drivers/zfs/judge-pool.ts';
+import {judgePool} from '../../../src/drivers/disk/zpool/judge-pool.ts';
 import {
   epochText,
   importFault,
   parseEpoch,
   parseStatus,
   saysAbsent,
-} from '../../../src/drivers/zfs/pool-text.ts';
+} from '../../../src/drivers/disk/zpool/pool-text.ts';
 
 const fuseMirror = `  pool: tank
  state: DEGRADED

@@ -6,7 +6,7 @@
  */
 
 import {createServer, type Server, type Socket} from 'node:net';
-import {parseWords, refusalOf} from '../../../src/zfs/permit.ts';
+import {parseWords, refusalOf} from '../../../src/drivers/copy/zfs/rules/permit.ts';
 import type {Folder} from '../../drivers/scripts.ts';
 import type {Said} from './dataset.ts';
 import {OpenZfsHost} from './host.ts';

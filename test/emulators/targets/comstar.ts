@@ -4,7 +4,7 @@
  */
 
 import {readFileSync} from 'node:fs';
-import type {LunIdentity} from '../../../src/config/resources/share-iscsi.ts';
+import type {LunIdentity} from '../../../src/drivers/share/iscsi/type.ts';
 import {Refusal} from './programs.ts';
 
 interface View {

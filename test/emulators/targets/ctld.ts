@@ -5,7 +5,7 @@
  */
 
 import {existsSync, readFileSync} from 'node:fs';
-import type {LunIdentity} from '../../../src/config/resources/share-iscsi.ts';
+import type {LunIdentity} from '../../../src/drivers/share/iscsi/type.ts';
 import {Refusal} from './programs.ts';
 
 /** A word with its words, and what stands between its braces. */

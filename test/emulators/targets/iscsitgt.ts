@@ -3,7 +3,7 @@
  * what was there when it started. svccfg(8) reads commands from its input.
  */
 
-import type {LunIdentity} from '../../../src/config/resources/share-iscsi.ts';
+import type {LunIdentity} from '../../../src/drivers/share/iscsi/type.ts';
 import {Refusal} from './programs.ts';
 
 export class Iscsitgt {

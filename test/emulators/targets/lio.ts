@@ -6,7 +6,7 @@
 
 import * as fs from 'node:fs';
 import {basename, dirname, join} from 'node:path';
-import type {LunIdentity} from '../../../src/config/resources/share-iscsi.ts';
+import type {LunIdentity} from '../../../src/drivers/share/iscsi/type.ts';
 import {Refusal} from './programs.ts';
 
 /** What the kernel puts into a new folder, by the form of its path. */

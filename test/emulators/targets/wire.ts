@@ -5,7 +5,7 @@
 
 import {once} from 'node:events';
 import {createServer, type AddressInfo, type Server, type Socket} from 'node:net';
-import type {LunIdentity} from '../../../src/config/resources/share-iscsi.ts';
+import type {LunIdentity} from '../../../src/drivers/share/iscsi/type.ts';
 
 /** Disks by their numbers; null: that initiator is not let in. */
 export type FindUnits = (iqn: string, initiator: string) => ReadonlyMap<number, LunIdentity> | null;

@@ -16,7 +16,7 @@ import {tmpdir, userInfo} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {onTestFinished} from 'vitest';
-import type {ArrayConfig} from '../../../src/config/array.ts';
+import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {freePort} from '../../free-port.ts';
 import {quickNode} from '../../quick-node.ts';
 import {lockState, writeState} from '../state-file.ts';

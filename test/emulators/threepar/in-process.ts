@@ -3,9 +3,9 @@
  * accidents that can happen to whoever talks to them.
  */
 
-import type {ArrayAccessor} from '../../../src/arrays/io/array-client.ts';
-import {createArrayPool, type ArrayPool} from '../../../src/arrays/io/array-pool.ts';
-import type {ArrayReply} from '../../../src/arrays/io/attempt.ts';
+import type {ArrayAccessor} from '../../../src/drivers/array/io/array-client.ts';
+import {createArrayPool, type ArrayPool} from '../../../src/drivers/array/io/array-pool.ts';
+import type {ArrayReply} from '../../../src/drivers/array/io/attempt.ts';
 import {answerOf} from './commands.ts';
 import {pairOfArrays, roleOf, settle, type PairFacts, type State} from './state.ts';
 

@@ -7,7 +7,7 @@ import {dirname, join} from 'node:path';
 import {userInfo} from 'node:os';
 import {fileURLToPath} from 'node:url';
 import {onTestFinished} from 'vitest';
-import type {ArrayConfig} from '../../../src/config/array.ts';
+import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {untilSaid, within, type Bench, type Spot} from './bench.ts';
 import {freePort} from '../../free-port.ts';
 

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
-import type {DrbdDisk} from '../../../src/config/resources/disk-drbd.ts';
+import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
 import {view, type ServiceFacts} from '../../../src/engine/index.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
 import type {ProbeState} from '../../../src/base/common/words.ts';

@@ -2,7 +2,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {call} from '../../../src/drivers/call.ts';
+import {call} from '../../../src/drivers/kit/call.ts';
 import type {ActionRecord} from '../../../src/base/host/action-records.ts';
 import {run} from '../../../src/base/host/run.ts';
 import type {Driver, StepOutcome} from '../../../src/failover/types.ts';

@@ -1,6 +1,6 @@
 import {access} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {ScriptResource} from '../../../src/config/resources/script.ts';
+import type {ScriptResource} from '../../../src/drivers/script/type.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';

@@ -7,7 +7,7 @@ const health = {test: 'test/engine/resources/health.test.ts'};
 export const healthSlips: readonly Defect[] = [
   {
     name: 'a program that died and left its lock file is none that failed',
-    file: 'drivers/verdict.ts',
+    file: 'drivers/kit/verdict.ts',
     find: 'return code === deadCode ? {...unclear, broken: true} : unclear;',
     replace: 'return deadCode === 0 ? {...unclear, broken: true} : unclear;',
     by: {test: 'test/drivers/script.test.ts'},
@@ -38,7 +38,7 @@ export const healthSlips: readonly Defect[] = [
   },
   {
     name: 'the neighbours of an address go with it',
-    file: 'drivers/ip/removal.ts',
+    file: 'drivers/ip/address/removal.ts',
     find: 'if (others.length === 0) return alone;',
     replace: 'if (others.length !== 0) return alone;',
     by: {test: 'test/drivers/ip/removal.test.ts'},

@@ -5,28 +5,28 @@ import type {Defect} from '../defect.ts';
 export const programs: readonly Defect[] = [
   {
     name: 'a container that podman has given up is down while a process of it is left',
-    file: 'drivers/container/image.ts',
+    file: 'drivers/container/image/driver.ts',
     find: 'code === unseenEnd ? await lookBehind(order, id) : null',
     replace: 'null',
     by: {test: 'test/conformance/podman.test.ts', title: 'did not see end'},
   },
   {
     name: 'a container of LXC is down as soon as its watcher is gone',
-    file: 'drivers/container/lxc.ts',
+    file: 'drivers/container/lxc/driver.ts',
     find: 'const left = await firsts.left(keyOf(resource));',
     replace: 'const left = null;',
     by: {test: 'test/conformance/lxc.test.ts', title: 'goes on without its watcher'},
   },
   {
     name: 'a file system is down after a lazy unmount, and is written',
-    file: 'drivers/fs/inspect-mount.ts',
+    file: 'drivers/fs/mount/inspect-mount.ts',
     find: 'const used = await usedByKernel(disks);',
     replace: 'const used = null;',
     by: {test: 'test/drivers/fs/still-written.test.ts', title: 'after a lazy unmount'},
   },
   {
     name: 'a script that does not know the word status says that nothing runs',
-    file: 'drivers/verdict.ts',
+    file: 'drivers/kit/verdict.ts',
     find: 'if (usagePattern.test(',
     replace: 'if (!usagePattern.test(',
     by: {test: 'test/conformance/init-scripts.test.ts', title: 'knows no status'},
@@ -34,7 +34,7 @@ export const programs: readonly Defect[] = [
   },
   {
     name: 'a check that could not be begun as its user says that nothing runs',
-    file: 'drivers/call.ts',
+    file: 'drivers/kit/call.ts',
     find: '(before.length === 0 ? null : launchFault(result))',
     replace: 'null',
     by: {test: 'test/drivers/run-as.test.ts', title: 'is no check that says no'},

@@ -82,7 +82,7 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'a call of a fence device that throws counts as a proof',
-    file: 'drivers/fence.ts',
+    file: 'drivers/fence/fence.ts',
     find: '(detail) => ({off: false, detail}),',
     replace: '(detail) => ({off: true, detail}),',
     by: {test: 'test/daemon/node/fencer.test.ts', title: 'a level that throws'},

@@ -7,14 +7,14 @@ const merged = {test: 'test/failover/merge-probes.test.ts'};
 export const resources: readonly Defect[] = [
   {
     name: 'whatever lies at the mount point counts as the file system of the service',
-    file: 'drivers/fs/judge-mount.ts',
+    file: 'drivers/fs/mount/judge-mount.ts',
     find: "return {kind: isUnsure ? 'unsure' : 'in-use', by: there};",
     replace: "return {kind: isUnsure ? 'unsure' : 'mounted', by: there, mount: there};",
     by: {test: 'test/drivers/fs/mount-table.test.ts'},
   },
   {
     name: 'a disk that is mounted elsewhere counts as free',
-    file: 'drivers/fs/judge-mount.ts',
+    file: 'drivers/fs/mount/judge-mount.ts',
     find: "if (other !== undefined) return {kind: 'elsewhere', at: other.mountPoint};",
     replace: '',
     by: {test: 'test/drivers/fs/mount-table.test.ts'},
@@ -50,14 +50,14 @@ export const resources: readonly Defect[] = [
   },
   {
     name: 'a pool is imported though host ids tell no hosts apart',
-    file: 'drivers/zfs/host-id-guard.ts',
+    file: 'drivers/disk/zpool/host-id-guard.ts',
     find: 'return `${name} was not imported: ${fault}, so ${harm}. To correct this: ${remedy}`;',
     replace: 'return harm === remedy ? name : null;',
     by: {test: 'test/drivers/zfs/host-id.test.ts'},
   },
   {
     name: 'half of a first copy has the marks of its original',
-    file: 'zfs/commands.ts',
+    file: 'drivers/copy/zfs/rules/commands.ts',
     find: "return ['-o', `${markProperty}=${mark}`, '-x', runProperty, '-x', finalProperty];",
     replace: "return mark === '' ? [runProperty, finalProperty] : [];",
     by: {test: 'test/drivers/sync/zfs-copy.test.ts'},

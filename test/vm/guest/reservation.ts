@@ -4,8 +4,8 @@
  */
 
 import {createInterface} from 'node:readline';
-import type {ScsiReservation} from '../../../src/config/resources/scsi-reservation.ts';
-import {createScsiReservationDriver} from '../../../src/drivers/scsi-reservation.ts';
+import type {ScsiReservation} from '../../../src/drivers/disk/scsireserv/type.ts';
+import {createScsiReservationDriver} from '../../../src/drivers/disk/scsireserv/driver.ts';
 import {run} from '../../../src/base/host/run.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {contextFor, reservationResource} from '../../drivers/scripts.ts';

@@ -3,10 +3,10 @@
  * whichever has the better data, so the daemons keep track of where each folder's files came from.
  */
 
-import type {DataCopyResource} from '../../../config/resources/table.ts';
+import type {DataCopyResource} from '../../../drivers/types.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
 import {printable} from '../../../base/host/output.ts';
-import type {Copier, CopyOutcome} from '../../../drivers/sync/copier.ts';
+import type {Copier, CopyOutcome} from '../../../drivers/copy/copier.ts';
 import type {DriverContext} from '../../../failover/types.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {FolderStep} from '../../../base/common/folder-step.ts';

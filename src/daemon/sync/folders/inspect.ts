@@ -4,7 +4,7 @@ import {randomUUID} from 'node:crypto';
 import type {BigIntStats} from 'node:fs';
 import {lstat, opendir, realpath, rm, stat, utimes, writeFile} from 'node:fs/promises';
 import {basename, dirname, join, relative} from 'node:path';
-import type {RsyncResource} from '../../../config/resources/sync-rsync.ts';
+import type {RsyncResource} from '../../../drivers/copy/rsync/type.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {run} from '../../../base/host/run.ts';
 

@@ -6,13 +6,13 @@
  */
 
 import {copyReceivers} from '../../../base/common/copy-receivers.ts';
-import {neverWholeText} from '../../../drivers/copy-origin.ts';
-import {refused, type Untimed} from '../../../drivers/outcome.ts';
+import {neverWholeText} from '../../../drivers/copy/origin.ts';
+import {refused, type Untimed} from '../../../drivers/kit/outcome.ts';
 import type {DriverContext} from '../../../failover/types.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {ReasonCode} from '../../../base/common/reasons.ts';
-import {isWhole} from '../../../zfs/judge-promotion.ts';
+import {isWhole} from '../../../drivers/copy/zfs/rules/judge-promotion.ts';
 import {copyTargets} from '../copy-targets.ts';
 import type {End} from '../ports.ts';
 import {homeOf, placeOf} from './inspect.ts';

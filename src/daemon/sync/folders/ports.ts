@@ -1,6 +1,6 @@
 /** What the parts that watch over copied folders share. */
 
-import type {RsyncResource} from '../../../config/resources/sync-rsync.ts';
+import type {RsyncResource} from '../../../drivers/copy/rsync/type.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {FolderStep} from '../../../base/common/folder-step.ts';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';

@@ -11,7 +11,7 @@ import {createHash} from 'node:crypto';
 import {isDisasterNode} from '../../../config/sites.ts';
 import {isWithin} from '../../../drivers/fs/mount-table.ts';
 import {printable} from '../../../base/host/output.ts';
-import type {CopyOutcome, Replaced} from '../../../drivers/sync/copier.ts';
+import type {CopyOutcome, Replaced} from '../../../drivers/copy/copier.ts';
 import type {DriverContext} from '../../../failover/types.ts';
 import type {CopyRefusal} from '../../../base/common/copy-view.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';

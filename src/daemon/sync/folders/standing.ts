@@ -1,8 +1,8 @@
 /** Says what the folder on this node has of the service's data. It asks no other node. */
 
 import {join} from 'node:path';
-import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy-origin.ts';
-import type {Held, Scheduled} from '../../../drivers/copy-origin.ts';
+import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy/origin.ts';
+import type {Held, Scheduled} from '../../../drivers/copy/origin.ts';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';

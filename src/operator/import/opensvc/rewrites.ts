@@ -12,7 +12,7 @@ import {
   alwaysOnAtDisasterSite,
   containersWithoutNetwork,
 } from '../../../config/opensvc-meanings.ts';
-import {pauseImage} from '../../../config/pause-image.ts';
+import {pauseImage} from '../../../drivers/container/image/config/pause-image.ts';
 import type {IniView} from '../ini-view.ts';
 
 export interface Rewrite {

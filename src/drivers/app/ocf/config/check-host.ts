@@ -1,0 +1,102 @@
+/**
+ * Checks each `[ocf#N]` on this host: whether its agent can run, and whether its keys match the
+ * metadata of the agent.
+ */
+
+import {formatDuration} from '../../../../base/common/duration.ts';
+import {quote, type Report} from '../../../../config/findings.ts';
+import type {HostFacts, AgentFact} from '../../../../config/host-facts.ts';
+import type {OcfResource} from '../type.ts';
+import type {ResourceConfig} from '../../../../config/types.ts';
+import {checkParameters, type ParameterFault} from './check-parameters.ts';
+import {advisedMs, hasAction, type OcfMetadata} from './metadata.ts';
+
+export function checkOcfHost(
+  resources: readonly ResourceConfig[],
+  {agents}: HostFacts,
+  report: Report,
+): void {
+  if (agents === undefined) return;
+  for (const resource of resources) {
+    if (resource.type !== 'app.ocf' || resource.disabled) continue;
+    const fact = agents.get(`${resource.provider}/${resource.agent}`);
+    if (fact !== undefined) checkAgent(resource, fact, report);
+  }
+}
+
+function checkAgent(resource: OcfResource, fact: AgentFact, report: Report): void {
+  const {place, rid} = resource;
+  if (fact.fault !== '') {
+    const message = `${rid}: its agent can not be run: ${fact.fault}`;
+    report('HA_CONF_OCF_AGENT', place, message);
+    return;
+  }
+  if (fact.metadataFault !== '') {
+    const message = `${rid}: its agent returned no usable metadata: ${fact.metadataFault}`;
+    report('HA_CONF_OCF_METADATA', place, message);
+  }
+  const {metadata} = fact;
+  if (metadata === null) return;
+  for (const fault of checkParameters(metadata, resource.parameters)) {
+    tellParameter(resource, fault, report);
+  }
+  if (hasAction(metadata, 'promote') && !resource.unpromoted) {
+    const found = `the agent ${nameOf(resource)} is promotable (it has the action "promote")`;
+    report('HA_CONF_OCF_PROMOTABLE', place, `${rid}: ${found}, but ha never promotes a resource`);
+  }
+  checkTimeouts(resource, metadata, report);
+}
+
+function nameOf({provider, agent}: OcfResource): string {
+  return `${provider}:${agent}`;
+}
+
+function tellParameter(resource: OcfResource, fault: ParameterFault, report: Report): void {
+  const {place, rid} = resource;
+  const agent = nameOf(resource);
+  switch (fault.type) {
+    case 'unknown': {
+      const message = `${rid}: the agent ${agent} has no parameter ${quote(fault.name)}`;
+      const hint = fault.near === null ? undefined : `Did you mean "${fault.near}"?`;
+      report('HA_CONF_OCF_PARAMETER', place, message, hint);
+      return;
+    }
+    case 'missing': {
+      const what = fault.short === '' ? '' : ` (${fault.short})`;
+      const message = `${rid}: the required parameter ${fault.name}${what} is missing`;
+      report('HA_CONF_OCF_REQUIRED', place, message, `Write ${fault.name} = ...`);
+      return;
+    }
+    case 'value': {
+      const found = quote(resource.parameters.get(fault.name) ?? '');
+      const message = `${rid}: ${fault.name} must be ${fault.expected}, found ${found}`;
+      report('HA_CONF_OCF_VALUE', place, message);
+      return;
+    }
+    case 'deprecated': {
+      const message = `${rid}: the parameter ${fault.name} of ${agent} is deprecated`;
+      report('HA_CONF_OCF_DEPRECATED', place, message);
+    }
+  }
+}
+
+/**
+ * Reports each configured timeout that is shorter than the agent recommends. Such a timeout could
+ * abort a slow action that would have succeeded.
+ */
+function checkTimeouts(resource: OcfResource, metadata: OcfMetadata, report: Report): void {
+  const {place, rid, startMs, stopMs, probeMs} = resource;
+  const rows = [
+    ['start', 'start_timeout', startMs],
+    ['stop', 'stop_timeout', stopMs],
+    ['monitor', 'check_timeout', probeMs],
+  ] as const;
+  for (const [action, key, ms] of rows) {
+    const advised = advisedMs(metadata, action);
+    if (advised === null || ms >= advised) continue;
+    const least = formatDuration(advised);
+    const message = `${rid}: ${key} is ${formatDuration(ms)}, but the agent recommends ${least}`;
+    const hint = `A slow ${action} action might be aborted too early. Write ${key} = ${least}.`;
+    report('HA_CONF_OCF_TIMEOUT', place, message, hint);
+  }
+}

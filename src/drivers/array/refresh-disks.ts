@@ -1,0 +1,80 @@
+/**
+ * Makes disks usable after a storage array has promoted them or replaced their content. The kernel
+ * keeps the size and the write protection that it read first. So each path is rescanned and set
+ * writable, and the multipath map is reloaded. Then the protection is read again.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import {Places} from '../../base/common/places.ts';
+import type {ArrayDisks} from '../../base/os/parts/array-disks.ts';
+import {system} from '../../base/os/system.ts';
+import {call, withRest, type Call} from '../kit/call.ts';
+import {lastLine} from '../../base/host/output.ts';
+
+/** How long to wait for a disk to become ready, and the pause between two checks, ms. */
+const readyMsMax = 5_000;
+const pauseMs = 500;
+/** The number of disks that are checked at the same time. */
+const parallelMax = 8;
+
+type Order = Pick<Call, 'host' | 'resource' | 'context'>;
+
+/** Returns an error message for each disk that does not become ready and writable. */
+export async function refreshDisks(
+  devices: readonly string[],
+  order: Order,
+  which: 'all' | 'protected' = 'all',
+): Promise<readonly string[]> {
+  const disks = system.arrayDisks;
+  if (disks === null) return [];
+  const places = new Places(parallelMax);
+  const one = async (device: string): Promise<string | null> =>
+    which === 'all' || (await protectedOf(disks, device, order)).length > 0
+      ? refresh(disks, device, order)
+      : null;
+  const faults = await Promise.all(devices.map((device) => places.within(() => one(device))));
+  return faults.filter((fault) => fault !== null);
+}
+
+async function protectedOf(
+  disks: ArrayDisks,
+  device: string,
+  {host: {root}}: Order,
+): Promise<readonly string[]> {
+  const {paths, map} = await disks.layersOf(device, root);
+  const all = map === null ? paths : [...paths, map];
+  const flags = await Promise.all(all.map((one) => disks.isProtected(one, root)));
+  return all.filter((_, at) => flags[at] === true);
+}
+
+async function refresh(disks: ArrayDisks, device: string, order: Order): Promise<string | null> {
+  const sinceMs = performance.now();
+  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
+  const {paths, map} = await disks.layersOf(device, order.host.root);
+  for (const path of paths) await disks.rescan(path, order.host.root);
+  const fault = await untilReady(disks, device, rest());
+  if (fault !== null) return fault;
+  // Exit codes are ignored: not every host has these programs, and the result is measured.
+  for (const one of await protectedOf(disks, device, order)) {
+    await call({...rest(), action: 'start', argv: disks.unprotectCommand(one)});
+  }
+  await call({...rest(), action: 'status', argv: disks.reloadCommand(map ?? device)});
+  const left = await protectedOf(disks, device, order);
+  return left.length === 0 ? null : `still write-protected after a rescan: ${left.join(' ')}`;
+}
+
+async function untilReady(disks: ArrayDisks, device: string, order: Order): Promise<string | null> {
+  const sinceMs = performance.now();
+  const dueMs = sinceMs + Math.min(readyMsMax, order.context.deadlineMs);
+  const argv = disks.readyCommand(device);
+  for (;;) {
+    const context = withRest(order.context, sinceMs);
+    const result = await call({...order, context, action: 'status', argv});
+    if (result.kind === 'spawn-failed' || result.code === 0) return null;
+    if (performance.now() + pauseMs > dueMs || order.context.signal.aborted) {
+      const said = lastLine(result.stderr, 200) || lastLine(result.stdout, 200) || result.fault;
+      return `${device} is not ready${said === '' ? '' : `: ${said}`}`;
+    }
+    await sleep(pauseMs);
+  }
+}

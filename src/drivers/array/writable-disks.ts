@@ -1,0 +1,62 @@
+/** Lifts the write protection of disks: after a 3PAR was promoted, and for `promote_rw`. */
+
+import {sourcesOf, type DiskSource} from '../../base/common/disk-source.ts';
+import type {ResourceConfig} from '../../config/types.ts';
+import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
+import {system} from '../../base/os/system.ts';
+import {withRest, type DriverHost} from '../kit/call.ts';
+import {timed} from '../kit/outcome.ts';
+import {findDisks} from '../disk/scsi-disks.ts';
+import {hostTree} from '../disk/scsi-paths.ts';
+import {refreshDisks} from './refresh-disks.ts';
+
+function storageOf(resource: ResourceConfig): readonly DiskSource[] {
+  if (resource.disabled || resource.encap) return [];
+  switch (resource.type) {
+    case 'disk.vg':
+    case 'disk.lv':
+    case 'disk.md':
+    case 'disk.zpool':
+    case 'disk.crypt':
+    case 'disk.raw':
+    case 'fs':
+      return sourcesOf(resource);
+    default:
+      return [];
+  }
+}
+
+/** A file system that is mounted read-only may lie on a disk that is protected on purpose. */
+const writes = (one: ResourceConfig): boolean => one.type !== 'fs' || !one.options.includes('ro');
+
+/** A disk that is not found is left to the resource that needs it, which says more about it. */
+async function unprotect(
+  users: readonly ResourceConfig[],
+  order: {host: DriverHost; resource: ResourceConfig; context: DriverContext},
+): Promise<string> {
+  if (system.arrayDisks === null) return '';
+  const sinceMs = performance.now();
+  const rest = (): typeof order => ({...order, context: withRest(order.context, sinceMs)});
+  const devices = new Set<string>();
+  for (const source of users.flatMap(storageOf)) {
+    const found = await findDisks([source], {...rest(), tree: hostTree, rid: order.resource.rid});
+    for (const device of typeof found === 'string' ? [] : found) devices.add(device);
+  }
+  return (await refreshDisks([...devices], rest(), 'protected')).join('; ');
+}
+
+export function withWritableDisks(host: DriverHost, driver: Driver, own: ResourceConfig): Driver {
+  const isArray = own.type === 'sync.hp3par';
+  if (!isArray && own.promoteRw !== true) return driver;
+  const start = (resource: ResourceConfig, context: DriverContext): Promise<StepOutcome> =>
+    timed(async () => {
+      const sinceMs = performance.now();
+      const promoted = isArray ? await driver.start(resource, context) : null;
+      if (promoted !== null && promoted.kind !== 'done') return promoted;
+      const users = isArray ? context.service.resources.filter(writes) : [resource];
+      const detail = await unprotect(users, {host, resource, context: withRest(context, sinceMs)});
+      if (detail !== '') return {kind: 'failed', code: 'degraded', detail};
+      return promoted ?? driver.start(resource, withRest(context, sinceMs));
+    });
+  return {...driver, start};
+}

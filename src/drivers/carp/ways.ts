@@ -1,9 +1,0 @@
-/** The interface that both CARP backends implement: the FreeBSD kernel and ucarp. */
-
-import type {CarpResource} from '../../config/resources/ip-carp.ts';
-import type {Driver} from '../../failover/types.ts';
-
-export type CarpWays = Pick<
-  Driver<CarpResource>,
-  'describe' | 'probe' | 'ready' | 'grip' | 'start' | 'stop'
->;

@@ -1,0 +1,332 @@
+/**
+ * The driver for docker and podman containers. The two programs accept the same arguments. A start
+ * reuses an existing container, so that the data in the container is kept. If the container is
+ * configured to be removed at each stop, each start creates a new one from the image.
+ */
+
+import type {ImageContainer} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {digestText} from '../../../base/common/hash.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import type {RunResult} from '../../../base/host/run.ts';
+import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {RestartLoops} from '../../kit/restart-loop.ts';
+import {variableOf} from '../../../base/common/stored-values.ts';
+import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
+import {answer, neutral} from '../../kit/verdict.ts';
+import {engineOf} from '../engine.ts';
+import {runningGrip, startingGrip, type Running} from './grip.ts';
+import {leftOf, unseenEnd} from '../../../base/os/linux/left-behind.ts';
+import {shutdownSeconds} from '../shutdown.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {allOf, ready, unknown} from '../../kit/ready/answers.ts';
+import {variablesReady, withTools} from '../../kit/ready/programs.ts';
+import {unlessProvided} from '../../kit/ready/provided.ts';
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: ImageContainer;
+  readonly context: DriverContext;
+  readonly sinceMs: number;
+  /** The containers that ran when they were last looked at, by `keyOf`. */
+  readonly running: Map<string, Running>;
+  /**
+   * The container's environment variables whose values come from stored files. They are passed only
+   * to the command that creates the container.
+   */
+  readonly stored?: StoredVariables;
+}
+
+/** The container engines read the passwords for image registries from this folder. */
+export const engineEnvironment = {HOME: '/root'};
+/** A label with a checksum of the arguments that created the container. */
+const madeLabel = 'ha.made';
+
+export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
+  const running = new Map<string, Running>();
+  const order = async (resource: ImageContainer, context: DriverContext): Promise<Order> => {
+    const sinceMs = performance.now();
+    const engine = await engineOf({host, resource, context});
+    return {host, resource: {...resource, engine}, context, sinceMs, running};
+  };
+  const loops = new RestartLoops();
+  return {
+    type: 'container.image',
+    label: ({engine, image}) => `${engine} ${image}`,
+    describe,
+    foresee: async (resource, action, context) =>
+      describe((await order(resource, context)).resource, action),
+    probe: async (resource, context) => probe(await order(resource, context), loops),
+    async ready(resource, context) {
+      const asked = await order(resource, context);
+      return withTools(asked, [asked.resource.engine], async () =>
+        allOf(unlessProvided(asked, await imageReady(asked)), variablesReady(asked, resource)),
+      );
+    },
+    async grip(resource, context) {
+      const seen = running.get(keyOf(resource, context));
+      if (seen !== undefined) return runningGrip(host, seen);
+      return startingGrip(host, (await order(resource, context)).resource, context);
+    },
+    start: (resource, context) => timed(async () => start(await order(resource, context))),
+    stop: (resource, context) => timed(async () => stop(await order(resource, context))),
+  };
+}
+
+function keyOf({name}: ImageContainer, {service}: DriverContext): string {
+  return `${service.name}/${name}`;
+}
+
+function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly string[] {
+  const names = (resource.stored ?? []).map((value) => variableOf(value, value.key));
+  const argv =
+    action === 'start' ? runCommand(resource, [], names) : stopCommand(resource, resource.stopMs);
+  return [commandLine(argv)];
+}
+
+/**
+ * Returns the `run` command that creates the container. To hide the values of environment variables
+ * from ps(1), the command lists only their `names`. Docker or podman reads the values from its own
+ * environment.
+ */
+export function runCommand(
+  resource: ImageContainer,
+  namespaces: readonly string[],
+  names: readonly string[],
+): readonly string[] {
+  const {engine, name, detach, remove, options, image, command} = resource;
+  return [
+    engine,
+    'run',
+    `--name=${name}`,
+    ...(detach ? ['--detach'] : []),
+    ...(remove || !detach ? ['--rm'] : []),
+    `--label=${madeLabel}=${madeOf(resource)}`,
+    ...namespaces,
+    ...options,
+    ...names.map((one) => `--env=${one}`),
+    image,
+    ...command,
+  ];
+}
+
+function madeOf({options, shared, image, command, stored = []}: ImageContainer): string {
+  const sources = stored.map((one) => [one.naming ?? one.name, one.store, one.object, one.key]);
+  return digestText(JSON.stringify([options, [...shared], image, command, ...sources]));
+}
+
+function stopCommand({engine, name}: ImageContainer, deadlineMs: number): readonly string[] {
+  return [engine, 'stop', '-t', shutdownSeconds(deadlineMs), name];
+}
+
+function engineCall(
+  order: Order,
+  action: 'start' | 'stop' | 'status',
+  argv: readonly string[],
+): Promise<RunResult> {
+  const context = withRest(order.context, order.sinceMs);
+  const {environment: own, hidden = []} = order.stored ?? {};
+  const environment = {...own, ...engineEnvironment};
+  return call({...order, context, action, argv, environment, hidden});
+}
+
+/** The container's state, or `absent` if no container has that name. */
+type Seen =
+  | {
+      readonly state: 'up' | 'down' | 'odd';
+      readonly word: string;
+      readonly isOurs: boolean;
+      /**
+       * How often the container engine itself has restarted the container, because of the option
+       * `--restart`.
+       */
+      readonly restarts: number;
+    }
+  | 'absent'
+  | {readonly fault: string};
+
+/** States of docker and podman in which no process of the container runs. */
+const ended = ['created', 'configured', 'exited', 'stopped'];
+
+const fullId = /^[0-9a-f]{64}$/;
+
+function isAbsent({kind, stderr}: RunResult): boolean {
+  return kind === 'exited' && /no such (?:container|object)/i.test(stderr);
+}
+
+async function look(order: Order): Promise<Seen> {
+  const {engine, name} = order.resource;
+  const label = `{{index .Config.Labels "${madeLabel}"}}`;
+  const state = '{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}}';
+  const format = `${state} {{.Id}} {{.State.Pid}} {{.HostConfig.RestartPolicy.Name}} ${label}`;
+  const argv = [engine, 'container', 'inspect', '--format', format, name];
+  const result = await engineCall(order, 'status', argv);
+  const [called = '', status = '', ...rest] = result.stdout.trim().split(' ');
+  const [code = '', restarted = '', id = '', pid = '', policy = '', made = ''] = rest;
+  const key = keyOf(order.resource, order.context);
+  // Without an answer, the container is probably still what it was.
+  if (status !== '' || isAbsent(result)) order.running.delete(key);
+  if (result.kind === 'exited' && result.code === 0 && status !== '') {
+    // Check that the response is about our container. If no container has the requested name,
+    // docker and podman treat the name as an id prefix, which may match a different container.
+    if (called.replace(/^\//, '') !== name) return 'absent';
+    const common = {isOurs: made === madeOf(order.resource), restarts: Number(restarted) || 0};
+    if (!ended.includes(status)) {
+      if (fullId.test(id)) order.running.set(key, {engine, id, pid: Number(pid), policy});
+      return {state: status === 'running' ? 'up' : 'odd', word: status, ...common};
+    }
+    const word = `${status} with code ${code}`;
+    const left = code === unseenEnd ? await lookBehind(order, id) : null;
+    if (left !== null) return {state: 'odd', word: `${word}, and ${left}`, ...common};
+    return {state: 'down', word, ...common};
+  }
+  if (isAbsent(result)) return 'absent';
+  const {deadlineMs} = order.context;
+  return {fault: sentence({program: `${engine} inspect`, result, deadlineMs})};
+}
+
+/**
+ * Checks whether a stopped container has left processes behind. Returns null if it has not, else a
+ * message for the probe result.
+ */
+async function lookBehind(order: Order, id: string): Promise<string | null> {
+  const {engine, options} = order.resource;
+  if (/--cgroups[= ]disabled/.test(options.join(' '))) {
+    return (
+      "the container's processes might still be running: ha can not check, because cgroups are " +
+      'disabled'
+    );
+  }
+  return fullId.test(id) ? leftOf(id) : `${engine} does not tell the container's id`;
+}
+
+async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
+  const {engine, name, detach} = order.resource;
+  if (!detach)
+    return neutral('not monitored: with detach = no, the container runs only during the start');
+  const seen = await look(order);
+  if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
+  if ('fault' in seen) return answer('unknown', seen.fault);
+  const said = `${name} is ${seen.word}`;
+  if (seen.state === 'odd') return answer('unknown', said);
+  if (seen.state === 'down' || seen.isOurs) {
+    const outcome = answer(seen.state, said);
+    return loops.judge(`${engine} ${name}`, seen.restarts, outcome, performance.now());
+  }
+  return {
+    ...answer(
+      'up',
+      `${said}, but the container was created with options that differ from the ` +
+        `configuration: ${remedy(order)}`,
+      'mismatch',
+    ),
+    impaired: true,
+  };
+}
+
+/** Without the image a start depends on a registry, which is not asked. */
+async function imageReady(order: Order): Promise<Readiness> {
+  const {engine, name, image, remove, detach} = order.resource;
+  const argv = [engine, 'image', 'inspect', '--format', '{{.Id}}', image];
+  const result = await engineCall(order, 'status', argv);
+  if (result.kind === 'exited' && result.code === 0) return ready(`the image ${image} is there`);
+  if (!/no such (?:image|object)|image not known/i.test(result.stderr)) {
+    const {deadlineMs} = order.context;
+    return unknown(sentence({program: `${engine} image inspect`, result, deadlineMs}));
+  }
+  const seen = remove || !detach ? 'absent' : await look(order);
+  if (seen !== 'absent' && 'state' in seen) return ready(`the container ${name} is there`);
+  const detail = `the image ${image} is missing, so a start must download it`;
+  return {...unknown(detail), remedy: commandLine([engine, 'pull', image])};
+}
+
+function remedy({resource: {engine, name}}: Order): string {
+  return (
+    `to apply the new options, stop the container and type "${engine} rm ${name}"; ` +
+    'the next start creates it again'
+  );
+}
+
+async function start(order: Order): Promise<Untimed> {
+  const {engine, name, remove, detach} = order.resource;
+  const seen = await look(order);
+  if (seen !== 'absent' && 'fault' in seen) return refused(seen.fault);
+  if (seen === 'absent') return run(order);
+  if (seen.state === 'up' && detach) return {kind: 'done', detail: `${name} is already running`};
+  if (seen.state !== 'down') return refused(`${name} is ${seen.word}`);
+  if (remove || !detach) {
+    await engineCall(order, 'start', [engine, 'rm', name]);
+    return run(order);
+  }
+  if (!seen.isOurs)
+    order.context.log(
+      `${name} was created with options that differ from the configuration: ${remedy(order)}`,
+    );
+  return act(order, 'start', [engine, 'start', name]);
+}
+
+async function run(order: Order): Promise<Untimed> {
+  const {resource, context} = order;
+  const namespaces = sharedNamespaces(resource, context);
+  if (typeof namespaces === 'string') return refused(namespaces);
+  const stored = await storedVariables(resource, withRest(context, order.sinceMs));
+  if (stored.fault !== null) return refused(stored.fault);
+  const argv = runCommand(resource, namespaces, Object.keys(stored.environment));
+  return act({...order, stored}, 'start', argv);
+}
+
+/**
+ * Returns the `run` options that make this container share namespaces with other containers of the
+ * service. Returns an error message if one of those is not a docker or podman container.
+ */
+export function sharedNamespaces(
+  {shared}: ImageContainer,
+  {service}: DriverContext,
+): readonly string[] | string {
+  const namespaces: string[] = [];
+  for (const [option, rid] of shared) {
+    const other = service.resources.find((one) => one.rid === rid);
+    if (other?.type !== 'container.image')
+      return `can not share a namespace with ${rid}, which is not a docker or podman container`;
+    namespaces.push(`${option}=container:${other.name}`);
+  }
+  return namespaces;
+}
+
+async function act(
+  order: Order,
+  action: 'start' | 'stop',
+  argv: readonly string[],
+): Promise<Untimed> {
+  const result = await engineCall(order, action, argv);
+  const {deadlineMs} = order.context;
+  return outcomeOf({program: argv.slice(0, 2).join(' '), result, deadlineMs});
+}
+
+async function stop(order: Order): Promise<Untimed> {
+  const {resource, context} = order;
+  const {engine, name, remove} = resource;
+  const seen = await look(order);
+  if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
+  if ('fault' in seen) return {kind: 'failed', detail: seen.fault};
+  if (seen.state !== 'down') {
+    // Unpause the container first. Podman can not stop a paused container, and signals do not reach
+    // a container while it is paused.
+    if (seen.word === 'paused') await engineCall(order, 'stop', [engine, 'unpause', name]);
+    const outcome = await act(order, 'stop', stopCommand(resource, context.deadlineMs));
+    if (outcome.lingering === true) return outcome;
+    // If the stop command has failed, try to kill the container.
+    const killed =
+      outcome.kind === 'done' ? outcome : await act(order, 'stop', [engine, 'kill', name]);
+    if (killed.kind !== 'done') return killed;
+  }
+  order.running.delete(keyOf(resource, context));
+  // A container is removed only if it has certainly stopped. So its state is checked again before
+  // the removal.
+  const after = remove ? await look(order) : 'absent';
+  if (after !== 'absent' && 'state' in after && after.state === 'down') {
+    await engineCall(order, 'stop', [engine, 'rm', name]);
+  }
+  return {kind: 'done', detail: `${name} has stopped`};
+}

@@ -1,0 +1,50 @@
+/** How the guard ends a docker or podman container. */
+
+import type {ImageContainer} from './type.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import {joinGrips, type Grip} from '../../../base/common/grip.ts';
+import type {DriverHost} from '../../kit/call.ts';
+import {callsGrip} from '../../kit/calls-grip.ts';
+import {groupAround} from '../../../base/os/linux/foreign-group.ts';
+
+/** What the engine has said of a running container. */
+export interface Running {
+  readonly engine: ImageContainer['engine'];
+  readonly id: string;
+  readonly pid: number;
+  /** The option `--restart`. */
+  readonly policy: string;
+}
+
+/**
+ * Its cgroup is killed, which is fastest and needs no engine. But an engine would answer that with
+ * a restart if the container has a restart policy. Then the engine must do it.
+ */
+export async function runningGrip(host: DriverHost, running: Running): Promise<Grip> {
+  const {engine, id, pid, policy} = running;
+  const staysDown = ['', 'no'].includes(policy);
+  const group = staysDown ? await groupAround(pid, (name) => name.includes(id)) : null;
+  if (group !== null) return {processes: [{group}], isWhole: true};
+  return {commands: [[host.programs?.[engine] ?? engine, 'stop', '-t', '0', id]], isWhole: true};
+}
+
+/**
+ * Asks for the exact name first: `stop` fails if there is no such container, or takes the name for
+ * the beginning of the id of another one.
+ */
+const stopByName =
+  'ids=$("$0" ps --all --quiet --filter "name=$1") || exit; ' +
+  '[ -z "$ids" ] || exec "$0" stop -t 0 $ids';
+
+/** For a container that was not seen running. Its start may be under way. */
+export function startingGrip(
+  host: DriverHost,
+  resource: ImageContainer,
+  context: DriverContext,
+): Grip {
+  const {engine, name} = resource;
+  const pattern = `^/?${name.replaceAll('.', '[.]')}$`;
+  const command = ['sh', '-c', stopByName, host.programs?.[engine] ?? engine, pattern];
+  const start = callsGrip(host, resource, context, 'start');
+  return joinGrips([start, {commands: [command], isWhole: true}]);
+}

@@ -1,0 +1,242 @@
+/** Containers of LXC (lxc-start(1), lxc-stop(1), lxc-info(1)). */
+
+import {readFile, rm} from 'node:fs/promises';
+import type {LxcResource} from './type.ts';
+import type {ResourceConfig} from '../../../config/types.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {Grip} from '../../../base/common/grip.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {groupAround} from '../../../base/os/linux/foreign-group.ts';
+import {printable} from '../../../base/host/output.ts';
+import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {answer} from '../../kit/verdict.ts';
+import {lxcPlace, wordsInside} from '../enter.ts';
+import {FirstSeen} from './first-seen.ts';
+import {shutdownSeconds} from '../shutdown.ts';
+import {untilAnswered} from '../wait.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
+import {pathReady} from '../../kit/ready/paths.ts';
+import {withTools} from '../../kit/ready/programs.ts';
+import {unlessProvided} from '../../kit/ready/provided.ts';
+import {system} from '../../../base/os/system.ts';
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: LxcResource;
+  readonly context: DriverContext;
+  readonly sinceMs: number;
+  readonly firsts: FirstSeen;
+}
+
+export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
+  const firsts = new FirstSeen();
+  const order = (resource: LxcResource, context: DriverContext): Order => ({
+    host,
+    resource,
+    context,
+    sinceMs: performance.now(),
+    firsts,
+  });
+  return {
+    type: 'container.lxc',
+    label: ({name}) => name,
+    describe: (resource, action) => [
+      commandLine(
+        action === 'start' ? startCommand(host, resource) : stopCommand(resource, resource.stopMs),
+      ),
+    ],
+    probe: (resource, context) => probe(order(resource, context)),
+    ready: (resource, context) => containerReady(order(resource, context)),
+    grip: (resource, context) => grip(order(resource, context)),
+    start: (resource, context) => timed(() => start(order(resource, context))),
+    stop: (resource, context) => timed(() => stop(order(resource, context))),
+  };
+}
+
+function startCommand(host: DriverHost, resource: LxcResource): readonly string[] {
+  const {configFile} = resource;
+  const config = configFile === null ? [] : ['-f', configFile];
+  return ['lxc-start', '-d', ...lxcPlace(resource), ...config, '-o', logFile(host, resource)];
+}
+
+function stopCommand(resource: LxcResource, deadlineMs: number): readonly string[] {
+  return ['lxc-stop', ...lxcPlace(resource), '-t', shutdownSeconds(deadlineMs)];
+}
+
+function logFile(host: DriverHost, {name}: LxcResource): string {
+  return `${host.environment?.['HA_RUN'] ?? '/run/ha'}/lxc-${name}.log`;
+}
+
+function within(order: Order): Order {
+  return {...order, context: withRest(order.context, order.sinceMs)};
+}
+
+/**
+ * The LXC states other than RUNNING and STOPPED (lxc(7)), with an explanation for the operator. In
+ * these states, processes of the container may exist.
+ */
+const between: Readonly<Record<string, string>> = {
+  STARTING: 'it is starting',
+  STOPPING: 'it is stopping',
+  ABORTING: 'the start of the container was aborted',
+  FREEZING: 'the container is being frozen',
+  FROZEN: 'the container is frozen; resume it with lxc-unfreeze',
+  THAWED: 'the container is being unfrozen',
+};
+
+async function probe(order: Order): Promise<ProbeOutcome> {
+  const {resource, context, firsts} = order;
+  const argv = ['lxc-info', ...lxcPlace(resource), '-s', '-p', '-H'];
+  const result = await call({...within(order), action: 'status', argv});
+  const isTold = result.kind === 'exited' && result.code === 0;
+  const [state = '', pid] = isTold ? valuesOf(result.stdout) : [];
+  const said = `${resource.name} is ${state}`;
+  if (state === 'RUNNING') {
+    await firsts.learn(keyOf(resource), Number(pid));
+    return answer('up', said);
+  }
+  if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
+  // Treat "doesn't exist" like STOPPED, because the container's folder may be on a shared disk that
+  // is not mounted here. This can not hide a running container: LXC finds one even without its
+  // folder.
+  const isMissing = result.kind === 'exited' && /doesn't exist\s*$/.test(result.stderr);
+  if (state !== 'STOPPED' && !isMissing) {
+    return answer(
+      'unknown',
+      sentence({program: 'lxc-info', result, deadlineMs: context.deadlineMs}),
+    );
+  }
+  const why = isMissing ? `${resource.name} does not exist here` : said;
+  const left = await firsts.left(keyOf(resource));
+  if (left === null) return answer('down', why, isMissing ? 'absent' : undefined);
+  return answer('unknown', `${why}, but its init process (pid ${left}) is still running`, 'busy');
+}
+
+function containerReady(order: Order): Promise<Readiness> {
+  const {name, folder, configFile} = order.resource;
+  return withTools(order, ['lxc-start', 'lxc-stop', 'lxc-info'], async () => {
+    const file = configFile ?? (folder === null ? null : `${folder}/${name}/config`);
+    if (file !== null) return pathReady(order, file, 'file');
+    // lxc.conf may name another folder than the usual one, so LXC is asked.
+    const {state, code, detail} = await probe(order);
+    if (state === 'unknown') return unknown(detail);
+    const path = `/var/lib/lxc/${name}/config`;
+    return code === 'absent' ? unlessProvided(order, notReady(detail), {path}) : ready(detail);
+  });
+}
+
+/**
+ * Reads values such as `State: RUNNING` and `PID: 812`. If there is only one value, lxc-info prints
+ * it without its name.
+ */
+function valuesOf(text: string): readonly string[] {
+  const lines = text.split('\n').filter((line) => line !== '');
+  return lines.map((line) => line.replace(/^\w+:\s*/, '').trim());
+}
+
+function keyOf({name, folder}: LxcResource): string {
+  return JSON.stringify([folder, name]);
+}
+
+/** lxc-stop exits with 2 if the container does not run. */
+const killIfRunning = '"$0" "$@" || [ $? = 2 ]';
+
+/**
+ * LXC is told in any case, because it starts a container again that reboots. The cgroup also holds
+ * a container whose monitor process has died.
+ */
+async function grip({host, resource, firsts}: Order): Promise<Grip> {
+  const program = host.programs?.['lxc-stop'] ?? 'lxc-stop';
+  const commands = [['sh', '-c', killIfRunning, program, ...lxcPlace(resource), '-k']];
+  const pid = await firsts.left(keyOf(resource));
+  const isPayload = (name: string): boolean => name.startsWith(`lxc.payload.${resource.name}`);
+  const group = pid === null ? null : await groupAround(pid, isPayload);
+  return {commands, processes: group === null ? [] : [{group}], isWhole: true};
+}
+
+async function start(order: Order): Promise<Untimed> {
+  const {host, resource, context} = order;
+  const seen = await probe(order);
+  if (seen.state === 'up') return {kind: 'done', detail: seen.detail};
+  if (seen.state !== 'down') return refused(seen.detail);
+  const log = logFile(host, resource);
+  await rm(log, {force: true});
+  const argv = startCommand(host, resource);
+  const result = await call({...within(order), action: 'start', argv});
+  const outcome = outcomeOf({program: 'lxc-start', result, deadlineMs: context.deadlineMs});
+  if (outcome.kind !== 'done') {
+    const why = await firstError(log);
+    return why === null ? outcome : {...outcome, detail: `lxc-start: ${why}`};
+  }
+  const fault = (await awaitPing(order)) ?? (await awaitOperational(order));
+  return fault === null ? outcome : {kind: 'failed', code: 'unreachable', detail: fault};
+}
+
+/**
+ * Returns the first error in the log of lxc-start, because the later ones are only its
+ * consequences.
+ */
+async function firstError(path: string): Promise<string | null> {
+  try {
+    const text = await readFile(path, 'utf8');
+    const found = /^lxc-start .* ERROR +\S+ - \S+ - (.+)$/m.exec(text)?.[1];
+    return found === undefined ? null : printable(found, 300);
+  } catch {
+    return null; // The program ended before it wrote an error.
+  }
+}
+
+async function awaitPing(order: Order): Promise<string | null> {
+  const {ping} = order.resource;
+  if (ping === null) return null;
+  order.context.log('wait for container ping');
+  const argv = system.network.pingCommand({family: 4, text: ping}, 1);
+  return awaitCall(order, argv, `${ping} does not answer ping`);
+}
+
+/**
+ * Waits until programs can run in the container. Does not wait if no enabled resource of the
+ * service runs inside this container.
+ */
+async function awaitOperational(order: Order): Promise<string | null> {
+  const {resource, context} = order;
+  const isInside = ({encap, inside, disabled}: ResourceConfig): boolean =>
+    encap && !disabled && (inside === undefined || inside === resource.rid);
+  if (!context.service.resources.some(isInside)) return null;
+  context.log('wait for container operational');
+  const argv = wordsInside(resource, ['pwd']);
+  return awaitCall(order, argv, 'the test command "pwd" did not succeed in the container');
+}
+
+async function awaitCall(
+  order: Order,
+  argv: readonly string[],
+  fault: string,
+): Promise<string | null> {
+  return untilAnswered(within(order).context, async (context) => {
+    const result = await call({...order, context, action: 'status', argv});
+    if (result.kind === 'exited' && result.code === 0) return null;
+    const seen = await probe(within(order));
+    return {fault, isFinal: seen.state === 'down'};
+  });
+}
+
+async function stop(order: Order): Promise<Untimed> {
+  const {resource, context} = order;
+  const {deadlineMs} = context;
+  const argv = stopCommand(resource, deadlineMs);
+  const result = await call({...within(order), action: 'stop', argv});
+  const outcome = outcomeOf({program: 'lxc-stop', result, deadlineMs});
+  if (outcome.kind === 'done' || outcome.lingering === true) return outcome;
+  const seen = await probe(within(order));
+  if (seen.state === 'down') return {kind: 'done', detail: seen.detail};
+  const killed = await call({
+    ...within(order),
+    action: 'stop',
+    argv: ['lxc-stop', ...lxcPlace(resource), '-k'],
+  });
+  await order.firsts.end(keyOf(resource));
+  return outcomeOf({program: 'lxc-stop -k', result: killed, deadlineMs});
+}

@@ -1,0 +1,79 @@
+/** The common interface to LVM and btrfs snapshots, for rsync with `snap = yes`. */
+
+import type {DriverContext} from '../../../failover/types.ts';
+import {digestText} from '../../../base/common/hash.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {call, withRest} from '../../kit/call.ts';
+import {orLate} from '../../../base/host/in-time.ts';
+import {sentence} from '../../kit/outcome.ts';
+import type {PlaceJob} from '../place.ts';
+
+/**
+ * An LVM volume or a btrfs subvolume, with the operations on its snapshot. Each resource has at
+ * most one snapshot per volume.
+ */
+export interface Volume {
+  /** Identifies the snapshot on this host. */
+  readonly snapshot: string;
+  readonly create: readonly string[];
+  readonly remove: readonly string[];
+  /** The command that mounts the snapshot at a folder. */
+  mount(folder: string): readonly string[];
+  /** Returns whether the snapshot exists, or an error if its name is in use for something else. */
+  exists(job: PlaceJob): Promise<Result<boolean, string>>;
+  /**
+   * Checks that the snapshot has the whole content of the source folder. `inside` is that folder's
+   * path within the volume. Returns an error message if something is missing, such as the files of
+   * a nested btrfs subvolume. Otherwise returns null.
+   */
+  lacks?(job: PlaceJob, inside: string): Promise<string | null>;
+  /** Why the snapshot has become unusable. Null if it is intact. */
+  damage?(job: PlaceJob): Promise<string | null>;
+}
+
+/** Where a folder is stored. */
+export interface Location {
+  readonly volume: Volume;
+  /** The path of the folder within the volume, beginning with a slash. */
+  readonly inside: string;
+}
+
+export const namePrefix = 'ha_snap_';
+
+/**
+ * Returns the name of the snapshot. The name is the same on all nodes, so that after a failover the
+ * new node can find a leftover snapshot.
+ */
+export function snapshotName({context, resource}: PlaceJob, volume: string): string {
+  return `${namePrefix}${digestText(`${context.service.name} ${resource.rid} ${volume}`)}`;
+}
+
+/** Derives a job that has its own timeout, and that keeps running if the transfer is cancelled. */
+export function detached(job: PlaceJob, deadlineMs: number): PlaceJob {
+  const context: DriverContext = {...job.context, deadlineMs, signal: new AbortController().signal};
+  return {...job, context, sinceMs: performance.now()};
+}
+
+/** Runs a command, and returns its output. */
+export async function output(
+  job: PlaceJob,
+  action: 'status' | 'run',
+  argv: readonly string[],
+): Promise<Result<string, string>> {
+  const context = withRest(job.context, job.sinceMs);
+  const result = await call({host: job.host, resource: job.resource, context, action, argv});
+  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
+  return err(sentence({program: commandLine(argv), result, deadlineMs: context.deadlineMs}));
+}
+
+/**
+ * Waits for a file system call, with a timeout. The error is a code such as ENOENT, or "no answer".
+ */
+export function looked<Value>(job: PlaceJob, work: Promise<Value>): Promise<Result<Value, string>> {
+  const deadlineMs = Math.min(10_000, withRest(job.context, job.sinceMs).deadlineMs);
+  return orLate(
+    {deadlineMs, late: err('no answer')},
+    work.then(ok, (error: NodeJS.ErrnoException) => err(error.code ?? String(error))),
+  );
+}

@@ -1,0 +1,234 @@
+/**
+ * A disk that DRBD replicates to another node. It is primary on the node that runs the service, and
+ * secondary on the others. A start first waits until the replicas are connected. Otherwise each
+ * node could write to its own replica, and the replicas would diverge.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {DrbdDisk} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {isSameHost} from '../../../base/common/ids.ts';
+import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import type {DriverHost} from '../../kit/call.ts';
+import {lastRunOf} from '../../copy/origin.ts';
+import {untilFree} from '../until-free.ts';
+import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {SyncProgress} from '../sync-progress.ts';
+import {answer} from '../../kit/verdict.ts';
+import {command, lookAt as lookAtAll, refusedByPeer, setUp, type DrbdOrder} from './drbdadm.ts';
+import {isAlone, judgeDrbd} from './judge.ts';
+import {decidePromotion, type PromotionFacts} from './promotion.ts';
+import {drbdReadiness} from './ready.ts';
+import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
+
+/** Pause between two checks of the state of DRBD, ms. */
+const pauseMs = 500;
+
+export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
+  const progress = new SyncProgress();
+  /** The resources for which DRBD has reported a split brain. Its status does not show one. */
+  const splits = new Set<string>();
+  const order = (resource: DrbdDisk, context: DriverContext): DrbdOrder => ({
+    host,
+    resource,
+    context,
+    sinceMs: performance.now(),
+  });
+  return {
+    type: 'disk.drbd',
+    label: ({name}) => `drbd ${name}`,
+    describe,
+    probe: (resource, context) => probe(order(resource, context), progress, splits),
+    ready: (resource, context) => ready(order(resource, context), splits),
+    heed: ({name}, {source, words}) => {
+      if (source !== 'drbd' || !words.includes(name)) return false;
+      if (words[0] === 'split-brain') splits.add(name);
+      return true;
+    },
+    start: (resource, context) => timed(() => start(order(resource, context))),
+    stop: (resource, context) => timed(() => stop(order(resource, context))),
+  };
+}
+
+function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readonly string[] {
+  if (action === 'stop') return [`drbdadm secondary ${name}`];
+  return [
+    `# if the DRBD resource is not up yet: drbdadm up ${name}`,
+    '# then wait until the replicas are connected and up to date: at most ' +
+      formatDuration(connectMs),
+    `drbdadm primary ${name}`,
+  ];
+}
+
+async function ready(order: DrbdOrder, splits: Set<string>): Promise<Readiness> {
+  const {name} = order.resource;
+  const reading = await lookAt(order);
+  if (typeof reading === 'string') return {word: 'unknown', detail: reading};
+  if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
+  const run = lastRunOf(order.host, order.context);
+  return drbdReadiness(reading, {name, run, isSplit: splits.has(name)});
+}
+
+async function probe(
+  order: DrbdOrder,
+  progress: SyncProgress,
+  splits: Set<string>,
+): Promise<ProbeOutcome> {
+  const {name} = order.resource;
+  const reading = await lookAt(order);
+  if (typeof reading === 'string') return answer('unknown', reading);
+  if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
+  const {state, detail, impaired, adrift, severed, behind} = judgeDrbd(name, reading);
+  return {
+    ...answer(state, `${detail}${syncText(name, reading, progress)}`),
+    ...(impaired ? {impaired: true} : {}),
+    ...(adrift ? {adrift: true} : {}),
+    ...(severed ? {severed: true} : {}),
+    ...(behind ? {behind: true} : {}),
+  };
+}
+
+async function lookAt(order: DrbdOrder): Promise<DrbdReading | null | string> {
+  const reading = await lookAtAll(order);
+  const others = order.context.service.nodes.filter((node) => node !== order.host.node);
+  return reading === null || typeof reading === 'string' ? reading : withReplicas(reading, others);
+}
+
+/**
+ * Returns what kind of peer the host `name` is: a node on which the service can run, a host that
+ * only has a replica, or a host without a disk. Null if the status of DRBD does not name the host.
+ */
+export async function partOf(
+  host: DriverHost,
+  resource: DrbdDisk,
+  {name, context}: {readonly name: string; readonly context: DriverContext},
+): Promise<PeerPart | null> {
+  const reading = await lookAt({host, resource, context, sinceMs: performance.now()});
+  if (reading === null || typeof reading === 'string') return null;
+  return reading.peers.find((peer) => isSameHost(peer.name, name))?.part ?? null;
+}
+
+/**
+ * True if the local replica can be written to, that is, if this node is the DRBD primary. False if
+ * it is not primary, or if DRBD does not report its role.
+ */
+export async function isWritten(
+  host: DriverHost,
+  resource: DrbdDisk,
+  context: DriverContext,
+): Promise<boolean> {
+  const reading = await lookAt({host, resource, context, sinceMs: performance.now()});
+  return typeof reading === 'object' && reading?.role === 'Primary';
+}
+
+/** Describes the progress of the resynchronization that is furthest from completion. */
+function syncText(name: string, reading: DrbdReading | null, progress: SyncProgress): string {
+  const copies = reading?.peers.flatMap((peer) => peer.copies) ?? [];
+  const left = copies.flatMap(({donePercent}) =>
+    donePercent === null ? [] : [100 - Number(donePercent)],
+  );
+  if (left.length > 0) return ` ${progress.describe(name, Math.max(...left), 100)}`;
+  progress.forget(name);
+  return '';
+}
+
+/**
+ * Brings the resource up, waits for the other replicas, and promotes this node to primary. If the
+ * start fails before the promotion, nothing has to be undone, because up and secondary is the
+ * normal state on a passive node.
+ */
+async function start(order: DrbdOrder): Promise<Untimed> {
+  const {name} = order.resource;
+  const before = await lookAt(order);
+  if (typeof before === 'string') return refused(before);
+  if (before === null) {
+    const made = await setUp(order, 'start');
+    if (made.kind !== 'done') return made;
+  }
+  const facts = factsOf(order);
+  for (;;) {
+    const reading = await lookAt(order);
+    if (typeof reading === 'string') return refused(reading);
+    if (reading === null)
+      return refused(`the DRBD resource ${name} disappeared during the start`, 'absent');
+    const tried = await tryOnce(order, reading, facts);
+    if (tried.isFinal) return tried.outcome;
+    const late = hindrance(order);
+    if (late !== null) return {...tried.outcome, detail: `${late}: ${tried.outcome.detail}`};
+    await sleep(pauseMs);
+  }
+}
+
+function factsOf({resource, context, host}: DrbdOrder): PromotionFacts {
+  const {proof, gone = [], forced = false, behind = false, service} = context;
+  const others = service.nodes.filter((node) => node !== host.node);
+  return {
+    name: resource.name,
+    isProved: proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data),
+    isGone({name}: DrbdPeer) {
+      const meant = others.filter((node) => isSameHost(node, name));
+      // If the peer's name matches no node (DRBD 8.4 does not report host names), the peer could be
+      // any of them. So all other nodes of the service must be proven to have stopped writing.
+      return (meant.length > 0 ? meant : others).every((node) => gone.includes(node));
+    },
+    isBehind: behind,
+    forced,
+  };
+}
+
+interface Tried {
+  readonly outcome: Untimed;
+  /** True if another try would have the same result. */
+  readonly isFinal: boolean;
+}
+
+async function tryOnce(
+  order: DrbdOrder,
+  reading: DrbdReading,
+  facts: PromotionFacts,
+): Promise<Tried> {
+  const {name} = facts;
+  if (reading.role === 'Primary') {
+    const {state, detail} = judgeDrbd(name, reading);
+    return {outcome: state === 'up' ? {kind: 'done', detail} : refused(detail), isFinal: true};
+  }
+  const decision = decidePromotion(reading, facts);
+  if (decision.kind !== 'promote') {
+    return {outcome: refused(decision.why, decision.code), isFinal: decision.kind === 'refuse'};
+  }
+  const plain = ['primary', name];
+  const forced = ['primary', '--force', name];
+  const outcome = await command(order, 'start', decision.force ? forced : plain);
+  if (outcome.kind !== 'failed') return {outcome, isFinal: true};
+  if (outcome.fault === 'not-outdated' && facts.isProved && isAlone(reading.peers)) {
+    const why =
+      "the peer's replica could not be marked as outdated, but the peer has stopped writing";
+    order.context.log(`${name}: ${why}. The local replica is promoted by force`);
+    return {outcome: await command(order, 'start', forced), isFinal: true};
+  }
+  return {outcome, isFinal: outcome.fault !== refusedByPeer};
+}
+
+/**
+ * Returns why the start must stop waiting (cancelled or timed out), or null if it can keep waiting.
+ */
+function hindrance({resource, context, sinceMs}: DrbdOrder): string | null {
+  const waitedMs = performance.now() - sinceMs;
+  if (context.signal.aborted) return 'cancelled';
+  const mostMs = Math.min(resource.connectMs, context.deadlineMs - 2 * pauseMs);
+  return waitedMs < mostMs ? null : `gave up after ${formatDuration(waitedMs)}`;
+}
+
+async function stop(order: DrbdOrder): Promise<Untimed> {
+  const {name} = order.resource;
+  const reading = await lookAt(order);
+  if (typeof reading === 'string') return {kind: 'failed', detail: reading};
+  if (reading === null) return setUp(order, 'stop');
+  if (reading.role !== 'Secondary') {
+    return untilFree(order.context, () => command(order, 'stop', ['secondary', name]));
+  }
+  if (order.context.stale === true) return command(order, 'stop', ['outdate', name]);
+  return {kind: 'done', detail: judgeDrbd(name, reading).detail};
+}

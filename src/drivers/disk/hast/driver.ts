@@ -1,0 +1,302 @@
+/**
+ * The driver for HAST, the disk replication of FreeBSD.
+ *
+ * A start first waits for hastd's secondary worker processes to exit, because only then is all
+ * received data on the local disk. It then runs `hastctl role primary`. That command returns too
+ * early, so the start also waits until every HAST resource is primary and has its device.
+ *
+ * A stop makes all HAST resources secondary. The stop is refused while a file system or a ZFS pool
+ * still uses one of them.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {HastDisk} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {listBytesMax} from '../../../base/common/limits.ts';
+import {Places} from '../../../base/common/places.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {lastRunOf} from '../../copy/origin.ts';
+import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {SyncProgress} from '../sync-progress.ts';
+import {answer} from '../../kit/verdict.ts';
+import {CaughtUp} from './caught-up.ts';
+import {FailedWrites} from './failed-writes.ts';
+import {hastctlArgv, lookAt, setRole, workersOf, type HastOrder} from './hastctl.ts';
+import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
+import {hastReadiness} from './ready.ts';
+import {SplitBrains} from './split-brain.ts';
+import {usersOf} from './device-users.ts';
+
+/**
+ * The pauses between two queries, ms. The first ones are short, because hastd usually changes a
+ * role within a few ms.
+ */
+const pauseMsMin = 10;
+const pauseMsMax = 200;
+/** hastd queues only 8 connections (sbin/hastd/proto_uds.c), and an operator needs some too. */
+const callsMax = 4;
+
+/** What the daemon remembers about the replicas, because hastd does not report it. */
+interface Memory {
+  readonly splits: SplitBrains;
+  readonly caughtUp: CaughtUp;
+  readonly progress: SyncProgress;
+}
+
+export function createHastDriver(host: DriverHost): Driver<HastDisk> {
+  const splits = new SplitBrains();
+  const caughtUp = new CaughtUp();
+  const memory: Memory = {splits, caughtUp, progress: new SyncProgress()};
+  const calls = new Places(callsMax);
+  const failedWrites = new FailedWrites(host.environment?.['HA_STATE']);
+  const order = (resource: HastDisk, context: DriverContext): HastOrder => ({
+    host,
+    resource,
+    context,
+    sinceMs: performance.now(),
+    calls,
+    failedWrites,
+  });
+  return {
+    type: 'disk.hast',
+    label: ({names}) => names.join(' '),
+    describe,
+    probe: (resource, context) => probe(order(resource, context), memory),
+    ready: async (resource, context) => {
+      const sights = await lookAt(order(resource, context));
+      if (typeof sights === 'string') return {word: 'unknown', detail: sights};
+      return hastReadiness(sights, {run: lastRunOf(host, context), split: splits.judge(sights)});
+    },
+    heed: ({names}, hint) => {
+      caughtUp.heed(hint);
+      return splits.heed(names, hint);
+    },
+    start: (resource, context) => timed(() => start(order(resource, context), splits)),
+    stop: (resource, context) => timed(() => stop(order(resource, context))),
+  };
+}
+
+function describe(resource: HastDisk, action: 'start' | 'stop'): readonly string[] {
+  const role = action === 'start' ? 'primary' : 'secondary';
+  const orders = resource.names.map((name) =>
+    hastctlArgv({resource}, ['role', role, name]).join(' '),
+  );
+  const waits = {
+    start: [
+      '# wait for the secondary processes of hastd to exit: at most ' +
+        formatDuration(resource.workerMs),
+    ],
+    stop: [
+      '# the stop is refused while a mounted file system or a ZFS pool uses one of the devices',
+    ],
+  };
+  return [...waits[action], ...orders];
+}
+
+async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
+  const sights = await lookAt(order);
+  if (typeof sights === 'string') return answer('unknown', sights);
+  const {state, code, detail, impaired, adrift} = judgeSights(sights);
+  const lacking = memory.caughtUp.lacking(sights);
+  const split = memory.splits.judge(sights);
+  const seen = [detail, ...syncLines(sights, lacking, memory.progress)].join('; ');
+  const text = split === null ? seen : `${split} (${seen})`;
+  return {
+    ...answer(state, text, split === null ? code : 'diverged'),
+    ...(state === 'up' && lacking.length > 0 ? {behind: true} : {}),
+    ...(impaired || split !== null ? {impaired: true} : {}),
+    // `adrift` makes the daemon set the HAST role back to `secondary`. Do not report it during a
+    // split brain: that would undo the role `init`, which the operator must set for the repair.
+    ...(adrift && split === null ? {adrift: true} : {}),
+  };
+}
+
+/** The progress of each replica that is being synchronized. */
+function syncLines(
+  sights: readonly HastSight[],
+  lacking: readonly HastSight[],
+  progress: SyncProgress,
+): readonly string[] {
+  return sights.flatMap((sight) => {
+    const {name, reading} = sight;
+    const left = reading?.dirtyBytes ?? 0;
+    if (lacking.includes(sight) && reading?.status === 'complete' && left > 0) {
+      return [`${name} ${progress.describe(name, left)}`];
+    }
+    progress.forget(name);
+    return [];
+  });
+}
+
+async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
+  const sights = await lookAt(order);
+  if (typeof sights === 'string') return refused(sights);
+  const before = judgeSights(sights);
+  if (before.state === 'up') return {kind: 'done', detail: before.detail};
+  const unknown = sights.filter(({reading}) => (reading?.role ?? null) === null);
+  if (unknown.length > 0) return refused(before.detail);
+  const split = splits.judge(sights);
+  if (split !== null) return refused(split, 'diverged');
+  const damage = order.context.forced === true ? null : damageOf(sights);
+  if (damage !== null) return refused(damage, 'outdated');
+  const follower = await untilFollowersEnd(order);
+  if (follower !== null) return refused(follower);
+  const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
+  const faults = await setRoles(order, 'primary', names);
+  if (faults !== null) return {kind: 'failed', detail: faults};
+  const {behind = false, forced = false} = order.context;
+  // If the peer has newer data, the start must also wait until the peer is connected. A full resync
+  // is not needed: hastd fetches outdated blocks from the connected peer when they are read.
+  const needsOther = behind && !forced;
+  const isJoined = (now: readonly HastSight[]): boolean =>
+    now.every(({reading}) => reading?.status === 'complete');
+  return untilAll(order, {
+    isDone: (now) => judgeSights(now).state === 'up' && (!needsOther || isJoined(now)),
+    // Stop waiting if the role is back at `init`. hastd does this when the primary's worker process
+    // has exited.
+    isLost: (now) => now.some(({reading}) => reading?.role === 'init'),
+    lost: 'hastd reset the role from primary to init (its log says why)',
+    ...(needsOther ? {late: 'the other node has newer data, but its hastd has not connected'} : {}),
+  });
+}
+
+/**
+ * Waits for hastd's secondary processes to exit, and then returns null. Returns an error message if
+ * one still runs after `workerMs`. This node must then not become primary, because another node may
+ * still be primary and writing.
+ */
+async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
+  const {resource, context} = order;
+  const sinceMs = performance.now();
+  for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
+    const workers = await workersOf(order, 'secondary');
+    if (typeof workers === 'string') return workers;
+    if (workers.length === 0) return null;
+    const waitedMs = performance.now() - sinceMs;
+    if (context.signal.aborted)
+      return 'cancelled while waiting for the secondary processes of hastd to exit';
+    if (waitedMs >= resource.workerMs || restMs(order) <= pauseMs) {
+      const which = workers.join(' ');
+      const why = 'Another node might still be primary and writing';
+      return (
+        `the secondary process of hastd for ${which} is still running after ` +
+        `${formatDuration(waitedMs)}, so this node does not become primary. ${why}`
+      );
+    }
+    await sleep(pauseMs);
+  }
+}
+
+async function stop(order: HastOrder): Promise<Untimed> {
+  const sights = await lookAt(order);
+  if (typeof sights === 'string') return {kind: 'failed', detail: sights, untouched: true};
+  const used = await usersNow(order, sights);
+  if (used !== null) return {kind: 'failed', code: 'busy', detail: used, untouched: true};
+  const names = sights.filter((sight) => !isAtRest(sight)).map(({name}) => name);
+  const faults = await setRoles(order, 'secondary', names);
+  if (faults !== null) return stoppedAnyway(order, faults);
+  return untilAll(order, {
+    isDone: (now) => now.every(isAtRest),
+    isLost: () => false,
+    lost: '',
+  });
+}
+
+/**
+ * Decides the result of a stop after hastd has rejected the role `secondary`. The stop still
+ * succeeds if no resource is primary and no device is left. The result then warns that this node
+ * receives no data from the other node.
+ */
+async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed> {
+  const sights = await lookAt(order);
+  const isDown = typeof sights !== 'string' && judgeSights(sights).state === 'down';
+  if (!isDown) return {kind: 'failed', detail: faults};
+  return {
+    kind: 'done',
+    detail:
+      'this node is no longer primary. It receives no data from the other node, ' +
+      `because the change to secondary failed: ${faults}`,
+  };
+}
+
+/** Returns an error message if a device is in use or the check fails. Otherwise null. */
+async function usersNow(order: HastOrder, sights: readonly HastSight[]): Promise<string | null> {
+  const devices = sights
+    .filter(({hasDevice}) => hasDevice)
+    .map(({name, reading}) => reading?.device ?? name);
+  if (devices.length === 0) return null;
+  const [mounts, pools, labels] = await Promise.all([
+    textOf(order, ['mount']),
+    textOf(order, ['zpool', 'status']),
+    textOf(order, ['glabel', 'status', '-s']),
+  ]);
+  for (const read of [mounts, pools, labels]) {
+    if (read.fault !== undefined) {
+      return `could not check whether anything still uses ${devices.join(' ')}: ${read.fault}`;
+    }
+  }
+  const users = usersOf(devices, {mounts: mounts.text, pools: pools.text, labels: labels.text});
+  return users.length === 0 ? null : `still in use: ${users.join(', ')}`;
+}
+
+/** Returns the output of a program. Empty if there is no such program on this host. */
+async function textOf(
+  order: HastOrder,
+  words: readonly string[],
+): Promise<{readonly text: string; readonly fault?: string}> {
+  const context = withRest(order.context, order.sinceMs);
+  const asked = {argv: words, action: 'status', outputBytesMax: listBytesMax} as const;
+  const result = await call({...order, context, ...asked});
+  if (/: no such (?:program|file)\b/.test(result.fault)) return {text: ''};
+  // glabel(8) prints this if the kernel has no support for labels.
+  if (/Command 'status' not available/.test(result.stderr)) return {text: ''};
+  if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
+  const {deadlineMs} = context;
+  return {text: '', fault: sentence({program: words.join(' '), result, deadlineMs})};
+}
+
+/** Sets the role of all resources. Returns null if hastd has accepted all of them. */
+async function setRoles(
+  order: HastOrder,
+  role: 'primary' | 'secondary',
+  names: readonly string[],
+): Promise<string | null> {
+  const faults = await Promise.all(names.map((name) => setRole(order, role, name)));
+  const told = faults.flatMap((fault, index) =>
+    fault === null ? [] : [`${names[index]} can not become ${role}: ${fault}`],
+  );
+  return told.length === 0 ? null : told.join('; ');
+}
+
+interface Waiting {
+  readonly isDone: (sights: readonly HastSight[]) => boolean;
+  readonly isLost: (sights: readonly HastSight[]) => boolean;
+  /** The error to report if `isLost` returns true. */
+  readonly lost: string;
+  /** The cause to report after a timeout. Absent if the cause is unknown. */
+  readonly late?: string;
+}
+
+async function untilAll(order: HastOrder, waiting: Waiting): Promise<Untimed> {
+  for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
+    const sights = await lookAt(order);
+    const detail = typeof sights === 'string' ? sights : judgeSights(sights).detail;
+    if (typeof sights !== 'string' && waiting.isDone(sights)) return {kind: 'done', detail};
+    if (typeof sights !== 'string' && waiting.isLost(sights)) {
+      return {kind: 'failed', code: 'degraded', detail: `${waiting.lost}: ${detail}`};
+    }
+    if (order.context.signal.aborted)
+      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${detail}`};
+    if (restMs(order) <= pauseMs) {
+      const late = `timed out after ${formatDuration(order.context.deadlineMs)}: ${detail}`;
+      if (waiting.late === undefined) return {kind: 'unknown', code: 'timed-out', detail: late};
+      return {kind: 'failed', code: 'outdated', detail: `${waiting.late}: ${late}`};
+    }
+    await sleep(pauseMs);
+  }
+}
+
+function restMs({context, sinceMs}: HastOrder): number {
+  return context.deadlineMs - (performance.now() - sinceMs);
+}

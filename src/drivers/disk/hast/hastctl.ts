@@ -1,0 +1,195 @@
+/**
+ * Calls hastctl(8) to get and change the state of resources. Also checks which devices and
+ * processes hastd has created.
+ */
+
+import {readdir} from 'node:fs/promises';
+import type {HastDisk} from './type.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import type {Places} from '../../../base/common/places.ts';
+import {call, withRest, type Call, type DriverHost} from '../../kit/call.ts';
+import {sentence} from '../../kit/outcome.ts';
+import type {RunResult} from '../../../base/host/run.ts';
+import type {FailedWrites} from './failed-writes.ts';
+import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
+import type {HastSight} from './judge.ts';
+
+export interface HastOrder {
+  readonly host: DriverHost;
+  readonly resource: HastDisk;
+  readonly context: DriverContext;
+  /** The time when the action began, from `performance.now()`. */
+  readonly sinceMs: number;
+  /** Limits the calls of hastctl. All resources of the node share it. */
+  readonly calls: Places;
+  readonly failedWrites: FailedWrites;
+}
+
+/** Folder in which hastd creates its devices. Only a primary resource has a device. */
+const deviceFolder = '/dev/hast';
+/** Exit code of hastctl(8) if hastd does not run. */
+const noDaemonCode = 71;
+/** Exit code if the command is unknown: FreeBSD 8.1 to 9.0 has no `list`. */
+const usageCode = 64;
+
+export function hastctlArgv(
+  {resource}: Pick<HastOrder, 'resource'>,
+  words: readonly string[],
+): readonly string[] {
+  const [verb = '', ...rest] = words;
+  return ['hastctl', verb, '-c', resource.conf, ...rest];
+}
+
+/** Returns the state of every resource, or an error message if it can not be read. */
+export async function lookAt(order: HastOrder): Promise<readonly HastSight[] | string> {
+  const {names} = order.resource;
+  const devices = await deviceNames(order.host);
+  if (typeof devices === 'string') return devices;
+  const readings = await readList(order);
+  if (typeof readings === 'string') return readings;
+  const sights = names.map((name) => {
+    const reading = readings.get(name) ?? null;
+    return {name, reading, hasDevice: devices.has(reading?.device ?? name)};
+  });
+  return order.failedWrites.recall(sights, (name) => isBlank(order, name));
+}
+
+/** `hastctl create` leaves the id of the resource at 0 until a primary connects. */
+async function isBlank(order: HastOrder, name: string): Promise<boolean> {
+  const {kind, code, stdout} = await ask(order, ['dump', name]);
+  return kind === 'exited' && code === 0 && /^\s+resuid: 0$/m.test(stdout);
+}
+
+/**
+ * Asks hastd for the state of the resources. If hastd does not run, no resource has a role or a
+ * device.
+ */
+async function readList(order: HastOrder): Promise<ReadonlyMap<string, HastReading> | string> {
+  const {names} = order.resource;
+  const list = await ask(order, ['list', ...names]);
+  const isOld = list.kind === 'exited' && list.code === usageCode;
+  const result = isOld ? await ask(order, ['status', ...names]) : list;
+  if (result.kind === 'exited' && result.code === noDaemonCode) {
+    return new Map(names.map((name) => [name, withoutDaemon(name)]));
+  }
+  const readings = parseHastList(result.stdout);
+  // Use the output even after a non-zero exit code. hastctl also fails if just one resource has an
+  // error, and the output for the other resources is still valid.
+  if (result.kind === 'exited' && readings.size > 0) return readings;
+  return explain(order, result);
+}
+
+function withoutDaemon(name: string): HastReading {
+  return {
+    name,
+    role: 'init',
+    status: null,
+    device: null,
+    local: null,
+    remote: null,
+    replication: null,
+    dirtyBytes: null,
+    extentBytes: null,
+    error: 0,
+  };
+}
+
+/** Names below /dev/hast. Empty if there is no such folder. */
+async function deviceNames(host: DriverHost): Promise<ReadonlySet<string> | string> {
+  try {
+    return new Set(await readdir(host.hastDevices ?? deviceFolder));
+  } catch (error) {
+    const {code} = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return new Set();
+    return `${deviceFolder} can not be read: ${code ?? String(error)}`;
+  }
+}
+
+/**
+ * Tells hastd to change a resource's role. Returns null if hastctl succeeded, otherwise an error
+ * message. Even after a success, hastd may reset the role later.
+ */
+export async function setRole(
+  order: HastOrder,
+  role: HastRole,
+  name: string,
+): Promise<string | null> {
+  const action = role === 'primary' ? 'start' : 'stop';
+  const result = await ask(order, ['role', role, name], action);
+  return result.kind === 'exited' && result.code === 0 ? null : explain(order, result);
+}
+
+/**
+ * Returns the resources that have a hastd process in this role, or an error message if the check
+ * fails. Only the exit code of pgrep(1) is used, because its output differs between systems.
+ */
+export async function workersOf(
+  order: HastOrder,
+  role: 'primary' | 'secondary',
+): Promise<readonly string[] | string> {
+  const {names} = order.resource;
+  const {deadlineMs} = order.context;
+  const looks = names.map(async (name) => {
+    const title = `^hastd: ${name.replaceAll(/[.[\]]/g, '\\$&')} \\(${role}\\)`;
+    const argv = ['pgrep', '-f', title];
+    const asked = {...within(order), action: 'status' as const, argv};
+    return {name, program: argv.join(' '), result: await call(asked), deadlineMs};
+  });
+  const seen = await Promise.all(looks);
+  const isAnswer = ({kind, code}: RunResult): boolean => kind === 'exited' && (code ?? 2) <= 1;
+  const blind = seen.find(({result}) => !isAnswer(result));
+  if (blind !== undefined) return sentence(blind);
+  return seen.filter(({result}) => result.code === 0).map(({name}) => name);
+}
+
+/** Calls hastctl when its turn has come. The wait counts against the deadline of the action. */
+function ask(
+  order: HastOrder,
+  words: readonly string[],
+  action: Call['action'] = 'status',
+): Promise<RunResult> {
+  const {signal, deadlineMs} = within(order).context;
+  const {promise, resolve, reject} = Promise.withResolvers<RunResult>();
+  let isWaiting = true;
+  const endWait = (): void => {
+    isWaiting = false;
+    clearTimeout(timer);
+    signal.removeEventListener('abort', giveUp);
+  };
+  const giveUp = (): void => {
+    endWait();
+    resolve({...notRun, kind: signal.aborted ? 'aborted' : 'timed-out'});
+  };
+  const timer = setTimeout(giveUp, deadlineMs);
+  signal.addEventListener('abort', giveUp);
+  if (signal.aborted) giveUp();
+  const inTurn = async (): Promise<void> => {
+    if (!isWaiting) return;
+    endWait();
+    resolve(await call({...within(order), action, argv: hastctlArgv(order, words)}));
+  };
+  order.calls.within(inTurn).catch(reject);
+  return promise;
+}
+
+const notRun = {
+  code: null,
+  signal: null,
+  stdout: '',
+  stderr: '',
+  durationMs: 0,
+  began: false,
+  ended: true,
+  fault: '',
+} as const;
+
+function within(order: HastOrder): HastOrder {
+  return {...order, context: withRest(order.context, order.sinceMs)};
+}
+
+function explain(order: HastOrder, result: RunResult): string {
+  const {deadlineMs} = order.context;
+  const text = sentence({program: 'hastctl', result, deadlineMs});
+  const meaning = result.kind === 'exited' ? hastctlTexts[result.code ?? -1] : undefined;
+  return meaning === undefined ? text : `${meaning} (${text})`;
+}

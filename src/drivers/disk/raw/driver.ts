@@ -1,0 +1,91 @@
+/**
+ * Devices that a program uses without a file system. They exist on every node that can access them,
+ * so they are neither up nor down. A start checks that all of them exist, and sets their owner and
+ * mode.
+ */
+
+import type {RawResource} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {plural} from '../../../base/common/plural.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {identify} from '../../fs/device-identity.ts';
+import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {neutral} from '../../kit/verdict.ts';
+import {allOf} from '../../kit/ready/answers.ts';
+import {pathReady} from '../../kit/ready/paths.ts';
+
+/** Timeout for stat(2) of a device, ms. */
+const statMs = 5_000;
+/** Maximum number of devices that are named in the status. The others are only counted. */
+const shownMax = 4;
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: RawResource;
+  readonly context: DriverContext;
+}
+
+export function createRawDriver(host: DriverHost): Driver<RawResource> {
+  return {
+    type: 'disk.raw',
+    label,
+    describe: (resource, action) =>
+      action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
+    probe: (resource) => probe(resource),
+    ready: (resource, context) =>
+      allOf(...resource.devices.map((one) => pathReady({host, resource, context}, one, 'device'))),
+    start: (resource, context) => timed(() => start({host, resource, context})),
+    stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
+  };
+}
+
+function label({devices}: RawResource): string {
+  const more = devices.length - shownMax;
+  return [...devices.slice(0, shownMax), ...(more > 0 ? [`and ${more} more`] : [])].join(', ');
+}
+
+function commandsOf({devices, user, group, mode}: RawResource): readonly (readonly string[])[] {
+  const owner = `${user ?? ''}${group === null ? '' : `:${group}`}`;
+  return [
+    ...(owner === '' ? [] : [['chown', owner, ...devices]]),
+    ...(mode === null ? [] : [['chmod', mode, ...devices]]),
+  ];
+}
+
+/** Returns what is wrong with the devices. Empty if all of them exist. */
+async function faultsOf({devices}: RawResource): Promise<readonly string[]> {
+  const faults: string[] = [];
+  for (const device of devices) {
+    const found = await identify(device, statMs);
+    if (found === 'missing') faults.push(`${device} is missing`);
+    else if (found === 'hung') faults.push(`${device} is not responding to stat`);
+    else if (found.kind !== 'block' && found.kind !== 'character') {
+      faults.push(`${device} is not a device`);
+    }
+  }
+  return faults;
+}
+
+const existText = ({devices}: RawResource): string =>
+  plural(devices.length, 'device exists', 'devices exist');
+
+async function probe(resource: RawResource): Promise<ProbeOutcome> {
+  const faults = await faultsOf(resource);
+  if (faults.length > 0) return {...neutral(faults.join(', ')), impaired: true};
+  return neutral(existText(resource));
+}
+
+async function start(order: Order): Promise<Untimed> {
+  const sinceMs = performance.now();
+  const faults = await faultsOf(order.resource);
+  if (faults.length > 0) return refused(faults.join(', '));
+  for (const argv of commandsOf(order.resource)) {
+    const context = withRest(order.context, sinceMs);
+    const result = await call({...order, context, action: 'start', argv});
+    const {deadlineMs} = order.context;
+    const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
+    if (outcome.kind !== 'done') return outcome;
+  }
+  return {kind: 'done', detail: existText(order.resource)};
+}

@@ -1,0 +1,247 @@
+/**
+ * SCSI persistent reservations on whole disks. They are taken before any other resource of the
+ * family `disk` starts, and released after all of them have stopped. They are configured in a
+ * section `[disk#N]` with `type = scsireserv`, or with `scsireserv = yes` in a section that names a
+ * disk.
+ */
+
+import {compareNames, resourceId} from '../../../base/common/ids.ts';
+import {limits} from '../../../base/common/limit-table.ts';
+import {keyTwins, parseKey, type KeyScheme} from '../../../base/common/reservation-key.ts';
+import {quote} from '../../../config/findings.ts';
+import type {KeyTable} from '../../../config/key-spec.ts';
+import {baseDefaults, type commonKeys, type ResourceBase} from '../../../config/resources/base.ts';
+import {sourcesOf, type DiskSource, type OnDisk} from '../../../base/common/disk-source.ts';
+import {
+  defineKind,
+  type AnyResource,
+  type ReadOptions,
+  type ResourceDraft,
+} from '../../../config/resources/kind.ts';
+import type {Values} from '../../../config/resources/values.ts';
+
+export interface ScsiReservation extends ResourceBase {
+  readonly type: 'disk.scsireserv';
+  /** The configured disks: their paths on this node, without duplicates. */
+  readonly devices: readonly string[];
+  /**
+   * The volume groups, md arrays, pools or devices to protect. Each start looks up the physical
+   * disks behind them anew, and reserves those disks. Empty if `devices` lists the disks directly.
+   */
+  readonly below: readonly DiskSource[];
+  /** The reservation keys that the nodes register on the disks. */
+  readonly scheme: KeyScheme;
+  /**
+   * True if a node that takes the reservation also aborts running commands of the previous node.
+   * Not all disks support this.
+   */
+  readonly preemptAbort: boolean;
+}
+
+/** The limit for the number of disks. A start handles them one after the other. */
+const devicesMax = limits.service.reservedDisks.most;
+/** The start order of a reservation. It is below that of any disk, so reservations start first. */
+const firstOfAll = -1;
+
+/** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
+export const reservationKeys = {
+  prkey: {type: 'word', fallback: '`[DEFAULT]`, else computed', scoped: true},
+  no_preempt_abort: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
+} as const satisfies KeyTable;
+
+const scsiReservationKeys = {
+  type: {type: 'choice', choices: ['scsireserv'], fallback: '-'},
+  devs: {type: 'paths', fallback: '-', scoped: true},
+  ...reservationKeys,
+} as const satisfies KeyTable;
+
+/**
+ * The keys for SCSI reservations in the section of a disk or file system. `scsireserv = yes`
+ * requests a reservation of the resource's disks, and the other keys configure it.
+ */
+export const reservedKeys = {
+  promote_rw: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
+  scsireserv: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
+  ...reservationKeys,
+} as const satisfies KeyTable;
+
+type Read = Values<typeof scsiReservationKeys & typeof commonKeys>;
+
+export const scsiReservationKind = defineKind<ScsiReservation, typeof scsiReservationKeys>({
+  type: 'disk.scsireserv',
+  sections: [{section: 'disk', types: ['scsireserv']}],
+  holdsData: true,
+  keys: scsiReservationKeys,
+  read: readReservation,
+  needs: () => ({programs: ['sg_persist']}),
+  digest: ({devices, below, scheme, preemptAbort}) => [
+    preemptAbort,
+    devices.length + below.length,
+    ...[...scheme.fixed].map(([node, key]) => `${node}=${key}`),
+  ],
+});
+
+function readReservation(
+  values: Read,
+  base: ResourceBase,
+  options: ReadOptions,
+): ResourceDraft<ScsiReservation> | null {
+  const devices = devicesOf(values, options);
+  const scheme = schemeOf(values, options);
+  if (devices === null || scheme === null) return null;
+  const resource: ScsiReservation = {
+    ...base,
+    type: 'disk.scsireserv',
+    devices,
+    below: [],
+    scheme,
+    preemptAbort: !(values.get('no_preempt_abort') ?? false),
+  };
+  return {resource, startOrder: firstOfAll, stopOrder: null};
+}
+
+/**
+ * The reservation that `scsireserv = yes` adds to a resource, such as `disk#1pr` for `disk#1`. Null
+ * if the section does not request it, or if the resource uses no disk of this host. The reservation
+ * is never optional: without it, another node could write to the disk.
+ */
+function impliedReservation(
+  values: Values<typeof reservedKeys>,
+  resource: AnyResource & OnDisk,
+  options: ReadOptions,
+): ScsiReservation | null {
+  if (values.get('scsireserv') !== true) return null;
+  const below = sourcesOf(resource);
+  if (below.length === 0) {
+    const message = `scsireserv has no effect, because [${values.name}] does not name any disk`;
+    options.report('HA_CONF_NOT_USED', values.placeOf('scsireserv'), message);
+    return null;
+  }
+  if (resource.encap) {
+    // The section gives the device path as the container sees it. On the host, where reservations
+    // are taken, the same path may be a different disk.
+    const message = `scsireserv has no effect, because [${values.name}] runs in a container`;
+    const hint =
+      'To reserve the disk, add a [disk#N] section with type = scsireserv. In "devs", give ' +
+      'the path that the disk has on the host.';
+    options.report('HA_CONF_NOT_USED', values.placeOf('scsireserv'), message, hint);
+    return null;
+  }
+  const scheme = schemeOf(values, options);
+  if (scheme === null) return null;
+  const {startMs, stopMs, probeMs, disabled, monitor, place} = resource;
+  return {
+    ...baseDefaults,
+    startMs,
+    stopMs,
+    probeMs,
+    disabled,
+    monitor,
+    place,
+    rid: resourceId(`${resource.rid}pr`),
+    type: 'disk.scsireserv',
+    devices: [],
+    below,
+    scheme,
+    preemptAbort: !(values.get('no_preempt_abort') ?? false),
+  };
+}
+
+/** Adds to the draft what the section requests for its disks: a reservation, `promote_rw`. */
+export function withReservation<Config extends AnyResource & OnDisk>(
+  draft: ResourceDraft<Config>,
+  values: Values<typeof reservedKeys>,
+  options: ReadOptions,
+): ResourceDraft<Config> {
+  const implied = impliedReservation(values, draft.resource, options);
+  const promoted = {...draft, resource: {...draft.resource, promoteRw: true}};
+  const own = values.get('promote_rw') === true ? promoted : draft;
+  return implied === null ? own : {...own, implied};
+}
+
+/**
+ * Applies the settings of each section `[disk#Npr]` to the reservation for `[disk#N]`. `asked`
+ * holds the reservations that were requested with `scsireserv = yes`. `settings` holds the parsed
+ * `[disk#Npr]` sections.
+ */
+export function withSettings(
+  asked: readonly ScsiReservation[],
+  settings: readonly ScsiReservation[],
+  report: ReadOptions['report'],
+): readonly ScsiReservation[] {
+  for (const {rid, place} of settings) {
+    if (asked.some((one) => one.rid === rid)) continue;
+    const message =
+      `[${rid}] has no effect: it holds settings for the SCSI reservation of ` +
+      `[${rid.slice(0, -2)}], but that section does not reserve any disk`;
+    report(
+      'HA_CONF_NOT_USED',
+      place,
+      message,
+      'Write scsireserv = yes in the section that names the disk.',
+    );
+  }
+  return asked.map((one) => {
+    const own = settings.find(({rid}) => rid === one.rid);
+    if (own === undefined) return one;
+    return {
+      ...own,
+      // If the reservation fails, the start must fail, because the disk would not be protected.
+      optional: false,
+      disabled: own.disabled || one.disabled,
+      below: one.below,
+      scheme: own.scheme.fixed.size > 0 ? own.scheme : one.scheme,
+    };
+  });
+}
+
+function devicesOf(values: Read, {report}: ReadOptions): readonly string[] | null {
+  const devices = values.get('devs');
+  if (devices === null) {
+    if (values.has('devs')) return null;
+    // A section such as `[disk#1pr]` names no disks. It only has settings for the reservation of
+    // `[disk#1]`, which `withSettings` applies.
+    if (values.name.endsWith('pr')) return [];
+    const message = `[${values.name}] lacks the key "devs"`;
+    report('HA_CONF_MISSING_KEY', values.place, message, 'Write devs = /dev/disk/by-id/NAME.');
+    return null;
+  }
+  const unique = [...new Set(devices)].toSorted(compareNames);
+  if (unique.length <= devicesMax) return unique;
+  const message = `the key "devs" lists ${unique.length} disks, but the limit is ${devicesMax}`;
+  report('HA_CONF_TOO_MANY', values.placeOf('devs'), message);
+  return null;
+}
+
+/**
+ * Returns what is needed to compute the SCSI reservation key of each node, including the keys set
+ * with `prkey`. Null after an error. A node needs the keys of all nodes, to tell whether a key on a
+ * disk belongs to a peer or to a host outside the cluster.
+ */
+function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions): KeyScheme | null {
+  const {cluster, nodes, report} = options;
+  const fixed = new Map<string, string>();
+  for (const node of nodes) {
+    const written = values.on(node).get('prkey');
+    if (written === null) continue;
+    const key = parseKey(written);
+    if (key === null) {
+      const message = `"prkey" must be 1 to 16 hexadecimal digits, but is ${quote(written)}`;
+      report('HA_CONF_BAD_VALUE', values.placeOf('prkey'), message, 'Write prkey = 0x1234abcd.');
+      return null;
+    }
+    fixed.set(node, key);
+  }
+  const scheme = {cluster, nodes, fixed};
+  const twins = keyTwins(scheme);
+  if (twins === null) return scheme;
+  const lines = new Set(nodes.map((node) => values.on(node).placeOf('prkey').line));
+  if (lines.size === 1 && fixed.size === nodes.length) {
+    const message = 'prkey is ignored, because it would give all nodes the same reservation key';
+    report('HA_CONF_PRKEY_SHARED', values.placeOf('prkey'), message);
+    return {cluster, nodes, fixed: new Map()};
+  }
+  const message = `${twins.join(' and ')} have the same reservation key; each node needs its own`;
+  report('HA_CONF_PRKEY_TWICE', values.placeOf('prkey'), message);
+  return null;
+}

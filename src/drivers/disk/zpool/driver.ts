@@ -1,0 +1,241 @@
+/**
+ * The driver for a ZFS pool. The pool is imported on the node that runs the service, and exported
+ * on all others.
+ */
+
+import type {ZpoolResource} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {system} from '../../../base/os/system.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {mountAnswers, readMounts} from '../../fs/read-mounts.ts';
+import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {answer} from '../../kit/verdict.ts';
+import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
+import {importCommand, importPool, within, type ImportOrder} from './import-pool.ts';
+import {judgePool} from './judge-pool.ts';
+import {askPool, lookPool, type PoolSeen} from './look-pool.ts';
+import {openDatasets} from './open-datasets.ts';
+import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
+import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
+import {FoundDisks} from '../../kit/ready/found-disks.ts';
+import {poolReady} from './pool-ready.ts';
+
+/**
+ * The property that stores the epoch of the last start that used the pool. It is set on the root
+ * dataset, so it moves with the pool.
+ */
+const epochKey = 'ha:epoch';
+/** How often the details of a healthy pool are read, ms. */
+const detailsMs = 60_000;
+
+/** Cached details of a healthy pool. They are cached because reading them starts a process. */
+interface Details {
+  readonly atMs: number;
+  readonly status: PoolStatus | null;
+  /** The property `multihost` of the pool: `on` or `off`. Empty if this ZFS does not have it. */
+  readonly multihost: string;
+}
+
+/** The cached list of the file systems that should be mounted. */
+interface Wanted {
+  readonly atMs: number;
+  readonly list: readonly PoolFs[];
+}
+
+export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
+  const known = new Map<string, Details>();
+  const wanted = new Map<string, Wanted>();
+  const disks = new FoundDisks();
+  const {poolStates} = system.zfs;
+  const order = (resource: ZpoolResource, context: DriverContext): ImportOrder => ({
+    host,
+    resource,
+    context,
+    stats: poolStates === null ? null : `${host.root ?? ''}${poolStates}`,
+    sinceMs: performance.now(),
+  });
+  return {
+    type: 'disk.zpool',
+    label: ({name}) => name,
+    describe,
+    foresee: async (resource, action, {service, epoch}) =>
+      describe(resource, action, epochText(service.name, epoch)),
+    async probe(resource, context) {
+      const asked = order(resource, context);
+      const verdict = await probe(asked, known);
+      return verdict.state === 'up' ? ((await probeMounts(asked, wanted)) ?? verdict) : verdict;
+    },
+    ready: (resource, context) => poolReady({host, resource, context}, disks),
+    start: (resource, context) => timed(() => start(order(resource, context))),
+    stop: (resource, context) => {
+      known.delete(resource.name);
+      wanted.delete(resource.name);
+      return timed(() => stop(order(resource, context)));
+    },
+  };
+}
+
+function describe(
+  resource: ZpoolResource,
+  action: 'start' | 'stop',
+  epoch = 'SERVICE:EPOCH',
+): readonly string[] {
+  const {name, multihost} = resource;
+  if (action === 'stop') {
+    return [
+      commandLine(exportCommand(name, 'plain')),
+      `# if the pool is busy: unmount the file systems of ${name}, end the processes that use ` +
+        'them, then ' +
+        commandLine(exportCommand(name, 'forced')),
+    ];
+  }
+  return [
+    commandLine(importCommand(resource, 'plain')),
+    '# if the pool was not exported, and the node that last used it is proved to be off: ' +
+      commandLine(importCommand(resource, 'forced')),
+    commandLine(readEpoch(name)),
+    `zfs set ${epochKey}=${epoch} ${name}`,
+    ...(multihost === null ? [] : [commandLine(setMultihost(name, multihost))]),
+  ];
+}
+
+function readEpoch(name: string): readonly string[] {
+  return ['zfs', 'get', '-H', '-p', '-o', 'value', epochKey, name];
+}
+
+function setMultihost(name: string, isOn: boolean): readonly string[] {
+  return ['zpool', 'set', `multihost=${isOn ? 'on' : 'off'}`, name];
+}
+
+async function probe(order: ImportOrder, known: Map<string, Details>): Promise<ProbeOutcome> {
+  const {name, statMs} = order.resource;
+  const seen = await lookPool(order, order.stats);
+  if (seen.kind === 'unknown') return answer('unknown', seen.why);
+  if (seen.kind === 'absent') return answer('down', seen.why);
+  const {status, multihost} = await detailsOf(order, seen, known);
+  const verdict = judgePool({name, state: seen.state, status, multihost});
+  if (verdict.state !== 'up') return verdict;
+  // Detect a hung pool by accessing one of its file systems. One is enough, because a suspended
+  // pool blocks all of them.
+  const [first] = poolMounts(await readMounts(), name);
+  if (first === undefined || (await mountAnswers(first.mountPoint, statMs))) return verdict;
+  const hung = `${first.source}, mounted on ${first.mountPoint}, is not responding to stat`;
+  return answer('unknown', `${name}: ${hung}; the pool's disks might not be responding`);
+}
+
+/**
+ * Returns null if all file systems are mounted. While that is so, only the mount table is read.
+ * Before a fault is reported, ZFS is asked again, because a file system may have been destroyed.
+ */
+async function probeMounts(
+  order: ImportOrder,
+  wanted: Map<string, Wanted>,
+): Promise<ProbeOutcome | null> {
+  const {name} = order.resource;
+  const atMs = performance.now();
+  const before = wanted.get(name);
+  if (before !== undefined && atMs - before.atMs < detailsMs) {
+    const absent = await absentOf(order, before.list);
+    if (absent.ok && absent.value.length === 0) return null;
+  }
+  const listed = await listWanted(order);
+  if (!listed.ok) return answer('unknown', listed.error);
+  wanted.set(name, {atMs, list: listed.value});
+  const fault = await mountFault(order, listed.value);
+  if (!fault.ok) return answer('unknown', fault.error);
+  return fault.value === null ? null : {...answer('unknown', fault.value), unfit: true};
+}
+
+/**
+ * Returns the details of the pool. No command is sent to a suspended pool, because the command
+ * might never end.
+ */
+async function detailsOf(
+  order: ImportOrder,
+  seen: PoolSeen & {readonly kind: 'imported'},
+  known: Map<string, Details>,
+): Promise<Details> {
+  const {name} = order.resource;
+  const atMs = performance.now();
+  if (seen.state === 'SUSPENDED') return {atMs, status: seen.status, multihost: ''};
+  const before = known.get(name);
+  const isFresh = before !== undefined && atMs - before.atMs < detailsMs;
+  const isWell = seen.state === 'ONLINE';
+  if (isFresh && isWell) return {...before, status: seen.status ?? before.status};
+  const asked = seen.status === null ? await askPool(within(order)) : seen;
+  const details = {
+    atMs,
+    status: asked.kind === 'imported' ? asked.status : null,
+    multihost: isFresh ? before.multihost : await multihostOf(within(order)),
+  };
+  known.set(name, details);
+  return details;
+}
+
+async function multihostOf(order: ImportOrder): Promise<string> {
+  const argv = ['zpool', 'get', '-H', '-o', 'value', 'multihost', order.resource.name];
+  const result = await call({...order, action: 'status', argv});
+  const value = result.stdout.trim();
+  return result.kind === 'exited' && result.code === 0 && /^(?:on|off)$/.test(value) ? value : '';
+}
+
+async function start(order: ImportOrder): Promise<Untimed> {
+  const {name, multihost} = order.resource;
+  const seen = await lookPool(order, order.stats);
+  if (seen.kind === 'unknown') return refused(seen.why);
+  const imported: Untimed =
+    seen.kind === 'imported'
+      ? {kind: 'done', detail: `${name} is already imported`}
+      : await importPool(order);
+  if (imported.kind !== 'done') return imported;
+  const stale = await claim(order);
+  if (stale !== null) return {kind: 'failed', detail: stale};
+  const unmounted = (await mountRest(order)) ?? (await openDatasets(order, name));
+  if (unmounted !== null) return {kind: 'failed', detail: unmounted};
+  if (multihost === null) return imported;
+  const argv = setMultihost(name, multihost);
+  const result = await call({...within(order), action: 'start', argv});
+  const {deadlineMs} = order.context;
+  const set = outcomeOf({program: argv.join(' '), result, deadlineMs});
+  return set.kind === 'done' ? imported : set;
+}
+
+/**
+ * Guards against an outdated start. Returns an error message if the epoch stored in the pool is
+ * higher than this start's epoch. Otherwise stores this start's epoch in the pool. If that write
+ * fails, the failure is only logged.
+ */
+async function claim(order: ImportOrder): Promise<string | null> {
+  const {resource, context} = order;
+  const {name} = resource;
+  const own = context.service.name;
+  const read = await call({...within(order), action: 'status', argv: readEpoch(name)});
+  const found = read.kind === 'exited' && read.code === 0 ? parseEpoch(read.stdout, own) : null;
+  if (found !== null && found > context.epoch) {
+    const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
+    return (
+      `${own} has already used ${name} with a higher epoch (${found}), so this start ` +
+      `(epoch ${context.epoch}) is outdated and was refused. The epoch is a number that grows ` +
+      'with each start of the service. If you have reset the cluster state, ' +
+      `clear the pool's epoch: ${hint}`
+    );
+  }
+  if (found === context.epoch) return null;
+  const argv = ['zfs', 'set', `${epochKey}=${epochText(own, context.epoch)}`, name];
+  const written = await call({...within(order), action: 'start', argv});
+  if (written.kind !== 'exited' || written.code !== 0) {
+    context.log(
+      `${name}: the epoch could not be stored in the pool; the start continues without it. ` +
+        'The epoch is a number that grows with each start of the service. ' +
+        'ha uses it to detect an outdated start',
+    );
+  }
+  return null;
+}
+
+async function stop(order: ImportOrder): Promise<Untimed> {
+  const seen = await lookPool(order, order.stats);
+  if (seen.kind === 'absent') return {kind: 'done', detail: `${order.resource.name} is exported`};
+  return exportPool(order);
+}

@@ -1,0 +1,170 @@
+/**
+ * Imports a ZFS pool, after checking the host ids (host-id-guard.ts).
+ *
+ * The first attempt never uses force. It succeeds if the pool's last user has exported the pool. A
+ * forced import follows only if the last user is a node of this service, and is proven to have
+ * stopped the service. With `multihost` on, ZFS itself refuses to import a pool that another host
+ * is using.
+ *
+ * The pool is kept out of the ZFS cache file, so that no host imports it automatically at boot.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import {isSameHost} from '../../../base/common/ids.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import type {ZpoolResource} from './type.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import type {RunResult} from '../../../base/host/run.ts';
+import {outcomeOf, refused, sentence, type Untimed} from '../../kit/outcome.ts';
+import {hostIdRefusal} from './host-id-guard.ts';
+import {lookPool, type PoolOrder} from './look-pool.ts';
+import {importFault, type ImportFault} from './pool-text.ts';
+
+export interface ImportOrder extends PoolOrder {
+  /** The time when the action began, as a value of `performance.now()`. */
+  readonly sinceMs: number;
+  /** Folder in which the kernel lists its pools. Null if it has none. */
+  readonly stats: string | null;
+}
+
+/** How many times to try the import if the pool is not found. Its disks may appear late. */
+const missingTries = 3;
+const missingPauseMs = 1_000;
+/** If an import takes longer than this many ms, the reason for the wait is logged. */
+const announceMs = 3_000;
+
+export function importCommand(
+  {name, devices}: ZpoolResource,
+  force: 'plain' | 'forced',
+): readonly string[] {
+  const looked = devices.flatMap((device) => ['-d', device]);
+  const flag = force === 'forced' ? ['-f'] : [];
+  return ['zpool', 'import', ...flag, '-o', 'cachefile=none', ...looked, name];
+}
+
+export function within<Order extends ImportOrder>(order: Order): Order {
+  return {...order, context: withRest(order.context, order.sinceMs)};
+}
+
+/** Returns `done` if the pool was imported. If the import is refused, nothing was changed. */
+export async function importPool(order: ImportOrder): Promise<Untimed> {
+  const unsafe = await hostIdRefusal(within(order));
+  if (unsafe !== null) return refused(unsafe);
+  let tried = await importOnce(order, 'plain');
+  for (let tries = 1; tries < missingTries && isMissing(tried); tries += 1) {
+    await sleep(missingPauseMs);
+    if (order.context.signal.aborted) return refused('cancelled before the pool was imported');
+    tried = await importOnce(order, 'plain');
+  }
+  const {fault} = tried;
+  if (fault?.kind !== 'foreign') return endOf(order, tried);
+  const why = forbidden(order, fault);
+  if (why !== null) return refused(why);
+  const {name} = order.resource;
+  order.context.log(
+    `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
+      `${order.context.proof} that ${fault.host} is off, was reset or has shut down cleanly`,
+  );
+  return endOf(order, await importOnce(order, 'forced'));
+}
+
+interface Tried {
+  readonly argv: readonly string[];
+  readonly result: RunResult;
+  /** Why the import failed. Null if the pool was imported, or if the result is unknown. */
+  readonly fault: ImportFault | null;
+}
+
+async function importOnce(order: ImportOrder, force: 'plain' | 'forced'): Promise<Tried> {
+  const argv = importCommand(order.resource, force);
+  const {name} = order.resource;
+  const timer = setTimeout(() => {
+    order.context.log(
+      `the import of ${name} is still running: with multihost, ZFS first checks whether ` +
+        'another host uses the pool, which takes at least 20 s',
+    );
+  }, announceMs);
+  const result = await call({...within(order), action: 'start', argv});
+  clearTimeout(timer);
+  const failed = result.kind === 'exited' && result.code !== 0;
+  return {argv, result, fault: failed ? importFault(result.stderr) : null};
+}
+
+function isMissing({fault}: Tried): boolean {
+  return fault?.kind === 'missing';
+}
+
+/**
+ * Converts the result of `zpool import` to the outcome of the start. After a failure it checks the
+ * pool, because the command can fail with the pool imported and some file systems mounted.
+ */
+async function endOf(order: ImportOrder, tried: Tried): Promise<Untimed> {
+  const {argv, result, fault} = tried;
+  const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
+  if (fault === null) return outcomeOf(asked);
+  const text = faultText(order.resource, fault) ?? sentence(asked);
+  const seen = await lookPool(within(order), order.stats);
+  if (seen.kind === 'absent') return refused(text);
+  return {kind: 'failed', detail: `${text}; the pool may have been imported despite this error`};
+}
+
+/** Returns an error message that says what to do. Null if ZFS's own message is to be shown. */
+function faultText({name, devices}: ZpoolResource, fault: ImportFault): string | null {
+  const where = devices.length === 0 ? 'on this host' : `in ${devices.join(', ')}`;
+  switch (fault.kind) {
+    case 'active':
+      return `${name} is imported and in use on ${fault.host}: export it there first`;
+    case 'no-host-id':
+      return `${name} has multihost=on, but this host has no host id. To create one: zgenhostid`;
+    case 'missing':
+      return (
+        `pool ${name} was not found ${where}: connect its disks, then list the available pools ` +
+        'with: zpool import'
+      );
+    case 'present':
+      return `a pool with the name ${name} is already imported`;
+    case 'foreign':
+    case 'other':
+      return null;
+  }
+}
+
+/** Returns why the import must not be forced. Null if it may be forced. */
+function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): string | null {
+  const {resource, context} = order;
+  const {host, hostId, at} = fault;
+  const used = `${resource.name} was last used by ${host} (host id ${hostId}, last access ${at})`;
+  const head = `${used} and was not exported`;
+  const command = commandLine(importCommand(resource, 'forced'));
+  if (!isNode(host, order)) {
+    const hint = `Export the pool on ${host}, or, if ${host} is off, type: ${command}`;
+    return `${head}. ${host} is not a node of this service. ${hint}`;
+  }
+  const {proof} = context;
+  if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
+  if (isSameHost(order.host.node, host)) {
+    return (
+      `${head}. This host is also named ${host}, but has a different host id. ` +
+      `If no other host is named ${host}, type: ${command}`
+    );
+  }
+  const has = proof === undefined ? 'no proof' : `only a weaker proof (${proof})`;
+  const needed = proofNeeded.data;
+  const what = `proof that ${host} is off or was reset (${needed})`;
+  const lacks = `the import needs ${what}, but there is ${has}`;
+  return (
+    `${head}; ${lacks}. Check that ${host} is off, then type: ha confirm-dead ${host} ` +
+    `--i-have-checked. Or import the pool by hand: ${command}`
+  );
+}
+
+/**
+ * True if the host is a node of this service. A name without a domain matches the same name with
+ * one, because the pool could record `node1.example.com` for a node that is named `node1`.
+ */
+function isNode(host: string, order: {host: DriverHost; context: DriverContext}): boolean {
+  const names = [order.host.node, ...order.context.service.nodes];
+  return names.some((name) => isSameHost(name, host));
+}

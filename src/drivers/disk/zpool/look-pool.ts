@@ -1,0 +1,77 @@
+/**
+ * Finds out whether a pool is imported on this host, and what state it is in.
+ * Where the kernel lists its pools, each probe reads that, because `zpool status` hangs if a pool
+ * is suspended. For a healthy pool, `zpool status` runs only once a minute and adds the details. On
+ * other systems, each probe runs `zpool status`.
+ */
+
+import {readdir, readFile} from 'node:fs/promises';
+import type {ZpoolResource} from './type.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {inTime} from '../../../base/host/in-time.ts';
+import {printable} from '../../../base/host/output.ts';
+import {sentence} from '../../kit/outcome.ts';
+import {parseStatus, saysAbsent, type PoolStatus} from './pool-text.ts';
+
+export interface PoolOrder {
+  readonly host: DriverHost;
+  readonly resource: ZpoolResource;
+  readonly context: DriverContext;
+}
+
+export type PoolSeen =
+  | {readonly kind: 'absent'; readonly why: string}
+  /**
+   * `status` is what `zpool status` reports. Null if that command was not needed, or did not
+   * answer.
+   */
+  | {readonly kind: 'imported'; readonly state: string; readonly status: PoolStatus | null}
+  | {readonly kind: 'unknown'; readonly why: string};
+
+/** Time limit for reading the kernel's list, ms. */
+const readMs = 2_000;
+
+/**
+ * The state according to the kernel. Null if the pool is not imported. Undefined if the kernel does
+ * not report it.
+ */
+async function kernelState(folder: string, name: string): Promise<string | null | undefined> {
+  try {
+    const pools = await readdir(folder);
+    if (!pools.includes(name)) return null;
+    return printable((await readFile(`${folder}/${name}/state`, 'utf8')).trim(), 40);
+  } catch {
+    return undefined; // The kernel has no ZFS, or an old version.
+  }
+}
+
+export async function lookPool(order: PoolOrder, folder: string | null): Promise<PoolSeen> {
+  if (folder === null) return askPool(order);
+  const {name} = order.resource;
+  const read = {name: `pool ${folder} ${name}`, deadlineMs: readMs, late: undefined};
+  const state = await inTime(read, () => kernelState(folder, name));
+  if (state === null) return {kind: 'absent', why: `${name} is not imported`};
+  if (state === undefined) return askPool(order);
+  return {kind: 'imported', state, status: null};
+}
+
+export function statusCommand(name: string): readonly string[] {
+  return ['zpool', 'status', name];
+}
+
+/** Runs `zpool status`. This command hangs if the pool is suspended. */
+export async function askPool(order: PoolOrder): Promise<PoolSeen> {
+  const {name} = order.resource;
+  const argv = statusCommand(name);
+  const result = await call({...order, action: 'status', argv});
+  const status = result.kind === 'exited' ? parseStatus(result.stdout, name) : null;
+  if (status !== null) return {kind: 'imported', state: status.state, status};
+  const text = `${result.stdout}\n${result.stderr}`;
+  if (result.kind === 'exited' && result.code !== 0 && saysAbsent(text)) {
+    return {kind: 'absent', why: `${name} is not imported`};
+  }
+  const said = sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs});
+  const hint = result.kind === 'timed-out' ? ": the pool's disks might not be responding" : '';
+  return {kind: 'unknown', why: `${said}${hint}`};
+}

@@ -1,0 +1,159 @@
+/**
+ * Compares the file systems that a pool should have mounted with those that it has. The exit code
+ * of `zpool import` does not tell: since OpenZFS 2.2 it is 0 even if mounts fail, and a file system
+ * whose key is not loaded is skipped without a word. The service would then write to the disk
+ * below the mount point, and that data would stay behind when the pool moves.
+ */
+
+import {listBytesMax} from '../../../base/common/limits.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import {markProperty} from '../../copy/zfs/rules/copy-names.ts';
+import {call} from '../../kit/call.ts';
+import {isWithin, mountAt} from '../../fs/mount-table.ts';
+import {readMounts} from '../../fs/read-mounts.ts';
+import {parseProperties} from '../../fs/zfs-dataset.ts';
+import {sentence} from '../../kit/outcome.ts';
+import {poolMounts} from './export-pool.ts';
+import {within, type ImportOrder} from './import-pool.ts';
+
+export interface PoolFs {
+  readonly name: string;
+  readonly mountPoint: string;
+}
+
+interface Unmounted extends PoolFs {
+  readonly properties: ReadonlyMap<string, string>;
+}
+
+async function output(
+  order: ImportOrder,
+  action: 'status' | 'start',
+  argv: readonly string[],
+): Promise<Result<string, string>> {
+  const result = await call({...within(order), action, argv, outputBytesMax: listBytesMax});
+  if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
+  return err(sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs}));
+}
+
+/**
+ * Lists the file systems that an import is meant to mount, outer ones first. Like ZFS, it leaves
+ * out everything below a file system with `canmount=noauto`.
+ */
+export async function listWanted(order: ImportOrder): Promise<Result<readonly PoolFs[], string>> {
+  const columns = ['-o', 'name,canmount,mountpoint'];
+  const argv = ['zfs', 'list', '-H', '-r', '-t', 'filesystem', ...columns, order.resource.name];
+  const listed = await output(order, 'status', argv);
+  if (!listed.ok) return listed;
+  const wanted: PoolFs[] = [];
+  const skipped = new Set<string>();
+  for (const line of listed.value.split('\n').filter((one) => one !== '')) {
+    const [name = '', canMount, mountPoint] = line.split('\t');
+    if (mountPoint === undefined) return err('the output of "zfs list" was not understood');
+    if (canMount === 'noauto' || skipped.has(name.replace(/\/[^/]*$/, ''))) skipped.add(name);
+    else if (canMount === 'on' && mountPoint.startsWith('/')) wanted.push({name, mountPoint});
+  }
+  return ok(wanted.toSorted((one, other) => one.mountPoint.length - other.mountPoint.length));
+}
+
+/**
+ * Returns those of `wanted` that the mount table lacks. A file system with an `[fs#N]` of its own
+ * is left to that resource, and so is what lies inside it while it is stopped.
+ */
+export async function absentOf(
+  {resource, context}: ImportOrder,
+  wanted: readonly PoolFs[],
+): Promise<Result<readonly PoolFs[], string>> {
+  const mounts = await readMounts();
+  if (typeof mounts === 'string') return err(mounts);
+  const mounted = new Set(poolMounts(mounts, resource.name).map(({source}) => source));
+  const own = context.service.resources.flatMap((one) =>
+    one.type === 'fs' && !one.disabled ? [one] : [],
+  );
+  const isLeft = ({name, mountPoint}: PoolFs): boolean =>
+    own.some(
+      (one) =>
+        one.device === name ||
+        (isWithin(mountPoint, one.mountPoint) && mountAt(mounts, one.mountPoint) === null),
+    );
+  return ok(wanted.filter((one) => !mounted.has(one.name) && !isLeft(one)));
+}
+
+/** True if this host is not meant to mount it: it belongs to a container, or is a replica. */
+function isForOthers(properties: ReadonlyMap<string, string>): boolean {
+  const isSet = (key: string): boolean => !['-', 'off', undefined].includes(properties.get(key));
+  return ['zoned', 'jailed', 'receive_resume_token', markProperty].some(isSet);
+}
+
+/** Returns the first file system that should be mounted and is not, or null. */
+async function firstUnmounted(
+  order: ImportOrder,
+  wanted: readonly PoolFs[],
+): Promise<Result<Unmounted | null, string>> {
+  const absent = await absentOf(order, wanted);
+  if (!absent.ok) return absent;
+  for (const one of absent.value) {
+    // An older ZFS refuses the names of properties that it does not have, so ask for all.
+    const argv = ['zfs', 'get', '-H', '-o', 'property,value', 'all', one.name];
+    const told = await output(order, 'status', argv);
+    if (!told.ok) return told;
+    const properties = parseProperties(told.value);
+    if (properties.get('mounted') !== 'yes' && !isForOthers(properties)) {
+      return ok({...one, properties});
+    }
+  }
+  return ok(null);
+}
+
+/** Describes a file system that should be mounted and is not. Null if there is none. */
+export async function mountFault(
+  order: ImportOrder,
+  wanted: readonly PoolFs[],
+): Promise<Result<string | null, string>> {
+  const found = await firstUnmounted(order, wanted);
+  return found.ok ? ok(found.value === null ? null : faultText(found.value, null)) : found;
+}
+
+const isLocked = ({properties}: Unmounted): boolean =>
+  properties.get('keystatus') === 'unavailable';
+
+function faultText(one: Unmounted, why: string | null): string {
+  const cause = why ?? (isLocked(one) ? 'its key is not loaded' : null);
+  const leave = commandLine(['zfs', 'set', 'canmount=noauto', one.name]);
+  return (
+    `${one.name} is not mounted on ${one.mountPoint}${cause === null ? '' : ` (${cause})`}, so ` +
+    'the service would write to the disk below it. If the service does not need it, type this ' +
+    `while the pool is imported: ${leave}`
+  );
+}
+
+/** Mounts what the import has left out. Returns null if nothing is missing, or else a message. */
+export async function mountRest(order: ImportOrder): Promise<string | null> {
+  const wanted = await listWanted(order);
+  if (!wanted.ok) return wanted.error;
+  const tried = new Set<string>();
+  for (;;) {
+    const found = await firstUnmounted(order, wanted.value);
+    if (!found.ok) return found.error;
+    if (found.value === null) return null;
+    if (tried.has(found.value.name)) return faultText(found.value, null);
+    tried.add(found.value.name);
+    const why = await mountOne(order, found.value);
+    if (why !== null) return faultText(found.value, why);
+  }
+}
+
+async function mountOne(order: ImportOrder, one: Unmounted): Promise<string | null> {
+  const inner = poolMounts(await readMounts(), order.resource.name).find(({mountPoint}) =>
+    isWithin(mountPoint, one.mountPoint),
+  );
+  if (inner !== undefined) return `a mount would now hide ${inner.source}`;
+  if (isLocked(one)) {
+    // The standard input is empty, so this fails at once if the key must be typed.
+    const root = one.properties.get('encryptionroot') ?? one.name;
+    const loaded = await output(order, 'start', ['zfs', 'load-key', root]);
+    if (!loaded.ok) return `its key can not be loaded from its keylocation: ${loaded.error}`;
+  }
+  const mounted = await output(order, 'start', ['zfs', 'mount', one.name]);
+  return mounted.ok ? null : mounted.error;
+}

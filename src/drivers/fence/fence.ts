@@ -1,0 +1,279 @@
+/**
+ * Powers a node off (fencing). A node may have several fencing levels, each with a fence device.
+ * The levels are tried in order, each up to 1 + `retries` times.
+ *
+ * An attempt succeeds only if the device afterwards reports the node as "off". The exception is a
+ * fence command that is configured to work without a status check. A device that has never reported
+ * the node as "on" is not trusted, because it may be wired to a different machine.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {SeenOn} from '../../config/fence-seen.ts';
+import type {FenceConfig, FenceMethod} from '../../config/types.ts';
+import type {FenceReport, PowerReport} from '../../failover/types.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import {powerPollMs, whyNoPower} from '../../base/common/fence-agent.ts';
+import {isSecretName} from '../../base/common/secret-names.ts';
+import {agentInput, powerStateOf, quotable, scrub, type FenceAction} from './protocol.ts';
+import {settled} from '../../base/host/faults.ts';
+import {fenceMetadata} from '../../base/host/fence-metadata.ts';
+import {run, type RunResult} from '../../base/host/run.ts';
+import {readSecret} from '../../base/host/secret-file.ts';
+import {sentence} from '../kit/outcome.ts';
+
+export interface FencePorts {
+  /** Writes lines to the log. They contain no secrets. */
+  readonly log: (line: string) => void;
+  readonly signal: AbortSignal;
+  /** Remembers which fence devices have ever reported their node as "on". */
+  readonly seenOn: SeenOn;
+}
+
+const sentencesMax = 4;
+
+/**
+ * The result of `fenceNode`. The caller first handles `report`, and then calls the function
+ * `after`. If the fence device has `action = reboot`, that function switches the node on again.
+ */
+export interface Fenced {
+  readonly report: FenceReport;
+  readonly after: () => Promise<void>;
+}
+
+const nothing = async (): Promise<void> => {};
+
+/**
+ * Tries the fencing levels in `fences` until one has switched the node off. All levels must be for
+ * the same node.
+ */
+export async function fenceNode(
+  fences: readonly FenceConfig[],
+  ports: FencePorts,
+): Promise<Fenced> {
+  const startedMs = performance.now();
+  const said: string[] = [];
+  const end = (off: boolean, level: number | null): FenceReport => {
+    const detail = said.slice(-sentencesMax).join('; ') || 'no fence device is configured';
+    return {off, level, detail, durationMs: performance.now() - startedMs};
+  };
+  for (const fence of fences) {
+    for (let count = 0; count <= fence.retries && !ports.signal.aborted; count += 1) {
+      const outcome = await settled<Try>(
+        `the fence device of ${fence.node}`,
+        () => tryOnce(fence, ports),
+        (detail) => ({off: false, detail}),
+      );
+      const text = `level ${fence.level}: ${outcome.detail}`;
+      ports.log(`fence ${fence.node}, try ${count + 1}, ${text}`);
+      said.push(text);
+      if (!outcome.off) continue;
+      said.splice(0, said.length - 1);
+      return {report: end(true, fence.level), after: () => turnOn(fence, ports)};
+    }
+  }
+  if (ports.signal.aborted) said.push('cancelled');
+  return {report: end(false, null), after: nothing};
+}
+
+interface Try {
+  readonly off: boolean;
+  readonly detail: string;
+}
+
+async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
+  const untilMs = performance.now() + fence.timeoutMs;
+  const device = await reach(fence, ports);
+  if (!device.ok) return {off: false, detail: device.fault};
+  const {method} = fence;
+  const doubt = await whyDoubted(fence, device, ports);
+  if (doubt !== null) return {off: false, detail: doubt};
+  const ordered = await device.call('off');
+  if (ordered.result.code !== 0) return {off: false, detail: ordered.text};
+  if (method.kind === 'command' && method.status === null) {
+    return {off: true, detail: `${ordered.text}, accepted without a status check`};
+  }
+  if (performance.now() + powerPollMs >= untilMs) {
+    const late = `but the fence timeout (${formatDuration(fence.timeoutMs)}) left no time`;
+    return {
+      off: false,
+      detail: `${ordered.text}, ${late} for the status check: raise the timeout`,
+    };
+  }
+  for (;;) {
+    const asked = await device.call('status');
+    const state = powerStateOf(asked.result);
+    if (state === 'off') return {off: true, detail: `${asked.text}: off`};
+    if (state === 'unknown')
+      return {
+        off: false,
+        detail: `${asked.text}: the power state is unknown, so the node might still be on`,
+      };
+    if (ports.signal.aborted || performance.now() + 2 * powerPollMs >= untilMs) {
+      return {off: false, detail: `${asked.text}: the node is still on`};
+    }
+    await sleep(powerPollMs);
+  }
+}
+
+/**
+ * Guards against a fence device that is wired to the wrong machine. The device is trusted only if
+ * it has reported the node as "on", either earlier or in a status query made now. Returns null if
+ * the device is trusted, otherwise an error message.
+ */
+async function whyDoubted(
+  fence: FenceConfig,
+  device: Device & {readonly ok: true},
+  {seenOn}: FencePorts,
+): Promise<string | null> {
+  if (seenOn.knows(fence)) return null;
+  const {node} = fence;
+  const {result, text} = await device.call('status');
+  const state = powerStateOf(result);
+  seenOn.note(fence, state);
+  if (seenOn.knows(fence)) return null;
+  if (state === 'unknown')
+    return (
+      `${text}: the fence device does not report whether ${node} is on or off, ` +
+      `so it might not control ${node}`
+    );
+  const doubt =
+    `the fence device has never reported ${node} as on, ` +
+    'so the device might control a different machine';
+  const confirm = `ha confirm-dead ${node} --i-have-checked`;
+  return `${text}: off. But ${doubt}. Make sure that ${node} is off, then type: ${confirm}`;
+}
+
+/**
+ * Switches the node on again, as the second half of a reboot. The result is only logged, because
+ * the node was already proven to be off.
+ */
+async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
+  if (fence.action !== 'reboot' || ports.signal.aborted) return;
+  const device = await reach(fence, ports);
+  if (!device.ok) return ports.log(`fence ${fence.node}, on: ${device.fault}`);
+  const {text} = await device.call('on');
+  ports.log(`fence ${fence.node}, ${text}`);
+}
+
+/**
+ * Asks the fence device once for the node's power state. An "off" from this query is only a hint,
+ * and is not enough for a takeover. The answers "off" and "unknown" are logged. Never rejects.
+ */
+export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerReport> {
+  const sinceMs = performance.now();
+  const device = await reach(fence, ports);
+  if (!device.ok) {
+    ports.log(`power check of ${fence.node}: ${device.fault}`);
+    // A timer may fire a little early.
+    const isLate = performance.now() - sinceMs > 0.99 * fence.timeoutMs;
+    return {state: 'unknown', detail: device.fault, ...(isLate && {isLate})};
+  }
+  const {result, text} = await device.call('status');
+  const state = powerStateOf(result);
+  ports.seenOn.note(fence, state);
+  if (state !== 'on' && !ports.signal.aborted) {
+    ports.log(`power check of ${fence.node}: ${text}: ${state}`);
+  }
+  return {state, detail: text, ...(result.kind === 'timed-out' && {isLate: true})};
+}
+
+type Device =
+  | {readonly ok: true; readonly call: (action: FenceAction) => Promise<Called>}
+  | {readonly ok: false; readonly fault: string};
+
+/**
+ * Prepares a fence device for use: checks the agent and reads the secrets. Returns a function that
+ * runs an action on the device. The fence timeout starts now and covers all these actions together.
+ */
+async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device> {
+  const untilMs = performance.now() + fence.timeoutMs;
+  const why = await whyUnfit(fence, ports);
+  if (why !== null) return {ok: false, fault: why};
+  const access = await accessOf(fence.method, fence.timeoutMs);
+  if (!access.ok) return access;
+  return {
+    ok: true,
+    call: async (action) =>
+      callOnce({fence, access, action, ports, restMs: Math.max(0, untilMs - performance.now())}),
+  };
+}
+
+/**
+ * Uses a fence agent's metadata to check whether the agent can prove that a node is off. Returns
+ * null if it can, otherwise the reason why the agent must not be used.
+ */
+async function whyUnfit(
+  {method, timeoutMs}: FenceConfig,
+  ports: FencePorts,
+): Promise<string | null> {
+  if (method.kind === 'command') return null;
+  const {agent} = method;
+  // The metadata query gets the full fence timeout, because most agents are Python programs, which
+  // start slowly on a busy node.
+  const metadata = await fenceMetadata(agent, {deadlineMs: timeoutMs, signal: ports.signal});
+  return metadata.ok ? whyNoPower(agent, metadata.value) : metadata.error;
+}
+
+interface Called {
+  readonly result: RunResult;
+  readonly text: string;
+}
+
+async function callOnce(order: {
+  readonly fence: FenceConfig;
+  readonly access: Access & {readonly ok: true};
+  readonly action: FenceAction;
+  readonly ports: FencePorts;
+  readonly restMs: number;
+}): Promise<Called> {
+  const {fence, access, action, ports, restMs: deadlineMs} = order;
+  const {method, node} = fence;
+  const argv = argvOf(method, action);
+  const result = await run({
+    argv,
+    deadlineMs,
+    signal: ports.signal,
+    // Disable Python warnings. Our messages quote the agent's last line of output, which should not
+    // be such a warning.
+    environment: {HA_FENCE_NODE: node, HA_ACTION: action, PYTHONWARNINGS: 'ignore'},
+    ...(method.kind === 'agent'
+      ? {input: agentInput(method.parameters, action, access.password)}
+      : {}),
+  });
+  const program = `${argv[0] ?? ''} ${action}`;
+  const {secrets} = access;
+  const said = {stdout: quotable(result.stdout, secrets), stderr: quotable(result.stderr, secrets)};
+  const text = sentence({program, result: {...result, ...said}, deadlineMs});
+  return {result, text: scrub(text, secrets)};
+}
+
+function argvOf(method: FenceMethod, action: FenceAction): readonly string[] {
+  if (method.kind === 'agent') return [method.agent];
+  return action === 'status' ? (method.status ?? []) : method.off;
+}
+
+type Access =
+  | {readonly ok: true; readonly password: string | null; readonly secrets: readonly string[]}
+  | {readonly ok: false; readonly fault: string};
+
+/**
+ * Returns the password and the other secrets of an agent. The password is read at every use, so
+ * that a new one needs no reload.
+ */
+async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access> {
+  if (method.kind === 'command') return {ok: true, password: null, secrets: []};
+  const secrets = [...method.parameters]
+    .filter(([name]) => isSecretName(name))
+    .map(([, value]) => value);
+  const {passwordFile: path} = method;
+  if (path === null) return {ok: true, password: null, secrets};
+  const late = new AbortController();
+  const fault = `${path}: its file system does not answer`;
+  const read = await Promise.race([
+    readSecret(path),
+    sleep(deadlineMs, {ok: false, fault} as const, {signal: late.signal}).catch(() => null),
+  ]);
+  late.abort();
+  if (read === null || !read.ok) return {ok: false, fault: read?.fault ?? fault};
+  return {ok: true, password: read.text, secrets: [...secrets, read.text]};
+}

@@ -1,0 +1,175 @@
+/**
+ * Checks whether another host already uses an address that a service needs. Two methods run in
+ * parallel: ARP, which firewalls do not block, and ping, which also reaches hosts behind a router.
+ *
+ * For an address in the interface's own subnet, ARP is conclusive, because every host there must
+ * reply to ARP. If no host replies, the address is free, and the check does not wait for ping.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {IpAddress} from '../../../base/common/ip-address.ts';
+import {run} from '../../../base/host/run.ts';
+import {system} from '../../../base/os/system.ts';
+import type {Interface} from '../interfaces.ts';
+import {arpProbe, arpQuestion, claimant, type Bytes} from '../neighbour-packets.ts';
+import {neighboursOn} from '../neighbours.ts';
+import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
+
+export interface ConflictQuestion {
+  readonly address: IpAddress;
+  readonly on: Interface;
+  /**
+   * True if the interface has an address in the same network, so that other hosts can be reached
+   * without a router.
+   */
+  readonly isNear: boolean;
+  /**
+   * True if the caller only checks for a conflict and is not about to add the address. The check
+   * then sends ordinary ARP requests instead of ARP probes. A probe would look like a conflict to
+   * another node that is adding the address at that moment.
+   */
+  readonly isLook: boolean;
+  readonly signal: AbortSignal;
+  readonly log: (line: string) => void;
+}
+
+/**
+ * A description of the host that already has the address, for an error message. Null if no host
+ * answered.
+ */
+export type Conflict = string | null;
+
+/**
+ * The conflict check sends `probeCount` ARP requests. After each request it waits `probeGapMs` for
+ * a reply, and meanwhile polls the socket every `lookMs`.
+ */
+export const probeCount = 3;
+export const probeGapMs = 200;
+const lookMs = 20;
+const pingSeconds = 1;
+/**
+ * Maximum number of packets that are read in one turn, so that many ARP packets do not block the
+ * event loop.
+ */
+const packetsMax = 256;
+
+export async function findConflict(question: ConflictQuestion): Promise<Conflict> {
+  const stop = new AbortController();
+  const signal = AbortSignal.any([stop.signal, question.signal]);
+  const asked = {...question, signal};
+  try {
+    return await settle(askByArp(asked), askByPing(asked), question.isNear);
+  } finally {
+    stop.abort();
+  }
+}
+
+/**
+ * Combines the results of ARP and ping. Returns the first conflicting host that either finds, or
+ * null if there is none. If the address is in the local subnet (`isNear`), an unanswered ARP
+ * request is conclusive, and ping is not waited for.
+ */
+async function settle(
+  byArp: Promise<Conflict | undefined>,
+  byPing: Promise<Conflict>,
+  isNear: boolean,
+): Promise<Conflict> {
+  let pinged: Conflict = null;
+  const arpSettles = byArp.then((found) => {
+    if (found === undefined || (found === null && !isNear)) return byPing;
+    return found ?? pinged;
+  });
+  const pingFinds = byPing.then(async (found) => {
+    pinged = found;
+    if (found === null) return arpSettles;
+    // Ping has found a host. Wait briefly for its ARP reply too, so that the error message can name
+    // its MAC address.
+    const byMac = await Promise.race([byArp, sleep(probeGapMs, null)]);
+    return byMac ?? found;
+  });
+  return Promise.race([arpSettles, pingFinds]);
+}
+
+/**
+ * Uses ARP to find the host that has the address. Returns null if no host replied, or undefined if
+ * no request could be sent.
+ */
+async function askByArp(question: ConflictQuestion): Promise<Conflict | undefined> {
+  const {address, on, signal, log} = question;
+  const there = neighboursOn(on);
+  if (address.family !== 4 || typeof there === 'string') return undefined;
+  const {index, own, everybody} = there;
+  const packet = questionFor(question, own);
+  if (packet === null) return undefined;
+  const socket = (await system.network.packets?.openArp(index, everybody)) ?? null;
+  if (socket === null || typeof socket === 'string') {
+    log(
+      'the ARP check for an address conflict was skipped: ' +
+        (socket ?? 'the Node.js package koffi is not installed'),
+    );
+    return undefined;
+  }
+  try {
+    let sent = 0;
+    for (let count = 0; count < probeCount; count += 1) {
+      const fault = socket.send(packet);
+      if (fault === null) sent += 1;
+      else log(`arp probe not sent on ${on.name}: ${fault}`);
+      const claimed = await listen(socket, {own, address, signal});
+      if (claimed !== null) return `${claimed} answered on ${on.name}`;
+    }
+    // Nobody answered. This means that the address is free (null) only if at least one ARP request
+    // was sent. Otherwise the result is unknown (undefined).
+    return sent > 0 ? null : undefined;
+  } finally {
+    socket.close();
+  }
+}
+
+/**
+ * Builds the ARP packet that asks whether another host uses the address. By default this is an ARP
+ * probe, which has no sender IP address. If `isLook` is true, it is an ordinary ARP request, sent
+ * from an IPv4 address of the interface. Returns null if the request needs such an address and the
+ * interface has no usable one.
+ */
+function questionFor({address, on, isLook}: ConflictQuestion, own: Bytes): Uint8Array | null {
+  if (!isLook) return arpProbe(own, address.bytes);
+  const sender = on.addresses.find((one) => one.address.family === 4 && one.state === 'ok');
+  return sender === undefined ? null : arpQuestion(own, sender.address.bytes, address.bytes);
+}
+
+interface Wanted {
+  readonly own: readonly number[];
+  readonly address: IpAddress;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Waits for an answer to one ARP request, for about `probeGapMs` at most. Returns the hardware
+ * address of a host that claims the IP address, or null if no host does.
+ */
+async function listen(socket: LinkSocket, wanted: Wanted): Promise<string | null> {
+  const endMs = performance.now() + probeGapMs;
+  while (performance.now() < endMs && !wanted.signal.aborted) {
+    await sleep(lookMs);
+    const claimed = claimIn(socket, wanted);
+    if (claimed !== null) return claimed;
+  }
+  return null;
+}
+
+function claimIn(socket: LinkSocket, {own, address}: Wanted): string | null {
+  for (let count = 0; count < packetsMax; count += 1) {
+    const packet = socket.receive();
+    if (packet === null) return null;
+    const claimed = claimant(packet, own, address.bytes);
+    if (claimed !== null) return claimed;
+  }
+  return null;
+}
+
+async function askByPing({address, signal}: ConflictQuestion): Promise<Conflict> {
+  const argv = system.network.pingCommand(address, pingSeconds);
+  const result = await run({argv, deadlineMs: (pingSeconds + 1) * 1_000, signal});
+  return result.kind === 'exited' && result.code === 0 ? 'it answers ping' : null;
+}

@@ -1,0 +1,331 @@
+/**
+ * The driver for a service's IP address. A start checks that no other host has the address, then
+ * adds and announces it.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {IpResource} from './type.ts';
+import type {
+  Driver,
+  DriverContext,
+  Expectation,
+  ReadyContext,
+  ProbeOutcome,
+} from '../../../failover/types.ts';
+import {noGrip, type Grip} from '../../../base/common/grip.ts';
+import {nodeName} from '../../../base/common/ids.ts';
+import type {IpAddress} from '../../../base/common/ip-address.ts';
+import {withRest, type DriverHost} from '../../kit/call.ts';
+import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {recentReads} from '../../kit/shared-read.ts';
+import {answer} from '../../kit/verdict.ts';
+import {Announcer} from '../announce.ts';
+import {addAddress, removeHeld} from './change.ts';
+import {announcementOf, commandsFor, describe} from './describe.ts';
+import {actInside, probeInside} from '../inside.ts';
+import {Lookout} from './lookout.ts';
+import {probeAddress} from './probe.ts';
+import {firstIp, Searches} from './searches.ts';
+import {
+  concernsAddress,
+  findAddress,
+  guessPrefix,
+  interfaceFault,
+  isCoveredOn,
+  noPrefix,
+  type Held,
+  type Interface,
+} from '../interfaces.ts';
+import {ipv6State, readInterfaces} from '../read-interfaces.ts';
+import {Names} from '../resolve.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
+import {interfaceReady, plainlyReady} from '../ready.ts';
+
+/** Pause between two checks of a tentative IPv6 address, ms. */
+const tentativeLookMs = 50;
+/** The time limit for resolving a name before its start, ms. */
+const earlyNameMs = 2_000;
+const ofServicesMax = 16_384;
+
+export function createIpDriver(host: DriverHost): Driver<IpResource> {
+  const driver = new IpDriver(host);
+  return {
+    type: 'ip',
+    label: (resource) => `${resource.name}@${resource.label ?? resource.device}`,
+    describe,
+    foresee: (...asked) => driver.foresee(...asked),
+    probe: (resource, context) => driver.probe(resource, context),
+    heed: concernsAddress,
+    expect: (resource, expectation) => driver.expect(resource, expectation),
+    ready: (resource, context) => driver.ready(resource, context),
+    grip: (resource, context) => driver.grip(resource, context),
+    start: (resource, context) => timed(() => driver.start(resource, context)),
+    stop: (resource, context) => timed(() => driver.stop(resource, context)),
+  };
+}
+
+interface Found {
+  readonly interfaces: readonly Interface[];
+  readonly address: IpAddress;
+  readonly held: Held | null;
+}
+
+class IpDriver {
+  readonly #host: DriverHost;
+  readonly #names: Names;
+  readonly #announcer: Announcer;
+  readonly #lookout: Lookout;
+  readonly #searches: Searches;
+  /** The addresses that were probed. They come and go, so no other may rely on their routes. */
+  readonly #ofServices = new Set<string>();
+
+  constructor(host: DriverHost) {
+    this.#host = host;
+    this.#announcer = host.announcer ?? new Announcer();
+    const state = host.environment?.['HA_STATE'];
+    this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
+    const patience = {deadlineMs: earlyNameMs, signal: new AbortController().signal};
+    this.#lookout = new Lookout({
+      addressOf: async ({address, name}) => address ?? this.#names.recall(name, patience),
+      hardwareOf: recentReads(async (node) => host.hardwareOn?.(nodeName(node)) ?? null),
+    });
+    this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#lookout);
+  }
+
+  expect(resource: IpResource, expectation: Expectation): void {
+    if (!resource.encap) this.#lookout.expect(resource, expectation);
+  }
+
+  async probe(resource: IpResource, context: DriverContext): Promise<ProbeOutcome> {
+    const address = await this.#addressOf(resource, context);
+    if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
+    if (typeof address === 'string') return answer('unknown', address);
+    if (this.#ofServices.size < ofServicesMax) this.#ofServices.add(address.text);
+    return probeAddress(resource, address);
+  }
+
+  async foresee(
+    resource: IpResource,
+    action: 'start' | 'stop',
+    context: DriverContext,
+  ): Promise<readonly string[]> {
+    const address = await this.#addressOf(resource, context);
+    const interfaces = await readInterfaces();
+    if (typeof address === 'string') return [`# ${address}`];
+    if (typeof interfaces === 'string') return [`# ${interfaces}`];
+    const found = action === 'stop' ? findAddress(interfaces, address) : null;
+    if (found !== null) {
+      const {at, held} = found;
+      return commandsFor({address, prefix: held.prefix, device: at.name, label: null}, action);
+    }
+    const {device, label} = resource;
+    const on = interfaces.find((one) => one.name === device);
+    const fault = interfaceFault(resource, on);
+    if (on === undefined || fault !== null) return [`# ${fault ?? ''}`];
+    const prefix = resource.prefix ?? guessPrefix(on, address);
+    if (prefix === null) return [`# ${noPrefix}`];
+    const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
+    return commandsFor({address, prefix, device, label, isCovered}, action);
+  }
+
+  async start(resource: IpResource, context: DriverContext): Promise<Untimed> {
+    if (resource.encap) return this.#startInside(resource, context);
+    const sinceMs = performance.now();
+    const found = await this.#find(resource, context);
+    if (typeof found === 'string') return refused(found);
+    const {address, held} = found;
+    if (held !== null && held.held.state === 'ok') {
+      return {kind: 'done', detail: `${address.text} is already up on ${held.at.name}`};
+    }
+    const seat = seatOf(resource, found);
+    if (typeof seat === 'string') return refused(seat);
+    const {on, prefix} = seat;
+    const conflict = await this.#searches.beforeStart(resource, context);
+    if (conflict !== null) return {...refused(conflict.detail), brief: conflict.brief};
+    if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
+    if (resource.address === null) await this.#names.take(resource.name, address);
+    const {device, label} = resource;
+    const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
+    const isAlone = await this.#lookout.isFree(resource, address, {...context, waits: false});
+    const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
+    const added = await addAddress(order, on, {address, prefix, device, label, isCovered, isAlone});
+    if (added.kind !== 'done') return added;
+    return this.#settle(resource, {address, on, prefix}, withRest(context, sinceMs));
+  }
+
+  /** While another node may have the addresses, only a planned move asks the network. */
+  async ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
+    const asking = {host: this.#host, resource, context};
+    const stranger = context.isForMove ? await this.#lookout.stranger(resource, context) : null;
+    if (stranger !== null) {
+      const where = `${stranger} answered on ${resource.device}`;
+      return notReady(`${resource.name} is also up on another host: ${where}`);
+    }
+    const plain = context.isElsewhere ? await plainlyReady(asking) : null;
+    return (
+      plain ??
+      interfaceReady(asking, async (interfaces) => {
+        const address = await (context.isElsewhere
+          ? (resource.address ?? this.#names.recall(resource.name, context))
+          : this.#addressOf(resource, context));
+        if (typeof address === 'string') return notReady(address);
+        const held = findAddress(interfaces, address);
+        if (held !== null) return ready(`${address.text} is up on ${held.at.name}`);
+        const seat = seatOf(resource, {interfaces, address, held});
+        if (seat === noPrefix && resource.rid !== firstIp(context)?.rid) {
+          return unmeasured('its netmask may follow from an earlier address of the service');
+        }
+        if (typeof seat === 'string') return notReady(seat);
+        const conflict = context.isElsewhere
+          ? null
+          : await this.#searches.ofAll(context, {isLook: true});
+        if (conflict !== null) return notReady(conflict.detail);
+        return ready(
+          `${resource.device} is up${seat.on.hasCarrier === true ? ' and has carrier' : ''}`,
+        );
+      })
+    );
+  }
+
+  async grip(resource: IpResource, context: DriverContext): Promise<Grip> {
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return noGrip;
+    return {addresses: [{address: address.text}], isWhole: true};
+  }
+
+  async stop(resource: IpResource, context: DriverContext): Promise<Untimed> {
+    const sinceMs = performance.now();
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return {kind: 'failed', detail: address};
+    const rest = withRest(context, sinceMs);
+    const ended = await (resource.encap
+      ? actInside({host: this.#host, resource: {...resource, address}, context: rest}, 'stop')
+      : this.#takeDown(resource, address, rest));
+    if (ended.kind === 'done') this.#names.release(resource.name);
+    return ended;
+  }
+
+  async #takeDown(
+    resource: IpResource,
+    address: IpAddress,
+    context: DriverContext,
+  ): Promise<Untimed> {
+    const sinceMs = performance.now();
+    this.#announcer.cancel(address);
+    const interfaces = await readInterfaces();
+    if (typeof interfaces === 'string') return {kind: 'failed', detail: interfaces};
+    const found = findAddress(interfaces, address);
+    if (found === null) {
+      return {kind: 'done', detail: `${address.text} is already down on ${resource.device}`};
+    }
+    return this.#remove(resource, withRest(context, sinceMs), found);
+  }
+
+  async #addressOf(resource: IpResource, context: DriverContext): Promise<IpAddress | string> {
+    return resource.address ?? this.#names.resolve(resource.name, context);
+  }
+
+  /** The address to add, and the interface of this host that already has it, if any. */
+  async #find(resource: IpResource, context: DriverContext): Promise<Found | string> {
+    const interfaces = await readInterfaces();
+    if (typeof interfaces === 'string') return interfaces;
+    const address = await this.#addressToTake(resource, interfaces, context);
+    if (typeof address === 'string') return address;
+    return {interfaces, address, held: findAddress(interfaces, address)};
+  }
+
+  /**
+   * Returns the IP address that a start should add. If the resource is configured with a host name,
+   * keep the address that the name had at the last start, provided that this address is still on a
+   * local interface. Otherwise resolve the name again, because its address may have changed.
+   */
+  async #addressToTake(
+    resource: IpResource,
+    interfaces: readonly Interface[],
+    context: DriverContext,
+  ): Promise<IpAddress | string> {
+    const address = await this.#addressOf(resource, context);
+    const isGone = typeof address !== 'string' && findAddress(interfaces, address) === null;
+    const isOld = isGone && this.#names.release(resource.name);
+    return isOld ? this.#addressOf(resource, context) : address;
+  }
+
+  async #startInside(resource: IpResource, context: DriverContext): Promise<Untimed> {
+    const sinceMs = performance.now();
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return refused(address);
+    if (resource.address === null) await this.#names.take(resource.name, address);
+    const rest = withRest(context, sinceMs);
+    return actInside({host: this.#host, resource: {...resource, address}, context: rest}, 'start');
+  }
+
+  #remove(resource: IpResource, context: DriverContext, found: Held): Promise<Untimed> {
+    return removeHeld({host: this.#host, resource, context}, found);
+  }
+
+  /**
+   * Completes a start after the address was added to the interface. Waits until it is certain that
+   * no other host has the address, then announces it.
+   */
+  async #settle(
+    resource: IpResource,
+    added: {readonly address: IpAddress; readonly on: Interface; readonly prefix: number},
+    context: DriverContext,
+  ): Promise<Untimed> {
+    const {address, on, prefix} = added;
+    const state = address.family === 6 ? await untilSettled(address, context) : 'ok';
+    if (state === 'tentative') {
+      return {
+        kind: 'failed',
+        detail:
+          `${address.text} can not be used: it is still tentative, ` +
+          'because duplicate address detection has not finished',
+      };
+    }
+    if (state === 'duplicate') {
+      const held = {address, prefix, state, secondary: false} as const;
+      const removed = await this.#remove(resource, context, {at: on, held});
+      const taken =
+        `${address.text} is already up on another host (found by IPv6 duplicate address ` +
+        'detection)';
+      const brief = `start aborted due to resource ${resource.rid} conflict`;
+      const detail = `${brief}: ${taken}`;
+      return removed.kind === 'done'
+        ? {kind: 'failed', detail, brief}
+        : {...removed, detail, brief};
+    }
+    const unsaid = await this.#announcer.announce(address, on, context.service.name);
+    const isSaid = unsaid === null;
+    const skipped = `announcement of ${address.text} skipped: ${unsaid}`;
+    context.log(isSaid ? announcementOf(address, on.name) : skipped);
+    const detail = `${address.text}/${prefix} is up on ${on.name}`;
+    return {kind: 'done', detail: isSaid ? detail : `${detail}, not announced: ${unsaid}`};
+  }
+}
+
+/** Returns the interface and prefix for the address, or the reason why it can not be added. */
+function seatOf(
+  resource: IpResource,
+  {interfaces, address}: Found,
+): {readonly on: Interface; readonly prefix: number} | string {
+  const on = interfaces.find((one) => one.name === resource.device);
+  const fault = interfaceFault(resource, on);
+  if (on === undefined || fault !== null) return fault ?? '';
+  const prefix = resource.prefix ?? guessPrefix(on, address);
+  return prefix === null ? noPrefix : {on, prefix};
+}
+
+async function untilSettled(
+  address: IpAddress,
+  context: DriverContext,
+): Promise<'ok' | 'tentative' | 'duplicate'> {
+  const dueMs = performance.now() + context.deadlineMs;
+  for (;;) {
+    // If the state of the address can not be read, the address counts as `ok`.
+    const state = (await ipv6State(address))?.state ?? 'ok';
+    if (state !== 'tentative') return state;
+    if (performance.now() >= dueMs || context.signal.aborted) return state;
+    await sleep(tentativeLookMs);
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * Searches for other hosts with an address while a start is expected, so that the start finds the
+ * answer ready. It asks as often as the search of a start does (conflict.ts), and goes on until the
+ * address is here or the expectation ends. Whatever it can not prove, the start searches for.
+ *
+ * Only an address in a network of its interface is watched, because only there silence is a proof.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {IpResource} from './type.ts';
+import type {DriverContext, Expectation} from '../../../failover/types.ts';
+import type {NodeName} from '../../../base/common/ids.ts';
+import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
+import {apart, settled} from '../../../base/host/faults.ts';
+import {probeGapMs} from './conflict.ts';
+import {findAddress, type Interface} from '../interfaces.ts';
+import {neighboursOn} from '../neighbours.ts';
+import {openQuestions, type Questions} from './questions.ts';
+import {kernelAddresses} from '../read-interfaces.ts';
+import {searchMs, Tally, type Excuse, type Finding} from './tally.ts';
+
+const turnMs = 20;
+/** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */
+const questionsMax = 24;
+const watchesMax = 200;
+
+export interface LookoutPorts {
+  addressOf(resource: IpResource): Promise<IpAddress | string>;
+  /** The hardware addresses of another node. Null if it does not tell them. */
+  hardwareOf(node: NodeName): Promise<readonly string[] | null>;
+}
+
+interface Holder {
+  readonly node: NodeName;
+  /** Until when it may have had the address. */
+  untilMs: number;
+  hardware: readonly string[] | null;
+  readonly told: Promise<unknown>;
+}
+
+interface Watch {
+  readonly resource: IpResource;
+  readonly tally: Tally;
+  /** Null until the name is resolved. */
+  address: IpAddress | null;
+  untilMs: number;
+  dueMs: number;
+  holder: Holder | null;
+  /** Its key in `#sockets`. */
+  socket: string | null;
+}
+
+export class Lookout {
+  readonly #ports: LookoutPorts;
+  /** By `ipname`. */
+  readonly #watches = new Map<string, Watch>();
+  readonly #sockets = new Map<string, Questions>();
+  #turning: Promise<void> | null = null;
+  #timer: NodeJS.Timeout | null = null;
+
+  constructor(ports: LookoutPorts) {
+    this.#ports = ports;
+  }
+
+  expect(resource: IpResource, {forMs, holder: node}: Expectation): void {
+    const known = this.#watches.get(resource.name);
+    const watch = known?.resource.device === resource.device ? known : this.#begin(resource);
+    if (watch === null) return;
+    const untilMs = performance.now() + forMs;
+    watch.untilMs = Math.max(watch.untilMs, untilMs);
+    if (node === undefined) return;
+    if (watch.holder?.node !== node || watch.holder.untilMs < performance.now()) {
+      if (watch.address !== null) watch.tally.renew();
+      const told = this.#ports.hardwareOf(node).then((all) => (holder.hardware = all));
+      const holder: Holder = {node, untilMs, hardware: null, told};
+      watch.holder = holder;
+    }
+    watch.holder.untilMs = untilMs;
+  }
+
+  /**
+   * Before a planned move: the hardware address of a host other than the present node that answers
+   * for the address. Null if there is none, or if the two can not be told apart.
+   */
+  async stranger(resource: IpResource, context: DriverContext): Promise<string | null> {
+    const watch = this.#watches.get(resource.name);
+    const holder = watch?.holder ?? null;
+    if (watch === undefined || holder === null) return null;
+    const endMs = performance.now() + context.deadlineMs / 2;
+    await holder.told;
+    if (holder.hardware === null) return null;
+    const found = await this.#await(watch, excuseOf(holder), {...context, endMs});
+    return typeof found === 'string' ? null : found.hardware;
+  }
+
+  /**
+   * True if the search has proved that a start may add the address now. With `waits`, a search that
+   * has begun may end first.
+   */
+  async isFree(
+    {name, device}: IpResource,
+    address: IpAddress,
+    context: DriverContext & {readonly waits: boolean},
+  ): Promise<boolean> {
+    const watch = this.#watches.get(name);
+    if (watch?.resource.device !== device || watch.address === null) return false;
+    if (!sameAddress(watch.address, address)) return false;
+    const {holder} = watch;
+    const excuse = holder !== null && hasLetGo(holder.node, context) ? excuseOf(holder) : never;
+    const endMs = context.waits ? performance.now() + searchMs + probeGapMs : 0;
+    return (await this.#await(watch, excuse, {...context, endMs})) === 'free';
+  }
+
+  async #await(
+    watch: Watch,
+    excuse: Excuse,
+    {endMs, signal}: {readonly endMs: number; readonly signal: AbortSignal},
+  ): Promise<Finding> {
+    for (;;) {
+      this.#read();
+      const nowMs = performance.now();
+      const found = watch.tally.finding(nowMs, excuse);
+      if (found !== 'early' || nowMs >= endMs || signal.aborted) return found;
+      watch.untilMs = Math.max(watch.untilMs, nowMs + probeGapMs);
+      await sleep(Math.min(turnMs, Math.max(1, watch.tally.leftMs(nowMs))));
+    }
+  }
+
+  #begin(resource: IpResource): Watch | null {
+    if (this.#watches.size >= watchesMax) return null;
+    const nothing = {address: null, holder: null, socket: null, untilMs: 0, dueMs: 0};
+    const watch: Watch = {resource, tally: new Tally(), ...nothing};
+    this.#watches.set(resource.name, watch);
+    this.#timer ??= setInterval(() => void this.#turn(), turnMs).unref();
+    apart('resolving the name of an address', async () => {
+      const address = await this.#ports.addressOf(resource);
+      if (typeof address === 'string') return watch.tally.doubt();
+      watch.address = address;
+      await this.#turn();
+    });
+    return watch;
+  }
+
+  #turn(): Promise<void> {
+    this.#turning ??= settled(
+      'the early search for an address',
+      () => this.#askDue(),
+      () => undefined,
+    ).finally(() => (this.#turning = null));
+    return this.#turning;
+  }
+
+  async #askDue(): Promise<void> {
+    const kernel = await kernelAddresses();
+    const nowMs = performance.now();
+    this.#read();
+    this.#forget(kernel === null ? Infinity : nowMs);
+    const due = [...this.#watches.values()]
+      .filter(({address, dueMs}) => address !== null && dueMs <= nowMs)
+      .toSorted((one, other) => one.dueMs - other.dueMs)
+      .slice(0, questionsMax);
+    const interfaces = due.length === 0 ? [] : (kernel?.interfaces() ?? []);
+    for (const watch of due) {
+      watch.dueMs = nowMs + probeGapMs - turnMs / 2;
+      if (await this.#ask(watch, interfaces)) watch.tally.asked(performance.now());
+      else watch.tally.doubt();
+    }
+  }
+
+  /** False if no question has left this host. */
+  async #ask(watch: Watch, interfaces: readonly Interface[]): Promise<boolean> {
+    const address = watch.address!;
+    if (findAddress(interfaces, address) !== null) {
+      this.#watches.delete(watch.resource.name);
+      return false;
+    }
+    const on = interfaces.find(({name}) => name === watch.resource.device);
+    if (on?.hasCarrier !== true) return false;
+    const [there, sender] = [neighboursOn(on), senderOn(on, address)];
+    if (typeof there === 'string' || sender === null) return false;
+    const key = `${on.index} ${on.hardware} ${sender.text}`;
+    if (watch.socket !== null && watch.socket !== key) watch.tally.doubt();
+    watch.socket = key;
+    const socket = this.#sockets.get(key) ?? (await openQuestions(there, sender));
+    if (socket !== null) this.#sockets.set(key, socket);
+    return socket?.ask(address) === true;
+  }
+
+  #read(): void {
+    const nowMs = performance.now();
+    for (const [key, socket] of this.#sockets) {
+      const {claims, isWhole} = socket.read();
+      if (claims.length === 0 && isWhole) continue;
+      const byAddress = Map.groupBy(claims, ({bytes}) => bytes.join());
+      for (const {socket: own, address, tally} of this.#watches.values()) {
+        if (own !== key) continue;
+        if (!isWhole) tally.doubt();
+        for (const one of byAddress.get(address!.bytes.join()) ?? []) {
+          tally.hear(one.hardware, nowMs);
+        }
+      }
+    }
+  }
+
+  #forget(nowMs: number): void {
+    for (const [name, {untilMs, tally}] of this.#watches) {
+      if (untilMs > nowMs) continue;
+      tally.doubt();
+      this.#watches.delete(name);
+    }
+    const used = new Set([...this.#watches.values()].map(({socket}) => socket));
+    for (const [key, socket] of this.#sockets) {
+      if (!used.has(key) && this.#sockets.delete(key)) socket.close();
+    }
+    if (this.#watches.size > 0 || this.#timer === null) return;
+    clearInterval(this.#timer);
+    this.#timer = null;
+  }
+}
+
+/** A host may ignore a question from outside of its network. */
+function senderOn(on: Interface, address: IpAddress): IpAddress | null {
+  const near = on.addresses.find(
+    (one) => one.state === 'ok' && sameNetwork(one.address, address, one.prefix),
+  );
+  return near?.address ?? null;
+}
+
+/** True if the start rests on the node's own word that it has stopped the service. */
+function hasLetGo(node: NodeName, {proof, gone = [], left = [], forced}: DriverContext): boolean {
+  return proof !== undefined && forced !== true && (!gone.includes(node) || left.includes(node));
+}
+
+function excuseOf(holder: Holder): Excuse {
+  return (hardware, atMs) => atMs <= holder.untilMs && holder.hardware?.includes(hardware) === true;
+}
+
+const never: Excuse = () => false;

@@ -1,0 +1,116 @@
+/** Searches for other hosts that have one of the addresses of a service. */
+
+import type {IpResource} from './type.ts';
+import type {DriverContext} from '../../../failover/types.ts';
+import type {IpAddress} from '../../../base/common/ip-address.ts';
+import {findConflict} from './conflict.ts';
+import {findAddress, guessPrefix, type Interface} from '../interfaces.ts';
+import type {Lookout} from './lookout.ts';
+import {readInterfaces} from '../read-interfaces.ts';
+
+/**
+ * How long the result of an address conflict check is cached, ms. The start of a service's first
+ * address checks all of its addresses, and the starts of the other addresses reuse that result.
+ */
+const checkedMs = 5_000;
+
+interface Checked {
+  readonly epoch: number;
+  readonly atMs: number;
+  readonly fault: Promise<Refusal | null>;
+}
+
+/**
+ * The reason why a service's addresses can not be started. `detail` is the full error message.
+ * `brief` is the shorter message that OpenSVC prints in this case.
+ */
+interface Refusal {
+  readonly detail: string;
+  readonly brief: string;
+}
+
+type AddressOf = (resource: IpResource, context: DriverContext) => Promise<IpAddress | string>;
+
+export class Searches {
+  readonly #addressOf: AddressOf;
+  readonly #lookout: Lookout;
+  /** For each service, the last check for address conflicts. */
+  readonly #checked = new Map<string, Checked>();
+
+  constructor(addressOf: AddressOf, lookout: Lookout) {
+    this.#lookout = lookout;
+    this.#addressOf = addressOf;
+  }
+
+  /**
+   * Checks all addresses of the service before the first one is started. So if one of them has a
+   * conflict, none is started.
+   */
+  async beforeStart(resource: IpResource, context: DriverContext): Promise<Refusal | null> {
+    const {service, epoch} = context;
+    const known = this.#checked.get(service.name);
+    const isFresh =
+      known !== undefined &&
+      known.epoch === epoch &&
+      performance.now() - known.atMs < checkedMs &&
+      resource.rid !== firstIp(context)?.rid;
+    if (isFresh) return known.fault;
+    const fault = this.ofAll(context, {isLook: false});
+    this.#checked.set(service.name, {epoch, atMs: performance.now(), fault});
+    return fault;
+  }
+
+  async ofAll(
+    context: DriverContext,
+    {isLook}: {readonly isLook: boolean},
+  ): Promise<Refusal | null> {
+    const interfaces = await readInterfaces();
+    if (typeof interfaces === 'string') return plainly(interfaces);
+    const faults = await Promise.all(
+      ipsOf(context).map((resource) => this.#ofOne({resource, interfaces, context, isLook})),
+    );
+    return faults.find((fault) => fault !== null) ?? null;
+  }
+
+  async #ofOne({
+    resource,
+    interfaces,
+    context,
+    isLook,
+  }: {
+    readonly resource: IpResource;
+    readonly interfaces: readonly Interface[];
+    readonly context: DriverContext;
+    readonly isLook: boolean;
+  }): Promise<Refusal | null> {
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return resource.optional ? null : plainly(address);
+    const on = interfaces.find((one) => one.name === resource.device);
+    if (on === undefined || findAddress(interfaces, address) !== null) return null;
+    context.log(`checking ${address.text} availability`);
+    const {signal, log} = context;
+    const isNear = guessPrefix(on, address) !== null;
+    const isFree = await this.#lookout.isFree(resource, address, {...context, waits: true});
+    const conflict = isFree ? null : await findConflict({address, on, isNear, isLook, signal, log});
+    if (signal.aborted) return plainly('cancelled during the check for an address conflict');
+    if (conflict === null || resource.optional) return null;
+    const where = `${address.text} is already up on another host: ${conflict}`;
+    log(where);
+    const brief = `start aborted due to resource ${resource.rid} conflict`;
+    return {detail: `${brief}: ${where}`, brief};
+  }
+}
+
+function plainly(text: string): Refusal {
+  return {detail: text, brief: text};
+}
+
+function ipsOf({service}: DriverContext): readonly IpResource[] {
+  return service.resources.filter(
+    (one): one is IpResource => one.type === 'ip' && !one.disabled && !one.encap,
+  );
+}
+
+export function firstIp(context: DriverContext): IpResource | undefined {
+  return ipsOf(context)[0];
+}

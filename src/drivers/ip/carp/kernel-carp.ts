@@ -1,0 +1,181 @@
+/**
+ * Controls CARP in the FreeBSD kernel. The CARP groups, with their addresses and passwords, are
+ * defined in rc.conf on every node. A start sets the configured advskew. A stop sets the highest
+ * advskew, so that CARP prefers every other node.
+ *
+ * The sysctl `net.inet.carp.demotion` is another way to make CARP prefer other nodes. The daemon
+ * shows its value, but never changes it, for two reasons:
+ * - The kernel adds the value to the advskew of all groups of this host, and caps each sum at 240.
+ *   The group of a stopped service is already at this cap, so a change would only affect running
+ *   services.
+ * - Other programs change the value, too. After a crash, the daemon could not know whether the
+ *   value still includes its own change.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {CarpResource} from './type.ts';
+import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {isWhole, parseCarpLines} from '../../../base/host/carp/ifconfig-text.ts';
+import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {answer} from '../../kit/verdict.ts';
+import type {CarpWays} from './ways.ts';
+import {judgeCarp, passiveSkew, type CarpVerdict} from './judge.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
+import {unlessProvided} from '../../kit/ready/provided.ts';
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: CarpResource;
+  readonly context: DriverContext;
+  readonly sinceMs: number;
+}
+
+/** The polling interval while waiting for the group's state to change, ms. */
+const pauseMs = 100;
+
+export function createKernelCarp(host: DriverHost): CarpWays {
+  const order = (resource: CarpResource, context: DriverContext): Order => ({
+    host,
+    resource,
+    context,
+    sinceMs: performance.now(),
+  });
+  return {
+    describe: (resource, action) => [argvFor(resource, action).join(' ')],
+    probe: (resource, context) => probe(order(resource, context)),
+    async ready(resource, context) {
+      const asked = order(resource, context);
+      return unlessProvided(asked, await groupReady(asked));
+    },
+    async grip(resource) {
+      const [program = '', ...words] = argvFor(resource, 'stop');
+      return {commands: [[host.programs?.[program] ?? program, ...words]], isWhole: true};
+    },
+    start: (resource, context) => timed(() => turn(order(resource, context), 'start')),
+    stop: (resource, context) => timed(() => turn(order(resource, context), 'stop')),
+  };
+}
+
+/**
+ * True before FreeBSD 10. In these versions, a group is an interface such as `carp0`, and no
+ * command sets its state.
+ */
+function isOld({device}: CarpResource): boolean {
+  return /^carp\d+$/.test(device);
+}
+
+function argvFor(resource: CarpResource, action: 'start' | 'stop'): readonly string[] {
+  const {device, vhid, advskew} = resource;
+  const skew = ['advskew', String(action === 'start' ? advskew : passiveSkew)];
+  if (isOld(resource)) return ['ifconfig', device, ...skew];
+  const state = ['state', action === 'start' ? 'master' : 'backup'];
+  return ['ifconfig', device, 'vhid', String(vhid), ...skew, ...state];
+}
+
+async function ask(
+  order: Order,
+  argv: readonly string[],
+): Promise<{readonly text: string} | {readonly fault: string}> {
+  const context = withRest(order.context, order.sinceMs);
+  const result = await call({...order, context, action: 'status', argv});
+  if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
+  const {deadlineMs} = context;
+  return {fault: sentence({program: argv.join(' '), result, deadlineMs})};
+}
+
+const linkless = 'its interface is down or has no carrier';
+
+/** `isLinkless`: the group is INIT, in which the kernel ignores each requested state. */
+async function look(order: Order): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
+  const {resource} = order;
+  const seen = await ask(order, ['ifconfig', resource.device]);
+  if ('fault' in seen) return {state: 'unknown', detail: seen.fault, adrift: false};
+  const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
+  return {...judgeCarp(resource, {line, text: seen.text}), isLinkless: line?.state === 'INIT'};
+}
+
+/** A start only changes the advskew of a group that rc.conf has made. */
+async function groupReady(order: Order): Promise<Readiness> {
+  const {resource} = order;
+  const seen = await ask(order, ['ifconfig', resource.device]);
+  if ('fault' in seen) return (/does not exist/.test(seen.fault) ? notReady : unknown)(seen.fault);
+  const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
+  const {state, detail} = judgeCarp(resource, {line, text: seen.text});
+  if (line === null && isWhole(seen.text, resource.device)) return notReady(detail);
+  if (state === 'unknown') return unknown(detail);
+  const hasAddress = seen.text.split(/\s+/).includes(resource.address.text);
+  // The state INIT means that the interface is down or has no carrier.
+  return line?.state === 'INIT' || !hasAddress ? notReady(detail) : ready(detail);
+}
+
+const noPreemption =
+  'after a short loss of the link a passive node would keep the address. On all nodes type: ' +
+  'sysctl net.inet.carp.preempt=1; echo net.inet.carp.preempt=1 >>/etc/sysctl.conf';
+
+async function probe(order: Order): Promise<ProbeOutcome> {
+  const {state, detail, adrift, elected, isLinkless} = await look(order);
+  const told = {...answer(state, detail), ...(adrift && {adrift}), ...(elected && {elected})};
+  if (state !== 'up') return told;
+  if (isLinkless === true) return {...told, impaired: true, detail: `${detail}: ${linkless}`};
+  const demotion = await demotionOf(order);
+  if (demotion <= 0) {
+    const preempt = await ask(order, ['sysctl', '-n', 'net.inet.carp.preempt']);
+    if (!('text' in preempt) || preempt.text.trim() !== '0') return told;
+    return {...told, impaired: true, detail: `${detail}; ${noPreemption}`};
+  }
+  const why = `the CARP priority of this host is lowered by ${demotion} (net.inet.carp.demotion)`;
+  const risk = 'a CARP host outside this cluster might take over the address';
+  return {...told, impaired: true, detail: `${detail}; ${why}: ${risk}`};
+}
+
+/**
+ * Returns 0 if `net.inet.carp.demotion` can not be read. Before FreeBSD 10, this value does not
+ * exist.
+ */
+async function demotionOf(order: Order): Promise<number> {
+  if (isOld(order.resource)) return 0;
+  const seen = await ask(order, ['sysctl', '-n', 'net.inet.carp.demotion']);
+  return 'text' in seen ? Number(seen.text.trim()) || 0 : 0;
+}
+
+async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
+  const {resource, context} = order;
+  const wanted = action === 'start' ? 'up' : 'down';
+  const before = await look(order);
+  if (before.state === 'unknown') {
+    return action === 'start' ? refused(before.detail) : {kind: 'failed', detail: before.detail};
+  }
+  const isStart = action === 'start';
+  if (isStart && before.isLinkless === true) return refused(`${before.detail}: ${linkless}`);
+  if (before.state === wanted && !before.adrift) return {kind: 'done', detail: before.detail};
+  const argv = argvFor(resource, action);
+  const rest = withRest(context, order.sinceMs);
+  const result = await call({...order, context: rest, action, argv});
+  const told = outcomeOf({program: argv.join(' '), result, deadlineMs: rest.deadlineMs});
+  if (told.kind !== 'done') return told;
+  for (;;) {
+    const now = await look(order);
+    if (isStart && now.isLinkless === true) {
+      return {kind: 'failed', detail: `${now.detail}: ${linkless}`};
+    }
+    if (now.state === wanted && !now.adrift) return {kind: 'done', detail: now.detail};
+    if (context.signal.aborted)
+      return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${now.detail}`};
+    if (context.deadlineMs - (performance.now() - order.sinceMs) <= pauseMs) {
+      return {kind: 'failed', code: 'timed-out', detail: lateText(order, now)};
+    }
+    await sleep(pauseMs);
+  }
+}
+
+function lateText({resource, context}: Order, {detail}: CarpVerdict): string {
+  const within =
+    'the CARP group did not reach the requested state within ' +
+    `${formatDuration(context.deadlineMs)}: ${detail}`;
+  return isOld(resource)
+    ? `${within}; check the sysctl net.inet.carp.preempt: it must be 1 on all nodes`
+    : `${within}; either CARP prefers another host, or the interface has no carrier`;
+}

@@ -1,0 +1,258 @@
+/**
+ * CARP on Linux with the program ucarp(8). ucarp only runs on the node that runs the service. It
+ * adds the address when it becomes the master, and removes the address when it ends. A probe checks
+ * both the process and the address.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import {fileURLToPath} from 'node:url';
+import type {SimpleAppResource} from '../../app/simple/type.ts';
+import type {CarpResource} from './type.ts';
+import type {IpResource} from '../address/type.ts';
+import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {joinGrips, noGrip, type Grip} from '../../../base/common/grip.ts';
+import {sameNetwork} from '../../../base/common/ip-address.ts';
+import {createSimpleAppDriver} from '../../app/simple/driver.ts';
+import {withRest, type DriverHost} from '../../kit/call.ts';
+import {readSecret} from '../../../base/host/secret-file.ts';
+import {interfaceFault, type Interface} from '../interfaces.ts';
+import {createIpDriver} from '../address/driver.ts';
+import {glimpse, readInterfaces} from '../read-interfaces.ts';
+import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {answer} from '../../kit/verdict.ts';
+import type {CarpWays} from './ways.ts';
+import {HeardHosts} from './heard-hosts.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {allOf, notReady, ready, statMs, unknown, type Asking} from '../../kit/ready/answers.ts';
+import {withTools} from '../../kit/ready/programs.ts';
+import {unlessProvided} from '../../kit/ready/provided.ts';
+import {inTime} from '../../../base/host/in-time.ts';
+import {interfaceReady} from '../ready.ts';
+
+/** The polling interval while waiting for ucarp to become the master, ms. */
+const pauseMs = 100;
+/**
+ * ucarp takes over the address after the master has been silent for this many advertisement
+ * intervals. A value of 1 would cause takeovers even while the master sends on time.
+ */
+const deadRatio = 2;
+/**
+ * The timeout for stopping ucarp, ms. SIGKILL is sent after three quarters of this time. SIGKILL is
+ * needed because ucarp ignores all other signals while the interface has no carrier.
+ */
+const endMs = 2_000;
+const scripts = fileURLToPath(new URL('../../../../conf/ucarp/', import.meta.url));
+const asDaemon: SimpleAppResource['runAs'] = {
+  user: null,
+  group: null,
+  cwd: null,
+  umask: null,
+  environment: new Map(),
+  limits: new Map(),
+};
+
+export function createUcarp(host: DriverHost): CarpWays {
+  const ucarp = new Ucarp(host);
+  return {
+    describe: (resource, action) =>
+      action === 'start'
+        ? [argvFor(resource, 'ADDRESS').join(' ')]
+        : ['send SIGTERM to ucarp, which then removes the address'],
+    probe: (resource, context) => ucarp.probe(resource, context),
+    ready: (resource, context) => ucarpReady({host, resource, context}),
+    grip: (resource, context) => ucarp.grip(resource, context),
+    start: (resource, context) => timed(() => ucarp.start(resource, context)),
+    stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
+  };
+}
+
+/** The command line of ucarp. `source` is the local address from which ucarp sends. */
+function argvFor(resource: CarpResource, source: string): readonly string[] {
+  const {address, device, vhid, advbase, advskew, prefix, passwordFile} = resource;
+  return [
+    'ucarp',
+    `--interface=${device}`,
+    `--srcip=${source}`,
+    `--vhid=${vhid}`,
+    `--passfile=${passwordFile ?? ''}`,
+    `--addr=${address.text}`,
+    `--advbase=${advbase}`,
+    `--advskew=${advskew}`,
+    `--deadratio=${deadRatio}`,
+    `--upscript=${scripts}up`,
+    `--downscript=${scripts}down`,
+    `--xparam=${vhid}/${prefix}`,
+    '--preempt',
+    '--neutral',
+    '--shutdown',
+  ];
+}
+
+class Ucarp {
+  readonly #program: ReturnType<typeof createSimpleAppDriver>;
+  readonly #addresses: ReturnType<typeof createIpDriver>;
+  readonly #ears = new HeardHosts();
+
+  constructor(host: DriverHost) {
+    this.#program = createSimpleAppDriver(host);
+    this.#addresses = createIpDriver(host);
+  }
+
+  async probe(resource: CarpResource, context: DriverContext): Promise<ProbeOutcome> {
+    const {program, held} = await this.#look(resource, context);
+    const unclear = [program, held].find(({state}) => state === 'unknown');
+    if (unclear !== undefined) return unclear;
+    if (program.state === 'down' && held.state === 'down') return held;
+    if (program.state === 'down') {
+      return broken(
+        `${held.detail}, but ucarp is not running: it was killed, ` +
+          'or somebody added the address by hand',
+      );
+    }
+    if (held.state === 'down') {
+      const source = await sourceFor(resource);
+      const rival = `another host answers for ${resource.address.text}`;
+      return broken(`ucarp is not the master: ${'fault' in source ? source.fault : rival}`);
+    }
+    const rivals = await this.#ears.rivals(resource);
+    const detail = `${held.detail}, ucarp is ${program.detail}`;
+    if (rivals === null) return answer('up', detail);
+    return {...answer('up', `${rivals} (${detail})`), impaired: true};
+  }
+
+  async grip(resource: CarpResource, context: DriverContext): Promise<Grip> {
+    return joinGrips([
+      (await this.#addresses.grip?.(addressOf(resource), context)) ?? noGrip,
+      (await this.#program.grip?.(programOf(resource, ''), context)) ?? noGrip,
+    ]);
+  }
+
+  async start(resource: CarpResource, context: DriverContext): Promise<Untimed> {
+    const sinceMs = performance.now();
+    const before = await this.#look(resource, context);
+    if (before.program.state === 'up' && before.held.state === 'up') {
+      return {kind: 'done', detail: before.held.detail};
+    }
+    if (before.held.state !== 'down')
+      return refused(
+        'ucarp was not started, because the address might already be configured on this host: ' +
+          before.held.detail,
+      );
+    const source = await sourceFor(resource);
+    if ('fault' in source) return refused(source.fault);
+    if (resource.passwordFile === null) return refused('the section has no key "password_file"');
+    const secret = await readSecret(resource.passwordFile);
+    if (!secret.ok) return refused(secret.fault);
+    await this.#ears.learn(resource);
+    const rest = withRest(context, sinceMs);
+    const begun = await this.#program.start(programOf(resource, source.text), rest);
+    if (begun.kind !== 'done') return begun;
+    for (;;) {
+      const seen = glimpse(resource.address);
+      const named = `${resource.address.text} on ${seen?.device ?? ''}`;
+      if (seen !== null) return {kind: 'done', detail: named};
+      const program = await this.#program.probe(programOf(resource, ''), context);
+      if (program.state === 'down')
+        return {kind: 'failed', code: 'exited', detail: 'ucarp exited; see syslog'};
+      if (context.signal.aborted)
+        return {
+          kind: 'unknown',
+          code: 'cancelled',
+          detail: 'cancelled before ucarp became the master',
+        };
+      if (context.deadlineMs - (performance.now() - sinceMs) <= pauseMs) {
+        const within = formatDuration(context.deadlineMs);
+        const why =
+          `either another host answers for ${resource.address.text}, ` +
+          'or the interface has no carrier';
+        return {
+          kind: 'failed',
+          code: 'timed-out',
+          detail: `ucarp did not become the master within ${within}: ${why}`,
+        };
+      }
+      await sleep(pauseMs);
+    }
+  }
+
+  async stop(resource: CarpResource, context: DriverContext): Promise<Untimed> {
+    const sinceMs = performance.now();
+    const deadlineMs = Math.min(endMs, context.deadlineMs);
+    const ended = await this.#program.stop(programOf(resource, ''), {...context, deadlineMs});
+    if (ended.kind !== 'done') return ended;
+    // If ucarp was killed, the address is still on the interface. It must be removed.
+    const left = await this.#addresses.stop(addressOf(resource), withRest(context, sinceMs));
+    return left.kind === 'done' ? {kind: 'done', detail: ended.detail} : left;
+  }
+
+  async #look(
+    resource: CarpResource,
+    context: DriverContext,
+  ): Promise<{readonly program: ProbeOutcome; readonly held: ProbeOutcome}> {
+    const [program, held] = await Promise.all([
+      this.#program.probe(programOf(resource, ''), context),
+      this.#addresses.probe(addressOf(resource), context),
+    ]);
+    return {program, held};
+  }
+}
+
+function broken(detail: string): ProbeOutcome {
+  return {...answer('unknown', detail), broken: true};
+}
+
+function programOf(resource: CarpResource, source: string): SimpleAppResource {
+  const start = argvFor(resource, source);
+  const own = {start, stop: null, check: null, retcodes: null, kill: 'parent'} as const;
+  return {...resource, ...own, type: 'app.simple', runAs: asDaemon};
+}
+
+function addressOf({address, ...resource}: CarpResource): IpResource {
+  return {...resource, type: 'ip', name: address.text, address, label: null, checkCarrier: true};
+}
+
+/**
+ * Returns the address from which ucarp sends. This is an address of the interface in the same
+ * network as the service's address. If there is none, it is the first address of the interface.
+ */
+async function sourceFor(resource: CarpResource): Promise<Source> {
+  const interfaces = await readInterfaces();
+  return typeof interfaces === 'string' ? {fault: interfaces} : sourceIn(interfaces, resource);
+}
+
+type Source = {readonly text: string} | {readonly fault: string};
+
+function sourceIn(interfaces: readonly Interface[], {address, device}: CarpResource): Source {
+  const on = interfaces.find(({name}) => name === device);
+  const fault = interfaceFault({device, checkCarrier: true}, on);
+  if (on === undefined || fault !== null) return {fault: fault ?? ''};
+  const own = on.addresses.filter((one) => one.address.family === 4);
+  const near = own.find((one) => sameNetwork(one.address, address, one.prefix)) ?? own[0];
+  const lacks = `${device} has no IPv4 address that ucarp could use as its source address`;
+  return near === undefined ? {fault: lacks} : {text: near.address.text};
+}
+
+function ucarpReady(asking: Asking<CarpResource>): Promise<Readiness> {
+  const {resource} = asking;
+  const judge = (interfaces: readonly Interface[]): Readiness => {
+    const source = sourceIn(interfaces, resource);
+    return 'fault' in source
+      ? notReady(source.fault)
+      : ready(`${resource.device} is up with ${source.text}`);
+  };
+  return withTools(asking, ['ucarp'], () =>
+    allOf(interfaceReady(asking, judge), passwordReady(asking)),
+  );
+}
+
+async function passwordReady(asking: Asking<CarpResource>): Promise<Readiness> {
+  const path = asking.resource.passwordFile;
+  if (path === null) return notReady('the section has no key "password_file"');
+  const what = {name: `password ${path}`, deadlineMs: statMs, late: null};
+  const secret = await inTime(what, () => readSecret(path));
+  if (secret === null) return unknown(`${path}: its file system does not answer`);
+  return secret.ok
+    ? ready(`${path} can be read`)
+    : unlessProvided(asking, notReady(secret.fault), {path});
+}

@@ -1,0 +1,184 @@
+/**
+ * `[ip#N]` with `type = netns` or `type = cni`: an IP address for a container.
+ * - `netns`: ha creates an interface in the container's network namespace, and sets the address.
+ * - `cni`: the container engine attaches the container to a network, and assigns the address.
+ */
+
+import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
+import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
+import {quote} from '../../../config/findings.ts';
+import type {KeyTable} from '../../../config/key-spec.ts';
+import type {ResourceBase} from '../../../config/resources/base.ts';
+import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import {interfaceName, isHostName, isInterface} from '../address/type.ts';
+import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {reportMissing} from '../../../config/resources/missing-key.ts';
+import type {Values} from '../../../config/resources/values.ts';
+
+export interface ContainerAddress extends ResourceBase {
+  readonly type: 'ip.netns';
+  /** The container that gets the address. */
+  readonly container: ResourceId;
+  /**
+   * The docker or podman network that the container joins, and the ports that it publishes. Null if
+   * ha creates the interface itself (see `plug`).
+   */
+  readonly joined: {readonly network: string; readonly ports: readonly string[]} | null;
+  readonly plug: Plug | null;
+}
+
+/** A network interface that ha creates inside the container when the resource starts. */
+export interface Plug {
+  /** The configured IP address or host name. A name is resolved on the host. */
+  readonly name: string;
+  /** The IPv4 address. Null if this host must resolve `name`. */
+  readonly address: IpAddress | null;
+  /**
+   * The prefix length. If null, it is taken from the network on `device` that contains the address.
+   */
+  readonly prefix: number | null;
+  readonly gateway: IpAddress | null;
+  /** An interface of the host: a bridge, or the parent of the new interface. */
+  readonly device: string;
+  /**
+   * How the interface is attached. `auto` means `bridge` if `device` is a bridge, else `macvlan`.
+   */
+  readonly mode: PlugMode;
+  /** The name of the interface in the container. Null for the first free one, such as `eth0`. */
+  readonly inside: string | null;
+}
+
+export const plugModes = ['auto', 'bridge', 'macvlan', 'ipvlan-l2'] as const;
+export type PlugMode = (typeof plugModes)[number];
+
+const note = {type: 'text', fallback: '-', scoped: true, fate: 'unused'} as const;
+const refused = {type: 'text', fallback: '-', scoped: true, fate: 'refused'} as const;
+
+export const containerAddressKeys = {
+  type: {type: 'choice', choices: ['netns', 'docker', 'cni'], fallback: '-'},
+  netns: {type: 'word', fallback: '-', scoped: true},
+  ipname: {type: 'word', fallback: '-', scoped: true},
+  ipdev: {type: 'word', fallback: '-', scoped: true},
+  netmask: {type: 'word', fallback: 'from the network of `ipdev`', scoped: true},
+  gateway: {type: 'word', fallback: '-', scoped: true},
+  mode: {
+    type: 'choice',
+    choices: plugModes,
+    instead: {
+      'dedicated': 'Write mode = macvlan. In that mode, the interface stays on the host.',
+      'ovs': 'Write the name of a Linux bridge in "ipdev".',
+      'ipvlan-l3': 'Write ipvlan-l2.',
+      'ipvlan-l3s': 'Write ipvlan-l2.',
+    },
+    fallback: '`auto`',
+    scoped: true,
+  },
+  nsdev: {type: 'word', fallback: 'the first free `eth0`, `eth1` ...', scoped: true},
+  network: {type: 'word', fallback: 'the default network of the container engine', scoped: true},
+  expose: {type: 'text', fallback: '-', scoped: true},
+  del_net_route: {...note, type: 'boolean'},
+  macaddr: refused,
+  vlan_tag: refused,
+} as const satisfies KeyTable;
+
+type Read = Values<typeof containerAddressKeys & typeof commonKeys>;
+
+export const containerAddressKind = defineKind<ContainerAddress, typeof containerAddressKeys>({
+  type: 'ip.netns',
+  sections: [{section: 'ip', types: ['netns', 'docker', 'cni']}],
+  holdsData: false,
+  keys: containerAddressKeys,
+  read: readAddress,
+  needs: ({plug}) => ({programs: plug === null ? [] : ['ip', 'nsenter']}),
+  digest: ({container, plug}) => [container, plug?.name ?? ''],
+});
+
+function readAddress(
+  values: Read,
+  base: ResourceBase,
+  options: ReadOptions,
+): ResourceDraft<ContainerAddress> | null {
+  const container = values.get('netns');
+  if (container === null) {
+    reportMissing(values, 'netns', 'container#0', options);
+    return null;
+  }
+  if (!/^container#[\w.-]+$/.test(container)) {
+    const message = `the key "netns" must name a section [container#N], not ${quote(container)}`;
+    options.report(
+      'HA_CONF_BAD_VALUE',
+      values.placeOf('netns'),
+      message,
+      'Write netns = container#0.',
+    );
+    return null;
+  }
+  const own = {...base, type: 'ip.netns', container: resourceId(container)} as const;
+  // As in OpenSVC 3, a section that has `network`, but neither `ipname` nor `ipdev`, is treated
+  // like `type = cni`: the container engine assigns the address.
+  const isAssigned = values.has('network') && !values.has('ipname') && !values.has('ipdev');
+  if (values.get('type') === 'cni' || isAssigned) {
+    const ports = portsOf(values, options);
+    if (ports === null) return null;
+    const joined = {network: values.get('network') ?? 'default', ports};
+    return {resource: {...own, joined, plug: null}, startOrder: null, stopOrder: null};
+  }
+  const plug = plugOf(values, options);
+  return plug && {resource: {...own, joined: null, plug}, startOrder: null, stopOrder: null};
+}
+
+/**
+ * Reads the ports to publish, in OpenSVC's form `443/tcp:8443` (container port, then host port). An
+ * entry without a host port is not published. OpenSVC uses such entries only for its DNS.
+ */
+function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null {
+  const words = (values.get('expose') ?? '').split(/\s+/).filter((word) => word !== '');
+  const ports = words.map((word) => /^(\d{1,5})\/(tcp|udp)(?::(\d{1,5}))?$/.exec(word));
+  const odd = ports.findIndex((port) => port === null);
+  if (odd === -1) {
+    const inner = ports.find((port) => port![3] === undefined);
+    if (inner != null) {
+      const message = `${inner[0]} in "expose" has no effect, because the host port is missing`;
+      const hint = `To publish it on the host, write ${inner[0]}:${inner[1]}.`;
+      report('HA_CONF_NOT_USED', values.placeOf('expose'), message, hint);
+    }
+    const published = ports.filter((port) => port![3] !== undefined);
+    return published.map((port) => `${port![3]}:${port![1]}/${port![2]}`);
+  }
+  const found = `but contains ${quote(words[odd]!)}`;
+  const message = `"expose" must list ports as CONTAINER_PORT/tcp:HOST_PORT, ${found}`;
+  report('HA_CONF_BAD_VALUE', values.placeOf('expose'), message, 'Write expose = 443/tcp:8443.');
+  return null;
+}
+
+const examples = {ipname: '192.0.2.10', ipdev: 'br0'} as const;
+
+function plugOf(values: Read, options: ReadOptions): Plug | null {
+  const keys = Object.keys(examples) as (keyof typeof examples)[];
+  for (const key of keys) reportMissing(values, key, examples[key], options);
+  const [name, device] = keys.map((key) => values.get(key));
+  const mask = values.get('netmask');
+  if (name == null || device == null || (mask === null && values.has('netmask'))) return null;
+  const bad = (key: keyof typeof containerAddressKeys, expected: string): null => {
+    const found = quote(String(values.get(key)));
+    const message = `"${key}" must be ${expected}, but is ${found}`;
+    options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
+    return null;
+  };
+  const address = parseAddress(name);
+  if (address === null && !isHostName(name)) return bad('ipname', 'an address or a host name');
+  const family = address?.family ?? (mask?.includes('.') === true ? 4 : 6);
+  const prefix = mask === null ? null : prefixOfMask(mask, family);
+  if (prefix === null && mask !== null)
+    return bad('netmask', 'a mask such as 255.255.255.0, or a prefix length');
+  if (!isInterface(device)) return bad('ipdev', interfaceName);
+  const inside = values.get('nsdev');
+  if (inside !== null && !isInterface(inside)) return bad('nsdev', interfaceName);
+  const router = values.get('gateway');
+  const gateway = router === null ? null : parseAddress(router);
+  if (router !== null && gateway?.family !== (address ?? gateway)?.family) {
+    return bad('gateway', 'an address of the same family (IPv4 or IPv6) as ipname');
+  }
+  const mode = values.get('mode') ?? 'auto';
+  return {name, address, prefix, gateway, device, mode, inside};
+}

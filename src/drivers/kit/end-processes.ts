@@ -1,0 +1,89 @@
+/** Ends the processes of a resource: SIGTERM, later SIGKILL, until none is left. */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {DriverContext} from '../../failover/types.ts';
+import {formatDuration} from '../../base/common/duration.ts';
+import type {ProcessSet} from '../../base/common/grip.ts';
+import type {ProcessFacts} from '../../base/os/parts/processes.ts';
+import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.ts';
+import {printable} from '../../base/host/output.ts';
+import {killGroup} from '../../base/host/process-set.ts';
+import type {Untimed} from './outcome.ts';
+
+export interface Ending {
+  readonly sets: readonly ProcessSet[];
+  readonly context: DriverContext;
+  /** The time between SIGTERM and SIGKILL, ms. At most 3/4 of the time limit is used. */
+  readonly graceMs: number;
+  /** With `parent`, a process gets SIGTERM only after its parent has ended. */
+  readonly kill: 'parent' | 'tree';
+  /** Called with the processes that are found at first, if there are any. */
+  readonly onFound?: (found: readonly ProcessFacts[]) => void;
+}
+
+/** The shortest and the longest pause between two looks at the processes, ms. */
+const pollMsMin = 5;
+const pollMsMax = 50;
+const killShare = 3 / 4;
+/** How many processes a message names. */
+const namedMax = 8;
+
+export async function endProcesses(ending: Ending): Promise<Untimed> {
+  const {sets, context} = ending;
+  const sinceMs = performance.now();
+  const killMs = Math.min(ending.graceMs, context.deadlineMs * killShare);
+  const told = new Map<number, ProcessFacts>();
+  let left: readonly ProcessFacts[] = [];
+  let isKilled = false;
+  for (let pollMs = pollMsMin; ; pollMs = Math.min(pollMsMax, 2 * pollMs)) {
+    const found = await findProcesses(sets, left);
+    if (!found.ok) return {kind: 'unknown', code: 'unreadable', detail: found.error};
+    if (found.value.length === 0) return ended([...told.values()], isKilled);
+    if (left.length === 0) ending.onFound?.(found.value);
+    left = found.value;
+    const spentMs = performance.now() - sinceMs;
+    if (context.signal.aborted || (isKilled && spentMs >= context.deadlineMs)) {
+      const detail = `${processesText(left)} did not end within ${formatDuration(spentMs)}`;
+      return {kind: 'failed', code: 'timed-out', detail};
+    }
+    isKilled = spentMs >= killMs;
+    const targets = isKilled || ending.kill === 'tree' ? left : firstOf(left);
+    if (isKilled) await killEach(sets, targets);
+    else await askToEnd(targets.filter(({pid}) => !told.has(pid)));
+    for (const one of targets) told.set(one.pid, one);
+    await sleep(isKilled ? pollMsMax : pollMs);
+  }
+}
+
+async function askToEnd(targets: readonly ProcessFacts[]): Promise<void> {
+  for (const one of targets) {
+    await signalOwn(one, 'SIGTERM');
+    // A stopped process handles SIGTERM only after SIGCONT.
+    if (one.state === 'T') await signalOwn(one, 'SIGCONT');
+  }
+}
+
+async function killEach(
+  sets: readonly ProcessSet[],
+  targets: readonly ProcessFacts[],
+): Promise<void> {
+  for (const set of sets) if ('group' in set) killGroup(set.group);
+  for (const one of targets) await signalOwn(one, 'SIGKILL');
+}
+
+function ended(told: readonly ProcessFacts[], isKilled: boolean): Untimed {
+  if (told.length > 0) {
+    return {kind: 'done', detail: `${processesText(told)} ${isKilled ? 'killed' : 'ended'}`};
+  }
+  const detail = "all of the program's processes have already exited";
+  return {kind: 'done', code: 'nothing-to-do', detail};
+}
+
+/** `process 812 (java), 815 (sleep)`. Arguments are left out, because they may be secret. */
+export function processesText(processes: readonly ProcessFacts[]): string {
+  const named = processes
+    .slice(0, namedMax)
+    .map(({pid, name}) => (name === '' ? `${pid}` : `${pid} (${printable(name, 20)})`));
+  const more = processes.length - named.length;
+  return `process ${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}

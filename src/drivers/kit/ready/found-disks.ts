@@ -1,0 +1,44 @@
+/**
+ * Only the disks themselves say which volume group, array or pool they belong to. So a program
+ * searches them once. As long as all that it has found are there, later checks read no disk.
+ */
+
+import type {ResourceConfig} from '../../../config/types.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {identify} from '../../fs/device-identity.ts';
+import {isFault, ready, statMs, type Asking} from './answers.ts';
+import {judgePath} from './paths.ts';
+import {unlessStacked} from './provided.ts';
+
+/** Returns the disks, or the answer if there are none to use. */
+type Search = () => Promise<readonly string[] | Readiness>;
+
+export class FoundDisks {
+  /** A reload makes new resources, and so a new search. */
+  readonly #found = new WeakMap<ResourceConfig, readonly string[]>();
+
+  forget(resource: ResourceConfig): void {
+    this.#found.delete(resource);
+  }
+
+  ready(asking: Asking, name: string, search: Search): Promise<Readiness> {
+    const {resource} = asking;
+    return unlessStacked(asking, async () => {
+      const known = this.#found.get(resource) ?? [];
+      const disks = known.length > 0 && (await areThere(known)) ? known : await search();
+      if ('word' in disks) {
+        this.forget(resource);
+        return disks;
+      }
+      this.#found.set(resource, disks);
+      return ready(`${name} is visible${disks.length === 0 ? '' : ` on ${disks.join(' ')}`}`);
+    });
+  }
+}
+
+async function areThere(disks: readonly string[]): Promise<boolean> {
+  for (const disk of disks) {
+    if (isFault(judgePath(disk, await identify(disk, statMs), 'device or file'))) return false;
+  }
+  return true;
+}

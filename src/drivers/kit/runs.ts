@@ -1,0 +1,77 @@
+/**
+ * Tracks the tasks and data transfers that run while a service is up. A stop of the service first
+ * ends the running task or transfer with all its processes.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {DriverContext, StepOutcome} from '../../failover/types.ts';
+
+interface Run {
+  readonly controller: AbortController;
+  readonly outcome: Promise<StepOutcome>;
+}
+
+const nothing: StepOutcome = {kind: 'done', detail: 'nothing to do', durationMs: 0};
+
+/**
+ * The running tasks or transfers of one driver. In the methods, `key` identifies the resource. Each
+ * resource can have only one run at a time.
+ */
+export class Runs {
+  readonly #runs = new Map<string, Run>();
+
+  async run(
+    key: string,
+    context: DriverContext,
+    work: (context: DriverContext) => Promise<StepOutcome>,
+  ): Promise<StepOutcome> {
+    if (this.#runs.has(key)) {
+      return {
+        kind: 'failed',
+        code: 'busy',
+        detail: 'the previous run has not finished yet',
+        durationMs: 0,
+        untouched: true,
+      };
+    }
+    const controller = new AbortController();
+    const signal = AbortSignal.any([context.signal, controller.signal]);
+    const outcome = work({...context, signal});
+    this.#runs.set(key, {controller, outcome});
+    try {
+      return await outcome;
+    } finally {
+      this.#runs.delete(key);
+    }
+  }
+
+  /**
+   * Kills the running task or transfer. If it can not be killed because it hangs in the kernel, the
+   * stop of the service fails.
+   */
+  async end(key: string, context: Pick<DriverContext, 'deadlineMs'>): Promise<StepOutcome> {
+    const run = this.#runs.get(key);
+    if (run === undefined) return nothing;
+    const sinceMs = performance.now();
+    run.controller.abort();
+    const late = new AbortController();
+    const ended = await Promise.race([
+      run.outcome,
+      sleep(context.deadlineMs, null, {signal: late.signal}).catch(() => null),
+    ]);
+    late.abort();
+    const durationMs = performance.now() - sinceMs;
+    if (ended === null || ended.lingering === true) {
+      const detail =
+        'the running task or transfer can not be killed: ' +
+        (ended?.detail ?? 'it hangs in the kernel');
+      return {kind: 'unknown', detail, durationMs, lingering: true};
+    }
+    return {
+      kind: 'done',
+      code: 'cancelled',
+      detail: `the current run was ended: ${ended.detail}`,
+      durationMs,
+    };
+  }
+}

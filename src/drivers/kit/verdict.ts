@@ -1,0 +1,105 @@
+/**
+ * Converts the exit code of a status command to up, down or unknown. Not every non-zero code means
+ * down. For example, 126 and 127 mean that the command could not be run, so a takeover must not be
+ * based on them.
+ */
+
+import type {OutcomeCode} from '../../failover/outcome-codes.ts';
+import type {ProbeOutcome} from '../../failover/types.ts';
+import {codeOf, sentence} from './outcome.ts';
+import type {RunResult} from '../../base/host/run.ts';
+
+/**
+ * How exit codes are interpreted:
+ * - `lsb`: 0 is up, 1 and 3 are down, all others are unknown.
+ * - `launcher`: 0 is up, 126 and 127 are unknown, all others are down.
+ */
+export type CodeTable = 'lsb' | 'launcher';
+
+/**
+ * The LSB status code for "dead, but the lock file exists". It does not count as down, because the
+ * lock file suggests that a part of the program may still be running. The other codes in LSB 3.1,
+ * "Init Script Actions", are 1 (dead, but the pid file exists), 3 (not running) and 4 (unknown).
+ */
+const deadCode = 2;
+const lsbTexts: Readonly<Record<number, string>> = {
+  2: 'the status command says that the program is dead, but its lock file exists (LSB code 2)',
+  4: 'the status command says that the state is unknown (LSB code 4)',
+};
+
+/**
+ * Matches the usage message that a script prints if it does not support `status`. The exit code of
+ * such a script (1, 2 or 3) must not be taken to mean that the program is down.
+ */
+const usagePattern = /^\s*usage\b.*\b(?:start|stop)\b/im;
+
+/** The result of a probe with one status command. */
+export function verdictOf(asked: {
+  readonly program: string;
+  readonly result: RunResult;
+  readonly deadlineMs: number;
+  readonly table: CodeTable;
+}): ProbeOutcome {
+  const text = sentence(asked);
+  const {code} = asked.result;
+  if (asked.result.kind !== 'exited' || code === null) return unanswered(asked.result, text);
+  if (code === 0) return answer('up', text);
+  if (code === 126 || code === 127) {
+    return answer('unknown', `${text} (the command was not found or not executable)`, 'not-run');
+  }
+  if (usagePattern.test(`${asked.result.stdout}\n${asked.result.stderr}`)) {
+    return answer('unknown', `${text}: the script does not support status`, 'unsupported');
+  }
+  if (asked.table === 'launcher' || code === 1 || code === 3) return answer('down', text);
+  const means = lsbTexts[code] ?? `exit code ${code} means neither up nor down`;
+  const unclear = answer('unknown', `${text}: ${means}`, 'exited');
+  return code === deadCode ? {...unclear, broken: true} : unclear;
+}
+
+/**
+ * Converts an exit code to a state, using the configured table `retcodes`. If a code is not in the
+ * table, or is 126 or 127, the state is unknown.
+ */
+export function verdictByCodes(asked: {
+  readonly program: string;
+  readonly result: RunResult;
+  readonly deadlineMs: number;
+  readonly codes: ReadonlyMap<number, ProbeOutcome['state']>;
+}): ProbeOutcome {
+  const text = sentence(asked);
+  const {kind, code} = asked.result;
+  if (kind !== 'exited' || code === null) return unanswered(asked.result, text);
+  const state = code === 126 || code === 127 ? undefined : asked.codes.get(code);
+  return state === undefined
+    ? answer('unknown', `${text}: exit code ${code} is not listed in the key "retcodes"`, 'exited')
+    : answer(state, text);
+}
+
+function unanswered(result: RunResult, text: string): ProbeOutcome {
+  const outcome = answer('unknown', text, codeOf(result));
+  return result.missing === true ? {...outcome, missing: true} : outcome;
+}
+
+export function answer(
+  state: ProbeOutcome['state'],
+  detail: string,
+  code?: OutcomeCode,
+): ProbeOutcome {
+  return {state, ...(code && {code}), verifiable: true, detail};
+}
+
+/** `ha status` shows this text for a resource that can not be probed. */
+export const lastActionCounts = 'it is assumed to be up after a start, and down after a stop';
+
+/**
+ * The probe result of a resource that is neither up nor down. It does not affect the state of the
+ * service.
+ */
+export function neutral(detail: string): ProbeOutcome {
+  return {state: 'n/a', verifiable: true, detail};
+}
+
+/** The probe result of a resource that can not be probed. It never counts as down. */
+export function unverifiable(detail: string): ProbeOutcome {
+  return {state: 'unknown', verifiable: false, detail};
+}

@@ -1,0 +1,86 @@
+/**
+ * Asks the command of the key `ready` whether its resource could start on this node. Exit code 0
+ * means ready, 1 not ready, and 2 behind. The last line of its output says why.
+ */
+
+import type {ResourceConfig} from '../../config/types.ts';
+import type {Driver, DriverContext} from '../../failover/types.ts';
+import {weakestOf, type Readiness} from '../../base/common/readiness.ts';
+import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {lastLine} from '../../base/host/output.ts';
+import {wordsBefore} from '../../base/host/run-as.ts';
+import type {RunResult} from '../../base/host/run.ts';
+import {sentence} from '../kit/outcome.ts';
+import {readCopyLine, withOrigin} from '../kit/script-copy.ts';
+import {storedVariables, withStored} from '../kit/stored.ts';
+import {pathReady} from '../kit/ready/paths.ts';
+import {programReady} from '../kit/ready/programs.ts';
+
+interface Order {
+  readonly host: DriverHost;
+  readonly resource: ResourceConfig;
+  readonly context: DriverContext;
+  readonly argv: readonly string[];
+}
+
+const wordsByCode = ['ready', 'not-ready', 'behind'] as const;
+const detailCharsMax = 300;
+
+/** The command is asked only if the driver itself has found no obstacle. */
+export function withReadyAction(host: DriverHost, driver: Driver, config: ResourceConfig): Driver {
+  const argv = config.readyCommand;
+  if (argv === undefined) return driver;
+  return {
+    ...driver,
+    async ready(resource, context) {
+      const sinceMs = performance.now();
+      const own = await driver.ready(resource, context);
+      if (own.word === 'not-ready') return own;
+      const said = await ask({host, resource, context: withRest(context, sinceMs), argv});
+      return weakestOf([said, own]) ?? said;
+    },
+  };
+}
+
+async function ask(order: Order): Promise<Readiness> {
+  const sinceMs = performance.now();
+  const {resource, argv} = order;
+  const app = resource.type === 'app' || resource.type === 'app.simple' ? resource : null;
+  const program = await programReady(order, argv[0] ?? '');
+  if (program.word === 'n/a') return program;
+  // A working directory that only the start provides must not keep the command from being asked.
+  const cwd = app?.runAs.cwd ?? null;
+  const isThere = cwd !== null && (await pathReady(order, cwd, 'folder')).word === 'ready';
+  const runAs = app === null ? null : {...app.runAs, cwd: isThere ? cwd : null};
+  const before = runAs === null ? null : await wordsBefore(runAs, order.context);
+  if (before?.ok === false) return {word: 'unknown', detail: before.error};
+  const stored = await storedVariables(app ?? {}, withRest(order.context, sinceMs));
+  if (stored.fault !== null) return {word: 'unknown', detail: stored.fault};
+  const context = withRest(order.context, sinceMs);
+  const result = await call({
+    ...order,
+    ...withStored(app?.runAs.environment ?? new Map(), stored),
+    context,
+    action: 'status',
+    name: 'ready',
+    before: before?.value ?? [],
+  });
+  return judge(argv[0] ?? '', result, order.context.deadlineMs);
+}
+
+/** Text in another encoding has a few bytes that are no UTF-8, but no NUL. */
+function isBinary(output: string): boolean {
+  return output.includes('\0') || output.split('\uFFFD').length - 1 > output.length / 4;
+}
+
+function judge(program: string, result: RunResult, deadlineMs: number): Readiness {
+  const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
+  if (word === undefined) return {word: 'unknown', detail: sentence({program, result, deadlineMs})};
+  const {fields, rest} = readCopyLine(result.stdout);
+  const line = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
+  const said = isBinary(rest)
+    ? `${program}: exit code ${result.code}, with output that is no text`
+    : line;
+  if (fields !== null) return withOrigin({word, detail: said}, fields);
+  return {word, detail: said || `${program}: exit code ${result.code}`};
+}

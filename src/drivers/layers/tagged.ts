@@ -1,0 +1,28 @@
+/**
+ * Applies OpenSVC's tags to a driver: `noaction` skips start and stop, `nostatus` skips the probe.
+ */
+
+import type {ResourceConfig} from '../../config/types.ts';
+import type {Driver, StepOutcome} from '../../failover/types.ts';
+import {emptyGrip} from '../../base/common/grip.ts';
+import {neutral} from '../kit/verdict.ts';
+import {unmeasured} from '../kit/ready/answers.ts';
+
+const leftAlone: StepOutcome = {
+  kind: 'done',
+  detail: 'nothing was done, because the resource has the tag "noaction"',
+  durationMs: 0,
+  untouched: true,
+};
+
+export function withTags(driver: Driver, {tags}: ResourceConfig): Driver {
+  const asked = tags.includes('nostatus')
+    ? {...driver, probe: async () => neutral('not checked, because of the tag nostatus')}
+    : driver;
+  if (!tags.includes('noaction')) return asked;
+  const act = async (): Promise<StepOutcome> => leftAlone;
+  const grip = async () => emptyGrip;
+  const ready = async () => unmeasured('it is not started, because of the tag noaction');
+  const acts = {grip, ready, expect: () => undefined, start: act, stop: act};
+  return {...asked, describe: () => [], foresee: async () => [], ...acts};
+}

@@ -1,0 +1,160 @@
+/**
+ * Wraps the driver of a resource that runs the user's commands. It ends what the stop has left, and
+ * gives the guard a grip on the resource's processes.
+ */
+
+import type {ResourceConfig} from '../../config/types.ts';
+import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
+import type {Grip, ProcessSet} from '../../base/common/grip.ts';
+import type {DriverHost} from '../kit/call.ts';
+import {endProcesses, processesText} from '../kit/end-processes.ts';
+import {BootFolder} from '../../base/host/boot-folder.ts';
+import {findProcesses} from '../../base/host/find-processes.ts';
+import {timed} from '../kit/outcome.ts';
+import {ProcessTrees} from '../kit/process-trees.ts';
+import {
+  isTracked,
+  keyOf,
+  marksOf,
+  type ResourceGroups,
+  type Subject,
+} from '../kit/resource-groups.ts';
+import {answer} from '../kit/verdict.ts';
+
+interface Order {
+  readonly resource: ResourceConfig;
+  readonly context: DriverContext;
+}
+
+export class TrackedDrivers {
+  readonly #host: DriverHost;
+  readonly #groups: ResourceGroups;
+  readonly #trees: ProcessTrees;
+  /** The resources that were started, and not yet seen up. */
+  readonly #uncounted = new Set<string>();
+  readonly #starting = new Set<string>();
+  /** Whether the group had all processes when a stop began, until it is up again. */
+  readonly #stoppedWhole = new Map<string, Promise<boolean>>();
+  /** The resources whose processes the last stop could not end. */
+  readonly #survived = new Set<string>();
+
+  constructor(host: DriverHost, groups: ResourceGroups) {
+    this.#host = host;
+    this.#groups = groups;
+    this.#trees = new ProcessTrees(new BootFolder(host.environment?.['HA_STATE'], 'trees'));
+  }
+
+  /** Gives the processes of a resource to the one that has adopted it, as after a rename. */
+  async pass(from: Subject, to: Subject): Promise<void> {
+    await this.#trees.pass(keyOf(from), keyOf(to));
+    await this.#groups.move(from, to);
+  }
+
+  track(driver: Driver, config: ResourceConfig): Driver {
+    const isLeftAlone = config.leftovers === 'keep' || config.tags.includes('noaction');
+    if (!isTracked(config) || isLeftAlone) return driver;
+    return {
+      grip: (resource, context) => this.#grip({resource, context}),
+      ...driver,
+      clear: (resource, context, graceMs) => this.#clear({resource, context}, graceMs),
+      start: async (resource, context) => {
+        const key = keyOf({resource, context});
+        this.#starting.add(key);
+        this.#uncounted.add(key);
+        this.#stoppedWhole.delete(key);
+        return driver.start(resource, context).finally(() => this.#starting.delete(key));
+      },
+      stop: (resource, context) => {
+        const order = {resource, context};
+        // The stop must not wait for the state directory, in which the count may have to be read.
+        this.#stoppedWhole.set(keyOf(order), this.#isOrWasHeld(order));
+        return driver.stop(resource, context);
+      },
+      probe: async (resource, context) => {
+        const seen = await driver.probe(resource, context);
+        if (seen.state === 'up') this.#seenUp({resource, context});
+        const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
+        return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
+      },
+    };
+  }
+
+  /**
+   * A start that leaves no process in the group has handed its work to another manager. While the
+   * start runs, its own process says nothing about that. A group that the stop has emptied does not
+   * either.
+   */
+  async #grip(order: Order): Promise<Grip> {
+    const groups = this.#groups.setsOf(order);
+    // A run may begin at any time.
+    if (order.resource.type === 'task') {
+      return {processes: [...groups, ...this.#outside(order)], isWhole: true};
+    }
+    const key = keyOf(order);
+    const wasStarting = this.#starting.has(key);
+    const isHeld = await this.#isOrWasHeld(order);
+    const isWhole = isHeld && !wasStarting && !this.#starting.has(key);
+    return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
+  }
+
+  #seenUp(order: Order): void {
+    const key = keyOf(order);
+    this.#stoppedWhole.delete(key);
+    if (this.#starting.has(key) || !this.#uncounted.delete(key)) return;
+    void this.#trees.note(key, this.#pidsOf(order));
+  }
+
+  async #isOrWasHeld(order: Order): Promise<boolean> {
+    const was = this.#stoppedWhole.get(keyOf(order));
+    return (await this.#trees.hasAll(keyOf(order), this.#pidsOf(order))) || (await was) === true;
+  }
+
+  #pidsOf(order: Order): readonly number[] {
+    try {
+      return this.#groups.pidsOf(order);
+    } catch {
+      return []; // The group can not be read, which must not prevent the stop command.
+    }
+  }
+
+  #outside(order: Order): readonly ProcessSet[] {
+    if (this.#groups.isContained(order)) return [];
+    const action = order.resource.type === 'task' ? 'run' : 'start';
+    return [{marks: marksOf(this.#host, order, action), leader: null}];
+  }
+
+  /** What the stop command starts is not among them: it may be the passive side of the resource. */
+  #leftovers(order: Order): readonly ProcessSet[] {
+    return [...this.#groups.setsOf(order, ['main', 'trigger']), ...this.#outside(order)];
+  }
+
+  async #clear(order: Order, graceMs: number): Promise<StepOutcome> {
+    const {context} = order;
+    const outcome = await timed(() =>
+      endProcesses({
+        sets: this.#leftovers(order),
+        context,
+        graceMs,
+        kill: 'tree',
+        onFound: (found) =>
+          context.log(`the stop has left ${processesText(found)}: sending SIGTERM`),
+      }),
+    );
+    if (outcome.code !== 'nothing-to-do') context.log(outcome.detail);
+    if (outcome.kind === 'done') {
+      this.#survived.delete(keyOf(order));
+      await this.#groups.release(order);
+    } else this.#survived.add(keyOf(order));
+    return outcome;
+  }
+
+  /** Names the processes that have survived the last stop. Null if there are none any more. */
+  async #survivors(order: Order): Promise<string | null> {
+    if (!this.#survived.has(keyOf(order))) return null;
+    const found = await findProcesses(this.#leftovers(order));
+    if (!found.ok) return found.error;
+    if (found.value.length > 0) return `${processesText(found.value)} has survived the stop`;
+    this.#survived.delete(keyOf(order));
+    return null;
+  }
+}

@@ -1,0 +1,51 @@
+/** Lists the processes of a service on this node, from the grips on its resources. */
+
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import type {Driver, DriverContext} from '../../failover/types.ts';
+import type {ProcessView, ServiceProcesses} from '../../base/common/process-view.ts';
+import type {ProcessFacts} from '../../base/os/parts/processes.ts';
+import {system} from '../../base/os/system.ts';
+import type {DriverHost} from '../kit/call.ts';
+import {findTracking} from '../../base/host/cgroup-place.ts';
+import {findProcesses} from '../../base/host/find-processes.ts';
+
+const listedMax = 100;
+const gripMsMax = 1_000;
+
+export async function serviceProcesses(
+  {node, groups}: DriverHost,
+  driverFor: (resource: ResourceConfig) => Driver,
+  service: ServiceConfig,
+): Promise<ServiceProcesses> {
+  const limits = {deadlineMs: gripMsMax, signal: AbortSignal.timeout(gripMsMax)};
+  const context: DriverContext = {service, epoch: 0, log: () => undefined, ...limits};
+  const faults: string[] = [];
+  const of = async (resource: ResourceConfig) => {
+    const grip = await driverFor(resource).grip?.(resource, context);
+    // A resource that keeps its leftovers has no grip, but it has its groups.
+    const own = resource.leftovers === 'keep' ? groups?.setsOf({resource, context}) : undefined;
+    const found = await findProcesses(own ?? grip?.processes ?? []);
+    if (!found.ok) faults.push(`${resource.rid}: ${found.error}`);
+    return found.ok ? found.value.map((one) => ({rid: resource.rid, one})) : [];
+  };
+  const all = (await Promise.all(service.resources.filter((one) => !one.disabled).map(of))).flat();
+  const list: ProcessView[] = [];
+  for (const {rid, one} of all.slice(0, listedMax)) list.push(await viewOf(rid, one));
+  const tracking = findTracking();
+  const lack = tracking.way === 'marks' ? {noCgroups: tracking.detail} : {};
+  return {node, count: all.length, list, faults, ...lack};
+}
+
+async function viewOf(
+  rid: string,
+  {pid, name, started, cpuMs}: ProcessFacts,
+): Promise<ProcessView> {
+  const isRead = started > 0;
+  return {
+    rid,
+    pid,
+    name,
+    cpuMs: isRead ? cpuMs : null,
+    memoryBytes: await system.processes.memoryOf(pid),
+  };
+}

@@ -1,0 +1,339 @@
+/**
+ * Exports a disk to other machines over iSCSI. Clients must never see a disk with a wrong identity
+ * (such as its serial number), so a start has three steps:
+ * - Create a target to which only the daemon can log in.
+ * - Log in, and compare the disk's identity with the configured one.
+ * - If they match, give the clients access.
+ *
+ * If another program already uses the target name for a different disk, that target is left alone.
+ */
+
+import {randomBytes} from 'node:crypto';
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {IscsiShare, LunIdentity} from './type.ts';
+import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import {Places} from '../../../base/common/places.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import type {DriverHost} from '../../kit/call.ts';
+import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {answer} from '../../kit/verdict.ts';
+import {readSecret} from './chap-file.ts';
+import {inquire} from './inquiry.ts';
+import {keepIdentity, readKept} from './kept-identity.ts';
+import {guestStem, type Seen, type Target, type TargetServer} from './server-types.ts';
+import {serverFor} from './servers.ts';
+import {lookOf, runAll, type CommandFault, type Order} from './share-order.ts';
+import {isOfTrial} from './trial-names.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {allOf, notReady, ready, refusal} from '../../kit/ready/answers.ts';
+import {pathReady} from '../../kit/ready/paths.ts';
+import {unlessProvided} from '../../kit/ready/provided.ts';
+
+/**
+ * Time limit for asking the iSCSI server for the identity of a disk, ms. The answer usually comes
+ * at once, but some servers need time to read their configuration first.
+ */
+const inquiryMsMax = 10_000;
+const againMs = 100;
+/** How long a server may take to remove a target after the command, ms. */
+const goneMsMax = 5_000;
+/**
+ * Allows only one change at a time. Otherwise two changes could pick the same target number, or
+ * overwrite each other's lines in the server's configuration file.
+ */
+const changing = new Places(1);
+
+export function createIscsiShareDriver(host: DriverHost): Driver<IscsiShare> {
+  const order = (resource: IscsiShare, context: DriverContext): Order => ({
+    host,
+    resource,
+    context,
+    sinceMs: performance.now(),
+  });
+  const change = (work: () => Promise<Untimed>) => timed(() => changing.within(work));
+  // The targets that should exist: they were up, and this daemon has not removed them. With this
+  // set, a probe can report that a target has disappeared unexpectedly.
+  const served = new Set<string>();
+  return {
+    type: 'share.iscsi',
+    label: ({iqn, lun}) => `${iqn} lun ${lun}`,
+    describe: ({device, iqn}, action) =>
+      action === 'start' ? [`serve ${device} as ${iqn}`] : [`remove the target ${iqn}`],
+    foresee: (resource, action, context) => foresee(order(resource, context), action),
+    async probe(resource, context) {
+      const {iqn} = resource;
+      const found = await probe(order(resource, context), served.has(iqn));
+      if (found.state === 'up') served.add(iqn);
+      return found;
+    },
+    ready: (resource, context) => shareReady(order(resource, context)),
+    start: (resource, context) => change(() => start(order(resource, context))),
+    async stop(resource, context) {
+      const outcome = await change(() => stop(order(resource, context)));
+      if (outcome.kind === 'done') served.delete(resource.iqn);
+      return outcome;
+    },
+  };
+}
+
+interface Found {
+  readonly server: TargetServer;
+  readonly seen: Seen;
+  /** The target as it is now. Null if the server has no target with this name. */
+  readonly there: Target | null;
+}
+
+/** Reads the target's state. Returns an error message if this fails. */
+async function look(order: Order): Promise<Found | string> {
+  const {host, resource} = order;
+  const server = await serverFor(resource, host);
+  if (typeof server === 'string') return server;
+  try {
+    const seen = await server.look(lookOf(order), resource);
+    return {server, seen, there: seen.targets.find(({iqn}) => iqn === resource.iqn) ?? null};
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+/** How the target differs from the configuration. Null if it does not. */
+function differenceOf({device, lun, identity, clients}: IscsiShare, there: Target): string | null {
+  const unit = there.units.find((one) => one.lun === lun);
+  if (unit === undefined) return `it has no lun ${lun}`;
+  if (unit.device !== device) {
+    return unit.device === ''
+      ? `its lun ${lun} has no device, but should serve ${device}`
+      : `its lun ${lun} is ${unit.device}, not ${device}`;
+  }
+  if (unit.naa !== null && unit.naa !== identity.naa) {
+    return `its lun ${lun} has the NAA identifier ${unit.naa}, not ${identity.naa}`;
+  }
+  if (!unit.isOnline) return `its lun ${lun} is offline`;
+  const others = there.units.filter((one) => one !== unit).map((one) => one.device);
+  if (others.length > 0) return `it also serves ${others.join(' ')}`;
+  // Initiator names are case-insensitive, and LIO stores them in lower case.
+  const admitted = new Set(there.clients.map((client) => client.toLowerCase()));
+  const closed = clients.filter((client) => !admitted.has(client.toLowerCase()));
+  return closed.length === 0 ? null : `it denies access to ${closed.join(' ')}`;
+}
+
+/**
+ * True if the target serves a disk other than the configured one. Somebody else must have created
+ * such a target, because even an interrupted start adds only the configured disk.
+ */
+function isForeign({device}: IscsiShare, {units}: Target): boolean {
+  return units.some((unit) => unit.device !== device);
+}
+
+/** True if the target serves a test clone from `ha dr test` instead of the configured disk. */
+function isTried({device}: IscsiShare, {units}: Target): boolean {
+  return units.some((unit) => unit.device !== device && isOfTrial(unit.device));
+}
+
+async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
+  const {resource} = order;
+  const {iqn, device, identity} = resource;
+  const found = await look(order);
+  if (typeof found === 'string') return answer('unknown', found);
+  const {there} = found;
+  if (there === null) {
+    if (!wasServed) return answer('down', `${iqn} is not served`);
+    const why = 'the iSCSI server was restarted, or somebody removed the target';
+    return answer('down', `${iqn} is no longer served: ${why}`, 'absent');
+  }
+  if (isTried(resource, there)) {
+    return answer('down', `${iqn} serves a test clone made by "ha dr test"`, 'busy');
+  }
+  const difference = differenceOf(resource, there);
+  if (difference !== null) return answer('unknown', `${iqn}: ${difference}`, 'mismatch');
+  return answer('up', `${device} is served as naa.${identity.naa}`);
+}
+
+async function shareReady(order: Order): Promise<Readiness> {
+  const {resource} = order;
+  const secret = await readSecret(resource);
+  const fault = typeof secret === 'object' ? secret?.fault : undefined;
+  return allOf(
+    unlessProvided(order, await serverReady(order)),
+    pathReady(order, resource.device, 'device or file'),
+    fault === undefined ? null : unlessProvided(order, refusal(fault), {path: resource.chap!.file}),
+  );
+}
+
+async function serverReady(order: Order): Promise<Readiness> {
+  const found = await look(order);
+  if (typeof found === 'string') return refusal(found);
+  const {resource} = order;
+  const {server, seen, there} = found;
+  const difference =
+    there === null || isTried(resource, there) ? null : differenceOf(resource, there);
+  if (difference !== null) return notReady(`${resource.iqn} already exists, but ${difference}`);
+  const lacks = server.lacks(resource, seen);
+  return lacks === null
+    ? ready('the iSCSI server answers')
+    : notReady(`the iSCSI server does not support ${lacks}`);
+}
+
+async function start(order: Order): Promise<Untimed> {
+  const {resource, context} = order;
+  const {iqn, device, identity} = resource;
+  let found = await look(order);
+  if (typeof found === 'string') return refused(found);
+  // If a disaster recovery test (`ha dr test`) is serving a clone through this iSCSI target, remove
+  // the test's target. A real start has priority over a test.
+  if (found.there !== null && isTried(resource, found.there)) {
+    context.log(
+      `${iqn} serves a test clone made by "ha dr test". ` +
+        'Removing this target so that the service can start',
+    );
+    await runAll(order, 'start', found.server.drop(resource, found.seen));
+    found = await look(order);
+    if (typeof found === 'string') return refused(found);
+  }
+  const {server, there} = found;
+  if (there !== null) {
+    const difference = differenceOf(resource, there);
+    if (difference === null) return {kind: 'done', detail: `${iqn} is already served`};
+    return refused(
+      `${iqn} already exists, but ${difference}. The target was left unchanged`,
+      'mismatch',
+    );
+  }
+  const lacks = server.lacks(resource, found.seen);
+  if (lacks !== null)
+    return refused(`this host's iSCSI server does not support ${lacks}`, 'unsupported');
+  const secret = await readSecret(resource);
+  if (typeof secret === 'object' && secret !== null) return refused(secret.fault);
+  const kept = await readKept(order);
+  if (kept?.fault != null) return refused(kept.fault);
+  const fault = await open(order, found, secret);
+  if (fault === null) {
+    await keepIdentity(order, kept);
+    return {kind: 'done', detail: `${device} is served as naa.${identity.naa}`};
+  }
+  // The start has failed before all clients had access. An incomplete target is of no use, so it is
+  // removed.
+  const dropped = await drop(order, 'start');
+  return {kind: 'failed', detail: fault, ...(dropped === null ? {untouched: true} : {})};
+}
+
+/** Creates the target. The clients get access LAST, after the identity of the disk was checked. */
+async function open(
+  order: Order,
+  {server, seen}: Found,
+  secret: string | null,
+): Promise<string | null> {
+  const {resource} = order;
+  const {iqn, lun, identity} = resource;
+  // The target has no CHAP secret during the identity check. To keep others out, it admits only one
+  // initiator, whose name is random.
+  const guest = `${guestStem}${randomBytes(8).toString('hex')}`;
+  const begun = await runAll(order, 'start', server.setUp(resource, seen, guest));
+  if (begun !== null) return begun.text;
+  const found = await ask(order, server, guest);
+  const difference = typeof found === 'string' ? found : otherThan(identity, found, server);
+  if (difference !== null)
+    return `${iqn} lun ${lun} failed the identity check, so no client gets access: ${difference}`;
+  const opened = await runAll(order, 'start', server.open(resource, seen, {guest, secret}));
+  return opened?.text ?? null;
+}
+
+/**
+ * Reads the disk's identity, with retries, because some servers need a moment to serve a new disk.
+ */
+async function ask(
+  order: Order,
+  server: TargetServer,
+  guest: string,
+): Promise<LunIdentity | string> {
+  const {iqn, lun} = order.resource;
+  const {deadlineMs, signal} = order.context;
+  const dueMs = Math.min(performance.now() + inquiryMsMax, order.sinceMs + deadlineMs);
+  try {
+    const portal = await server.portal(lookOf(order), order.resource);
+    for (;;) {
+      const restMs = dueMs - performance.now();
+      const found = await inquire({...portal, iqn, lun, initiator: guest}, restMs);
+      if (typeof found !== 'string' || restMs < 2 * againMs) return found;
+      if (signal.aborted) return found;
+      await sleep(againMs);
+    }
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+function otherThan(
+  wanted: LunIdentity,
+  seen: LunIdentity,
+  {isSilentOn = [], mayLack = []}: Pick<TargetServer, 'isSilentOn' | 'mayLack'>,
+): string | null {
+  const keys = ['naa', 'serial', 'vendor', 'product'] as const;
+  const isExcused = (key: keyof LunIdentity): boolean =>
+    isSilentOn.includes(key) || (seen[key] === '' && mayLack.includes(key));
+  const wrong = keys.filter((key) => wanted[key] !== seen[key] && !isExcused(key));
+  if (wrong.length === 0) return null;
+  return wrong.map((key) => `its ${key} is "${seen[key]}", not "${wanted[key]}"`).join(', ');
+}
+
+/** Removes the target. Returns null if it is completely gone, otherwise the error. */
+async function drop(order: Order, action: 'start' | 'stop'): Promise<CommandFault | null> {
+  const found = await look(order);
+  if (typeof found === 'string') return {text: found, isUnknown: true};
+  const {server, seen, there} = found;
+  if (there === null) return null;
+  const fault = await runAll(order, action, server.drop(order.resource, seen));
+  if (fault !== null) return fault;
+  const dueMs = performance.now() + goneMsMax;
+  for (;;) {
+    const left = await look(order);
+    if (typeof left === 'string') return {text: left, isUnknown: true};
+    if (left.there === null) return null;
+    if (performance.now() > dueMs) {
+      return {
+        text: `${order.resource.iqn} still exists, although its removal was requested`,
+        isUnknown: false,
+      };
+    }
+    await sleep(againMs);
+  }
+}
+
+async function stop(order: Order): Promise<Untimed> {
+  const {resource} = order;
+  const {iqn, device} = resource;
+  const found = await look(order);
+  if (typeof found === 'string') return {kind: 'unknown', detail: found};
+  if (found.there === null) return {kind: 'done', detail: `${iqn} is not served`};
+  if (isForeign(resource, found.there)) {
+    if (isTried(resource, found.there)) {
+      return {kind: 'done', detail: `${iqn} serves a test clone made by "ha dr test"`};
+    }
+    const all = found.there.units.map((unit) => unit.device).join(' ');
+    return refused(
+      `${iqn} was not removed, because it serves a disk other than ${device}. ` +
+        `Its disks: ${all}`,
+      'mismatch',
+    );
+  }
+  const fault = await drop(order, 'stop');
+  if (fault === null) return {kind: 'done', detail: `${iqn} is no longer served`};
+  return {kind: fault.isUnknown ? 'unknown' : 'failed', detail: fault.text};
+}
+
+/** The commands that a start or stop would run now. */
+async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly string[]> {
+  const {resource} = order;
+  const found = await look(order);
+  if (typeof found === 'string') return [`(${found})`];
+  const {server, seen, there} = found;
+  if ((there === null) === (action === 'stop')) return [];
+  const guests = {guest: `${guestStem}RANDOM`, secret: resource.chap && '***'};
+  const commands =
+    action === 'stop'
+      ? server.drop(resource, seen)
+      : [...server.setUp(resource, seen, guests.guest), ...server.open(resource, seen, guests)];
+  return commands.map(({argv, input}) =>
+    input === undefined ? commandLine(argv) : `${commandLine(argv)} <<<${commandLine([input])}`,
+  );
+}

@@ -1,0 +1,79 @@
+/**
+ * Stores the identity of a disk that is shared over iSCSI (target name, LUN, serial number and so
+ * on) as a property of the disk's ZFS dataset. Every copy of the dataset then carries the identity
+ * too. A start is refused if the stored identity differs from the one in the service file, or can
+ * not be read.
+ */
+
+import type {IscsiShare} from './type.ts';
+import {call, withRest} from '../../kit/call.ts';
+import {sentence} from '../../kit/outcome.ts';
+import type {Order} from './share-order.ts';
+import {volumeOf} from './trial-names.ts';
+
+export interface Kept {
+  readonly dataset: string;
+  /** The stored identity. It is `-` if none is stored, and null if it can not be read. */
+  readonly value: string | null;
+  /**
+   * What is wrong with the stored identity. Null if it is the same as in the service file, or if
+   * none is stored.
+   */
+  readonly fault: string | null;
+}
+
+const propertyOf = ({rid}: IscsiShare): string => `ha:lun.${rid.replace('#', '.')}`;
+
+const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
+  [iqn, lun, identity.naa, identity.serial, identity.vendor, identity.product].join(' ');
+
+/**
+ * Reads the disk's identity from a property of its ZFS dataset. The disk must be a ZFS volume, or
+ * an image file on ZFS in a service that uses ZFS replication. Otherwise returns null.
+ */
+export async function readKept(order: Order, from?: string): Promise<Kept | null> {
+  const {resource, context} = order;
+  const {device} = resource;
+  const isCopied = context.service.resources.some(({type}) => type === 'task.zfs');
+  const asked = from ?? volumeOf(device) ?? (isCopied ? device : null);
+  if (asked === null) return null;
+  const property = propertyOf(resource);
+  const argv = ['zfs', 'get', '-H', '-o', 'name,value', property, asked];
+  const within = withRest(context, order.sinceMs);
+  const result = await call({...order, context: within, action: 'status', argv});
+  const isExited = result.kind === 'exited';
+  // The disk is not on ZFS, or this version of ZFS can not find the dataset of a path.
+  const isElsewhere = /not a ZFS filesystem|invalid dataset name/.test(result.stderr);
+  if (isExited && isElsewhere) return null;
+  const [, dataset, value] = /^([^\t]+)\t(.*)$/m.exec(result.stdout) ?? [];
+  if (!isExited || result.code !== 0 || dataset === undefined || value === undefined) {
+    const why = sentence({program: 'zfs get', result, deadlineMs: within.deadlineMs});
+    const fault = `the stored identity of ${asked} can not be read: ${why}`;
+    return {dataset: asked, value: null, fault};
+  }
+  if (value === '-' || value === valueOf(resource)) return {dataset, value, fault: null};
+  const forget = `zfs inherit ${property} ${dataset}`;
+  const remedy = `Correct the service file, or remove the stored identity with: ${forget}`;
+  const fault =
+    `${dataset} has the stored identity "${value}", but the service file says ` +
+    `"${valueOf(resource)}". The fields are IQN, LUN, NAA identifier, serial, vendor and ` +
+    `product. ${remedy}`;
+  return {dataset, value, fault};
+}
+
+/**
+ * Stores the disk's identity in its ZFS dataset, if none is stored there yet. A failure is only
+ * logged: clients already see the right identity, and the next start tries again.
+ */
+export async function keepIdentity(order: Order, kept: Kept | null): Promise<void> {
+  if (kept?.value !== '-') return;
+  const context = withRest(order.context, order.sinceMs);
+  const argv = ['zfs', 'set', `${propertyOf(order.resource)}=${valueOf(order.resource)}`];
+  const result = await call({...order, context, action: 'start', argv: [...argv, kept.dataset]});
+  if (result.kind === 'exited' && result.code === 0) return;
+  const why = sentence({program: 'zfs set', result, deadlineMs: context.deadlineMs});
+  context.log(
+    `the identity of the disk was not stored in ${kept.dataset}: ${why}. ` +
+      'ha will retry when the service next starts',
+  );
+}

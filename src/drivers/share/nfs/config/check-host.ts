@@ -1,0 +1,25 @@
+/** Checks the NFS shares of a host that exports with mountd. */
+
+import {exportLines} from '../../../../base/common/mountd-exports.ts';
+import type {Report} from '../../../../config/findings.ts';
+import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {ResourceConfig} from '../../../../config/types.ts';
+
+export function checkNfsHost(
+  resources: readonly ResourceConfig[],
+  {platform, mountd}: HostFacts,
+  report: Report,
+): void {
+  if (platform !== 'freebsd') return;
+  const shares = resources.filter((one) => one.type === 'share.nfs').filter((one) => !one.disabled);
+  for (const share of shares) {
+    const lines = exportLines(share);
+    if (lines.ok) continue;
+    const message = `${share.rid} can not work on FreeBSD: ${lines.error}`;
+    report('HA_CONF_SYSTEM_LACKS', share.place, message, 'Change "opts" or "path".');
+  }
+  const [first] = shares;
+  if (first === undefined || mountd === undefined) return;
+  const message = `${first.rid} can not start on this host: ${mountd.fault}`;
+  report('HA_CONF_MOUNTD', first.place, message, mountd.hint);
+}

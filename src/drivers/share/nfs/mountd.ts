@@ -1,0 +1,284 @@
+/**
+ * The driver that exports a folder on FreeBSD. It writes lines into an exports file, and signals
+ * mountd. mountd only tells syslog about a line that it rejects. So an export counts when mountd
+ * lists it and the kernel has marked the file system.
+ */
+
+import {setTimeout as sleep} from 'node:timers/promises';
+import type {NfsShare} from './type.ts';
+import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import {listBytesMax} from '../../../base/common/limits.ts';
+import {everyone, exportLines, type ExportLine} from '../../../base/common/mountd-exports.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {commandLine} from '../../../base/common/shell-word.ts';
+import * as mountd from '../../../base/os/freebsd/mountd.ts';
+import type {Query} from '../../../base/os/parts/storage.ts';
+import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {identify} from '../../fs/device-identity.ts';
+import {orLate} from '../../../base/host/in-time.ts';
+import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {allOf, notReady, unknown} from '../../kit/ready/answers.ts';
+import {pathReady} from '../../kit/ready/paths.ts';
+import {withTools} from '../../kit/ready/programs.ts';
+import {answer} from '../../kit/verdict.ts';
+import {linesOf, setLines} from './exports-file.ts';
+import {isSameClient} from './nfs-client.ts';
+import {statMs, type Order} from './nfs-table.ts';
+import {serverReady, upWith} from './driver.ts';
+
+const pauseMs = 100;
+/** How long mountd may take to read its files. It looks up host names meanwhile. */
+const reloadMsMax = 15_000;
+
+export function createMountdDriver(host: DriverHost): Driver<NfsShare> {
+  return {
+    type: 'share.nfs',
+    label: ({path}) => path,
+    describe,
+    probe: (resource, context) => new Share({host, resource, context}).probe(),
+    ready: (resource, context) => new Share({host, resource, context}).ready(),
+    start: (resource, context) => timed(() => new Share({host, resource, context}).start()),
+    stop: (resource, context) => timed(() => new Share({host, resource, context}).stop()),
+  };
+}
+
+function describe(resource: NfsShare, action: 'start' | 'stop'): readonly string[] {
+  const lines = exportLines(resource);
+  if (!lines.ok) return [`# ${lines.error}`];
+  const verb = action === 'start' ? 'add to' : 'remove from';
+  return [
+    ...lines.value.map(({text}) => `# ${verb} ${mountd.exportsFile}: ${text}`),
+    `${commandLine(mountd.reloadCommand('PID'))} # of mountd`,
+  ];
+}
+
+interface Seen {
+  /** The folder's lines in our file. */
+  readonly written: readonly string[];
+  readonly isInKernel: boolean;
+}
+
+const isListed = (listed: readonly string[], line: ExportLine): boolean =>
+  listed.some((one) => isSameClient(one.replace(/\/\d+$/, ''), line.listed));
+
+/** One action on a share. All its commands share one time limit. */
+class Share {
+  readonly #order: Order;
+  readonly #sinceMs = performance.now();
+  readonly #path: string;
+  readonly #root: string;
+  readonly #lines: readonly ExportLine[];
+  /** Why the share has no lines. */
+  readonly #fault: string | null;
+
+  constructor(order: Order) {
+    const lines = exportLines(order.resource);
+    this.#order = order;
+    this.#path = order.resource.path;
+    this.#root = order.host.root ?? '';
+    this.#lines = lines.ok ? lines.value : [];
+    this.#fault = lines.ok ? null : lines.error;
+  }
+
+  async probe(): Promise<ProbeOutcome> {
+    const path = this.#path;
+    const down = answer('down', `${path} is not exported`);
+    const seen = await this.#look();
+    if (typeof seen === 'string') return answer('unknown', seen);
+    if (seen.written.length === 0 && !seen.isInKernel) return down;
+    const [listed, daemons] = await Promise.all([this.#listed(), this.#daemons()]);
+    if (typeof daemons === 'string') return answer('unknown', daemons);
+    if (typeof listed === 'string') {
+      if (daemons.pid !== null) return answer('unknown', listed);
+      const text = `the kernel exports the file system of ${path}, but mountd does not run`;
+      // The clients that have mounted it notice nothing.
+      const isServed = seen.isInKernel && this.#isWritten(seen);
+      if (isServed) return {...answer('up', text, 'degraded'), impaired: true};
+      return answer('unknown', `mountd does not run, so ${path} may be exported`, 'mismatch');
+    }
+    if (seen.written.length === 0 && !this.#hasAny(listed)) return down;
+    const fault = this.#difference(seen, listed);
+    if (fault === null) {
+      const clients = this.#lines.map(({client}) => client);
+      return upWith(path, clients, daemons.hasNfsd);
+    }
+    return answer('unknown', `${path} is not exported as configured: ${fault}`, 'mismatch');
+  }
+
+  ready(): Promise<Readiness> {
+    const order = this.#order;
+    return withTools(order, ['showmount'], async () => {
+      if (this.#fault !== null) return notReady(this.#fault);
+      const daemons = await this.#daemons();
+      if (typeof daemons === 'string') return unknown(daemons);
+      if (daemons.fault !== null) return notReady(daemons.fault, mountd.mountdRemedy);
+      const listed = await this.#listed();
+      if (typeof listed === 'string') return unknown(listed);
+      return allOf(pathReady(order, this.#path, 'folder'), serverReady(order, daemons.hasNfsd));
+    });
+  }
+
+  async start(): Promise<Untimed> {
+    const path = this.#path;
+    const hindrance = await this.#hindrance();
+    if (hindrance !== null) return hindrance;
+    const [seen, listed] = await Promise.all([this.#look(), this.#listed()]);
+    if (typeof seen === 'string') return refused(seen);
+    if (typeof listed === 'string') return refused(listed);
+    const done = {kind: 'done', detail: `${path} is exported`} as const;
+    if (this.#difference(seen, listed) === null) return done;
+    if (seen.written.length === 0 && this.#hasAny(listed)) return refused(foreign(path), 'busy');
+    // A reload tells the kernel only about changed options, not about other clients or a new mount
+    // (compare_export in usr.sbin/mountd/mountd.c). So old lines go in a reload of their own.
+    const emptied = seen.written.length === 0 ? done : await this.stop();
+    if (emptied.kind !== 'done') return emptied;
+    // Once a folder is exported to everyone, mountd no longer lists its other clients.
+    const named = this.#lines.filter((line) => line.listed !== everyone);
+    const hasBoth = named.length > 0 && named.length < this.#lines.length;
+    const first = hasBoth ? await this.#give(named) : done;
+    return first.kind === 'done' ? this.#give(this.#lines) : first;
+  }
+
+  async stop(): Promise<Untimed> {
+    const path = this.#path;
+    const done = {kind: 'done', detail: `${path} is not exported`} as const;
+    const before = await this.#look();
+    if (typeof before === 'string') return {kind: 'failed', detail: before};
+    if (before.written.length === 0 && !before.isInKernel) return done;
+    const told = await this.#tell([], before.isInKernel);
+    if (told !== null) return told;
+    // The clients of an earlier configuration must go too.
+    const words = before.written.map((line) => /(?:=| )([^= /]+)(?:\/\d+)?$/.exec(line)?.[1] ?? '');
+    const fault = await this.#until(async () => {
+      const listed = await this.#listed();
+      const isOld = (one: string): boolean => words.some((word) => isSameClient(one, word));
+      if (typeof listed !== 'string') {
+        return this.#hasAny(listed) || listed.some(isOld) ? foreign(path) : null;
+      }
+      const seen = await this.#look();
+      return typeof seen === 'string' || seen.isInKernel ? listed : null;
+    });
+    return fault === null ? done : {kind: 'failed', code: 'busy', detail: fault};
+  }
+
+  async #hindrance(): Promise<Untimed | null> {
+    const path = this.#path;
+    if (this.#fault !== null) return refused(this.#fault, 'mismatch');
+    const found = await identify(path, statMs);
+    if (found === 'hung') return refused(`${path} is not responding to stat`, 'unreachable');
+    if (found === 'missing') return refused(`${path}: no such folder`, 'absent');
+    if (found.kind !== 'folder') return refused(`${path} is not a folder`, 'mismatch');
+    if (found.path !== path) {
+      return refused(`mountd follows no symbolic link: write path = ${found.path}`, 'mismatch');
+    }
+    const daemons = await this.#daemons();
+    if (typeof daemons === 'string') return refused(daemons);
+    return daemons.fault === null ? null : refused(daemons.fault, 'absent');
+  }
+
+  async #give(lines: readonly ExportLine[]): Promise<Untimed> {
+    const told = await this.#tell(lines, false);
+    if (told !== null) return told;
+    const fault = await this.#until(async () => {
+      const [seen, listed] = await Promise.all([this.#look(), this.#listed()]);
+      if (typeof seen === 'string') return seen;
+      return typeof listed === 'string' ? listed : lacking(lines, seen, listed);
+    });
+    if (fault === null) return {kind: 'done', detail: `${this.#path} is exported`};
+    const detail = `${this.#path}: ${fault}. mountd writes its reason to /var/log/messages`;
+    return {kind: 'failed', code: 'mismatch', detail};
+  }
+
+  /**
+   * Writes the lines, and lets mountd read them. Null after a success. An export outlives mountd,
+   * and only a new one can end it: `mayStart` allows that.
+   */
+  async #tell(lines: readonly ExportLine[], mayStart: boolean): Promise<Untimed | null> {
+    const texts = lines.map(({text}) => text);
+    for (const text of texts) this.#order.context.log(`${mountd.exportsFile}: ${text}`);
+    const daemons = (await setLines(this.#root, this.#path, texts)) ?? (await this.#daemons());
+    if (typeof daemons === 'string') return {kind: 'failed', detail: daemons};
+    if (daemons.pid === null && !mayStart) return null;
+    const argv = daemons.pid === null ? mountd.startCommand : mountd.reloadCommand(daemons.pid);
+    const order = this.#within();
+    const result = await call({...order, action: lines.length > 0 ? 'start' : 'stop', argv});
+    const {deadlineMs} = order.context;
+    const {kind, detail} = outcomeOf({program: commandLine(argv), result, deadlineMs});
+    return kind === 'done' ? null : {kind, detail};
+  }
+
+  /** Repeats `check` until it finds no fault. Half of the time is left for the last look. */
+  async #until(check: () => Promise<string | null>): Promise<string | null> {
+    const {deadlineMs, signal} = this.#within().context;
+    const dueMs = performance.now() + Math.min(reloadMsMax, deadlineMs / 2);
+    for (;;) {
+      const fault = await check();
+      if (fault === null || signal.aborted || performance.now() >= dueMs) return fault;
+      await sleep(pauseMs);
+    }
+  }
+
+  /** How the export differs from the configuration. Null if it does not. */
+  #difference(seen: Seen, listed: readonly string[]): string | null {
+    if (seen.written.length === 0) return foreign(this.#path);
+    if (!this.#isWritten(seen)) return `${mountd.exportsFile} has ${seen.written.join('; ')}`;
+    return lacking(this.#lines, seen, listed);
+  }
+
+  #isWritten({written}: Seen): boolean {
+    return written.length > 0 && written.join() === this.#lines.map(({text}) => text).join();
+  }
+
+  #hasAny(listed: readonly string[]): boolean {
+    return listed.includes(everyone) || this.#lines.some((line) => isListed(listed, line));
+  }
+
+  async #look(): Promise<Seen | string> {
+    const written = await linesOf(this.#root, this.#path);
+    if (typeof written === 'string') return written;
+    const {stdout, fault} = await this.#query(['mount']);
+    const isInKernel = fault === '' ? mountd.isExportedByKernel(stdout, this.#path) : null;
+    if (isInKernel !== null) return {written, isInKernel};
+    return fault || `mount lists no file system around ${this.#path}`;
+  }
+
+  async #listed(): Promise<readonly string[] | string> {
+    const {stdout, fault} = await this.#query(mountd.listCommand);
+    const list = fault === '' ? mountd.parseExportList(stdout) : null;
+    if (list === null) return fault || 'the answer of showmount is not understood';
+    return list.get(this.#path) ?? [];
+  }
+
+  #daemons(): Promise<mountd.Daemons | string> {
+    const limit = {deadlineMs: this.#order.context.deadlineMs, late: 'mountd does not answer'};
+    return orLate(limit, mountd.readDaemons(this.#query, this.#root));
+  }
+
+  readonly #query: Query = async (argv) => {
+    const order = this.#within();
+    const result = await call({...order, action: 'status', argv, outputBytesMax: listBytesMax});
+    const asked = {program: commandLine(argv), result, deadlineMs: order.context.deadlineMs};
+    const isDone = result.kind === 'exited' && result.code === 0;
+    return {stdout: result.stdout, fault: isDone ? '' : sentence(asked)};
+  };
+
+  #within(): Order {
+    return {...this.#order, context: withRest(this.#order.context, this.#sinceMs)};
+  }
+}
+
+function foreign(path: string): string {
+  return `mountd exports ${path} without a line of ha. See /etc/exports, and sharenfs of ZFS`;
+}
+
+function lacking(
+  lines: readonly ExportLine[],
+  seen: Seen,
+  listed: readonly string[],
+): string | null {
+  const open = lines.filter((line) => line.listed === everyone);
+  const missing = (open.length > 0 ? open : lines).filter((line) => !isListed(listed, line));
+  if (missing.length === 0) return seen.isInKernel ? null : 'the kernel does not export it';
+  const others = listed.length === 0 ? '' : `, only ${listed.join(', ')}`;
+  return `mountd does not list ${missing.map(({client}) => client).join(', ')}${others}`;
+}

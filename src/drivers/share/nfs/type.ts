@@ -1,0 +1,92 @@
+/** `[share#N]` with `type = nfs`: a folder that the kernel's NFS server exports to clients. */
+
+import {quote} from '../../../config/findings.ts';
+import type {KeyTable} from '../../../config/key-spec.ts';
+import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
+import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {reportMissing} from '../../../config/resources/missing-key.ts';
+import type {Values} from '../../../config/resources/values.ts';
+import {limits} from '../../../base/common/limit-table.ts';
+
+/** One client of an export, as in exports(5). */
+export interface NfsClient {
+  /** Host, network, netgroup or `*`. */
+  readonly client: string;
+  /** This client's export options, in the order in which they are written in `opts`. */
+  readonly options: readonly string[];
+}
+
+export interface NfsShare extends ResourceBase {
+  readonly type: 'share.nfs';
+  /** The absolute path of the exported folder, without a trailing slash. */
+  readonly path: string;
+  /** The clients that may mount the folder. There is at least one, and no client appears twice. */
+  readonly clients: readonly NfsClient[];
+}
+
+const nfsKeys = {
+  type: {type: 'choice', choices: ['nfs'], fallback: '`nfs`'},
+  path: {type: 'path', fallback: '-', scoped: true},
+  opts: {type: 'text', fallback: '-', scoped: true},
+} as const satisfies KeyTable;
+
+/** The limit for the number of clients. Each one needs a separate command. */
+const clientsMax = limits.service.nfsClients.most;
+
+export const nfsShareKind = defineKind<NfsShare, typeof nfsKeys>({
+  type: 'share.nfs',
+  sections: [{section: 'share', types: ['nfs', '']}],
+  holdsData: false,
+  keys: nfsKeys,
+  read: readNfs,
+  needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'showmount' : 'exportfs']}),
+  digest: ({path, clients}) => [
+    path,
+    ...clients.map(({client, options}) => `${client}(${options.join(',')})`),
+  ],
+});
+
+function readNfs(
+  values: Values<typeof nfsKeys & typeof commonKeys>,
+  base: ResourceBase,
+  options: ReadOptions,
+): ResourceDraft<NfsShare> | null {
+  const [path, text] = [values.get('path'), values.get('opts')];
+  if (path === null) reportMissing(values, 'path', '/srv/data', options);
+  if (text === null) reportMissing(values, 'opts', '192.0.2.0/24(rw,sync)', options);
+  if (path === null || text === null) return null;
+  const clients = parseClients(text);
+  if (clients === null || clients.length > clientsMax) {
+    const found = clients === null ? quote(text) : `${clients.length} entries`;
+    const message =
+      `"opts" must list up to ${clientsMax} clients as CLIENT(OPTION,...), ` +
+      `but contains ${found}`;
+    const hint = 'Write opts = 192.0.2.0/24(rw,sync) *(ro). Name each client only once.';
+    options.report('HA_CONF_BAD_VALUE', values.placeOf('opts'), message, hint);
+    return null;
+  }
+  const resource: NfsShare = {
+    ...base,
+    type: 'share.nfs',
+    path: path.replace(/\/+$/, '') || '/',
+    clients,
+  };
+  return {resource, startOrder: null, stopOrder: null};
+}
+
+const clientPattern = /^(@?[A-Za-z0-9*?[\]:./_-]+)\(([A-Za-z0-9_=,:./@-]*)\)$/;
+
+/**
+ * Parses a blank-separated list of `CLIENT(OPTION,...)`. Returns null if the syntax is wrong, or if
+ * a client appears twice.
+ */
+function parseClients(text: string): readonly NfsClient[] | null {
+  const clients: NfsClient[] = [];
+  for (const word of text.trim().split(/\s+/)) {
+    const [, client, options = ''] = clientPattern.exec(word) ?? [];
+    if (client === undefined || client.startsWith('-')) return null;
+    if (clients.some((one) => one.client === client)) return null;
+    clients.push({client, options: options.split(',').filter((one) => one !== '')});
+  }
+  return clients.length === 0 ? null : clients;
+}

@@ -1,0 +1,128 @@
+/**
+ * `[task#N]`: a command that runs on a schedule. A task is not started with the service, and has no
+ * up or down state. If the command is running when the service is told to stop, the command and all
+ * its processes are ended first.
+ */
+
+import type {AnyTask} from './type.ts';
+import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
+import {ok} from '../../base/common/result.ts';
+import {commandLine} from '../../base/common/shell-word.ts';
+import {wordsBefore} from '../../base/host/run-as.ts';
+import {removeContainer, runContainer} from '../container/image/run-once.ts';
+import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {outcomeOf} from '../kit/outcome.ts';
+import {Runs} from '../kit/runs.ts';
+import {aroundService} from '../service/triggers.ts';
+import {storedVariables, withStored} from '../kit/stored.ts';
+import {actBetween} from '../layers/triggers.ts';
+import {neutral} from '../kit/verdict.ts';
+import {unmeasured} from '../kit/ready/answers.ts';
+
+export interface TaskDriver extends Driver<AnyTask> {
+  /**
+   * Runs the task once, and waits for it to finish. Configured commands run before and after the
+   * task. The same task never runs twice at the same time.
+   * `unmet` is called right before the task runs. It returns why the task must not run, or null.
+   */
+  run(
+    resource: AnyTask,
+    context: DriverContext,
+    unmet?: () => Promise<string | null>,
+  ): Promise<StepOutcome>;
+}
+
+const neverStarted: StepOutcome = {kind: 'done', detail: 'nothing to do', durationMs: 0};
+
+export function createTaskDriver(host: DriverHost): TaskDriver {
+  const runs = new Runs();
+  return {
+    type: 'task',
+    label: taskLabel,
+    describe: ({rid}, action) => (action === 'start' ? [] : [`cancel ${rid} if it is running`]),
+    probe: async () => neutral('a task has no up or down state'),
+    ready: async () => unmeasured('a start does not run it'),
+    start: async () => ({...neverStarted, untouched: true}),
+    async stop(resource, context) {
+      const ended = await runs.end(keyOf(resource, context), context);
+      if (resource.type === 'task' || ended.kind !== 'done') return ended;
+      // A task that an earlier daemon started may still run in its container.
+      const fault = await removeContainer({host, resource, context});
+      return fault === null ? ended : {...ended, kind: 'unknown', detail: fault, lingering: true};
+    },
+    run: (resource, context, unmet) =>
+      runs.run(keyOf(resource, context), context, async (within) => {
+        const refusal = (await unmet?.()) ?? null;
+        if (refusal !== null) {
+          return {kind: 'failed', detail: refusal, durationMs: 0, untouched: true};
+        }
+        const {rid, triggers} = resource;
+        const order = {host, action: 'run', context: within} as const;
+        return actBetween(aroundService(order), (whole) =>
+          actBetween({...order, rid, triggers, context: whole}, (rest) =>
+            runOnce(host, resource, rest),
+          ),
+        );
+      }),
+  };
+}
+
+export function taskLabel(resource: AnyTask): string {
+  if (resource.type === 'task') return commandLine(resource.command);
+  const {engine, image, command} = resource.container;
+  return commandLine([engine, image, ...command]);
+}
+
+function keyOf({rid}: AnyTask, {service}: DriverContext): string {
+  return `${service.name}/${rid}`;
+}
+
+async function runOnce(
+  host: DriverHost,
+  resource: AnyTask,
+  context: DriverContext,
+): Promise<StepOutcome> {
+  const sinceMs = performance.now();
+  const {onError} = resource;
+  const ran =
+    resource.type === 'task'
+      ? await callOnce(host, {resource, context, argv: resource.command})
+      : await runContainer({host, resource, context});
+  if (ran.kind === 'done' || onError === null || context.signal.aborted) return ran;
+  const rest = withRest(context, sinceMs);
+  const told = await callOnce(host, {resource, context: rest, argv: onError, isReport: true});
+  const detail = `${ran.detail}; on_error: ${told.detail}`;
+  const lingering = ran.lingering === true || told.lingering === true;
+  const durationMs = performance.now() - sinceMs;
+  return {...ran, detail, durationMs, ...(lingering ? {lingering} : {})};
+}
+
+async function callOnce(
+  host: DriverHost,
+  order: {
+    readonly resource: AnyTask;
+    readonly context: DriverContext;
+    readonly argv: readonly string[];
+    readonly isReport?: true;
+  },
+): Promise<StepOutcome> {
+  const {resource} = order;
+  const sinceMs = performance.now();
+  const runAs = resource.type === 'task' ? resource.runAs : null;
+  const before = runAs === null ? ok([]) : await wordsBefore(runAs, order.context);
+  const stored = await storedVariables(resource.type === 'task' ? resource : {}, order.context);
+  const durationMs = performance.now() - sinceMs;
+  if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
+  // Some environment variables are read from files. If such a file can not be read, fail without
+  // running the command. The exception is an `on_error` command (`isReport`): its job is to report
+  // failures like this one, so it runs without the variable.
+  if (stored.fault !== null && order.isReport !== true) {
+    return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
+  }
+  const variables = withStored(runAs?.environment ?? new Map(), stored);
+  const context = withRest(order.context, sinceMs);
+  const own = {context, before: before.value, ...variables};
+  const result = await call({host, ...order, ...own, action: 'run'});
+  const {deadlineMs} = context;
+  return outcomeOf({program: order.argv[0] ?? '', result, deadlineMs});
+}
