@@ -1,14 +1,14 @@
 /** The keys of cluster.conf and of a service file, except those of resources. */
 
-import {failbackKeys} from './failback.ts';
-import type {KeyTable} from './key-spec.ts';
-import {slotBlockMax, slotBlocksMax} from './limits.ts';
-import {dayMs, hourMs, minuteMs, secondMs} from './spans.ts';
-import {placementPolicies} from './placement.ts';
-import {quorumPolicies} from './quorum.ts';
+import {failbackKeys} from './service/failback.ts';
+import type {KeyTable} from './read/key-spec.ts';
+import {slotBlockMax, slotBlocksMax} from './read/limits.ts';
+import {dayMs, hourMs, minuteMs, secondMs} from './read/spans.ts';
+import {placementPolicies} from './service/placement.ts';
+import {quorumPolicies} from './cluster/quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
-import {roleKeys} from './role-commands.ts';
-import {clusterTrackKeys, trackKeys} from './track.ts';
+import {roleKeys} from './service/role-commands.ts';
+import {clusterTrackKeys, trackKeys} from './service/track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
 

@@ -1,7 +1,7 @@
 /** The result of reading the configuration. */
 
-import type {Inequality} from './inequalities.ts';
-import type {Finding} from './place.ts';
+import type {Inequality} from './times/inequalities.ts';
+import type {Finding} from './findings/place.ts';
 import type {ClusterConfig} from './types.ts';
 
 /**

@@ -4,22 +4,22 @@
  * errors as findings.
  */
 
-import {heldAddresses} from './held-clients.ts';
-import {credentialPaths} from './arbitrator.ts';
-import {checkHost, checkSecret} from './check-host.ts';
-import {checkMedia} from './check-media.ts';
-import {checkNames} from './check-names.ts';
+import {heldAddresses} from './service/held-clients.ts';
+import {credentialPaths} from './cluster/arbitrator.ts';
+import {checkHost, checkSecret} from './check/host.ts';
+import {checkMedia} from './check/media.ts';
+import {checkNames} from './check/names.ts';
 import {checkArrays} from '../drivers/array/config/check-arrays.ts';
-import {checkSafety} from './check-safety.ts';
-import {clusterFile} from './cluster-file.ts';
-import {decidingFiles, serviceTriggers} from './deciding-files.ts';
+import {checkSafety} from './check/safety.ts';
+import {clusterFile} from './cluster/cluster-file.ts';
+import {decidingFiles, serviceTriggers} from './check/deciding-files.ts';
 import {deepFreeze} from './deep-freeze.ts';
 import {draftCluster} from './draft.ts';
 import {arrayFiles, arrayProgram} from '../drivers/array/config/array-host.ts';
 import type {ConfigFiles} from './config-files.ts';
-import {fencePrograms, fencesOn, withoutUnfit} from './fence-host.ts';
-import {checkAlerts} from './alert.ts';
-import {collectFindings, silent} from './findings.ts';
+import {fencePrograms, fencesOn, withoutUnfit} from './check/fence-host.ts';
+import {checkAlerts} from './cluster/alert.ts';
+import {collectFindings, silent} from './findings/findings.ts';
 import type {Launch} from './resources/run-as.ts';
 import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';

@@ -4,18 +4,18 @@
  */
 
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
-import type {FilesCopy} from './files-copy.ts';
+import type {FilesCopy} from './service/files-copy.ts';
 import type {ArrayConfig} from '../drivers/array/config/array.ts';
-import type {Place} from './place.ts';
+import type {Place} from './findings/place.ts';
 import type {Trigger} from './resources/base.ts';
-import type {FailbackConfig} from './failback.ts';
-import type {Placement} from './placement.ts';
+import type {FailbackConfig} from './service/failback.ts';
+import type {Placement} from './service/placement.ts';
 import type {ResourceConfig} from '../drivers/types.ts';
-import type {RoleCommands} from './role-commands.ts';
-import type {TrackCheck} from './track-checks.ts';
-import type {TrackConfig} from './track.ts';
-import type {AlertConfig} from './alert.ts';
-import type {WebConfig} from './web.ts';
+import type {RoleCommands} from './service/role-commands.ts';
+import type {TrackCheck} from './service/track-checks.ts';
+import type {TrackConfig} from './service/track.ts';
+import type {AlertConfig} from './cluster/alert.ts';
+import type {WebConfig} from './cluster/web.ts';
 
 export type {ResourceConfig};
 

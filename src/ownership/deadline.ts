@@ -1,6 +1,6 @@
 /** The times that the guard enforces: no other node starts the service before they have passed. */
 
-import {addressHoldMs, guardStopMs} from '../config/guard.ts';
+import {addressHoldMs, guardStopMs} from '../config/check/guard.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import type {Engine} from '../engine/state/state.ts';
 import {isAlive} from '../engine/state/peer.ts';

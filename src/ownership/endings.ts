@@ -10,7 +10,12 @@ import type {PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
 import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
 import {heardAgeMs, markAllDirty} from '../engine/state/state.ts';
-import {isBoundByLease, isLeasedByMajority, leasesOf, promiseMs} from '../config/inequalities.ts';
+import {
+  isBoundByLease,
+  isLeasedByMajority,
+  leasesOf,
+  promiseMs,
+} from '../config/times/inequalities.ts';
 import {isHeld, leaseLives} from './arbiter-right.ts';
 import {isOff} from '../engine/state/peer.ts';
 import {mayAttestP3} from './rights.ts';

@@ -13,8 +13,8 @@ import type {
   OwnEvidence,
   PeerEvidence,
 } from '../arbitration/types.ts';
-import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/inequalities.ts';
-import type {OwnersNumbers} from '../config/inequalities.ts';
+import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/times/inequalities.ts';
+import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged, PeerRuntime} from '../engine/state/peer.ts';

@@ -10,7 +10,7 @@
 
 import {proofNeeded, proofRank} from '../arbitration/types.ts';
 import type {Verdict} from '../arbitration/types.ts';
-import {isAcross, isDisasterNode} from '../config/sites.ts';
+import {isAcross, isDisasterNode} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isDown} from '../engine/state/claims.ts';
 import type {PeerRuntime} from '../engine/state/peer.ts';

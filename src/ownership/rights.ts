@@ -18,10 +18,10 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-} from '../config/inequalities.ts';
-import {arbiterLeadMs, promiseSlackMs} from '../config/guard.ts';
+} from '../config/times/inequalities.ts';
+import {arbiterLeadMs, promiseSlackMs} from '../config/check/guard.ts';
 import type {DiskConfig} from '../config/types.ts';
-import {siteNodes} from '../config/sites.ts';
+import {siteNodes} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Leases, RightsLeft} from '../engine/state/own-rights.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';

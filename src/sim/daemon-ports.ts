@@ -14,7 +14,7 @@ import type {Guards} from './guard/guards.ts';
 import type {Machine} from './machine.ts';
 import type {Observer} from './observer.ts';
 import type {SlotNews} from './servant.ts';
-import type {OwnLink} from '../config/own-link.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
 
 export type StepFunction = (engine: Engine, input: Input, nowMs: number) => readonly Effect[];
 

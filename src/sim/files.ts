@@ -5,7 +5,7 @@ import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.t
 import {digestText} from '../base/common/hash.ts';
 import {serviceName} from '../base/common/ids.ts';
 import {withTimesScaled} from './skew.ts';
-import type {OwnLink} from '../config/own-link.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
 
 export interface Files {
   readonly config: ClusterConfig;

@@ -32,7 +32,7 @@ import {defaultService} from './shape.ts';
 import type {ClusterShape} from './shape.ts';
 import {skewed} from './skew.ts';
 import type {SkewKind} from './skew.ts';
-import type {OwnLink} from '../config/own-link.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
 import {portsOf} from './files.ts';
 import {firstConfig} from '../engine/index.ts';
 

@@ -1,7 +1,7 @@
 /** The resources of a simulated service: which are optional, parallel, or require others. */
 
 import {baseDefaults, type Trigger} from '../config/resources/base.ts';
-import type {Place} from '../config/place.ts';
+import type {Place} from '../config/findings/place.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
 import {Chance} from '../base/common/chance.ts';
 import {resourceId} from '../base/common/ids.ts';

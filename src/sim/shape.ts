@@ -3,13 +3,13 @@
  * duration of their scripts. It is converted to a normal configuration.
  */
 
-import {retryDefaults} from '../config/deadlines.ts';
-import {diskConfig} from '../config/disk-lease.ts';
-import type {Place} from '../config/place.ts';
+import {retryDefaults} from '../config/service/deadlines.ts';
+import {diskConfig} from '../config/cluster/disk-lease.ts';
+import type {Place} from '../config/findings/place.ts';
 import {baseDefaults} from '../config/resources/base.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
-import {plainPlacement, type Placement, type PlacementPolicy} from '../config/placement.ts';
-import {quorumOf} from '../config/quorum.ts';
+import {plainPlacement, type Placement, type PlacementPolicy} from '../config/service/placement.ts';
+import {quorumOf} from '../config/cluster/quorum.ts';
 import type {
   ArbiterConfig,
   ClusterConfig,

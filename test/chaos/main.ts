@@ -8,7 +8,7 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {parseArgs} from 'node:util';
-import {waitMarginMs} from '../../src/config/inequalities.ts';
+import {waitMarginMs} from '../../src/config/times/inequalities.ts';
 import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';

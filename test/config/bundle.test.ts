@@ -10,7 +10,7 @@ import {
   parseBundle,
   type BundleEntry,
   type HeldFiles,
-} from '../../src/config/bundle.ts';
+} from '../../src/config/edit/bundle.ts';
 
 const file = (path: string, content = 'aGFsbG8=', mode = 0o644): BundleEntry => ({
   path,

@@ -6,7 +6,7 @@ import {
   differencesMax,
   differingParts,
   entriesOf,
-} from '../../src/config/differences.ts';
+} from '../../src/config/edit/differences.ts';
 
 const hide = (value: string): string => `sum of ${value.length}`;
 const names = {ours: 'here', theirs: 'node2'};

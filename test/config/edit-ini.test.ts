@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
-import {findKey, setKey, unsetKey, type KeyPath} from '../../src/config/edit-ini.ts';
-import {silent} from '../../src/config/findings.ts';
-import {readIni, unquote} from '../../src/config/ini.ts';
-import {assignedValue, parseAssignment, parseKeyPath} from '../../src/config/key-path.ts';
+import {findKey, setKey, unsetKey, type KeyPath} from '../../src/config/edit/ini.ts';
+import {silent} from '../../src/config/findings/findings.ts';
+import {readIni, unquote} from '../../src/config/read/ini.ts';
+import {assignedValue, parseAssignment, parseKeyPath} from '../../src/config/edit/key-path.ts';
 
 const path = (text: string): KeyPath => {
   const parsed = parseKeyPath(text, ['app#1.5']);

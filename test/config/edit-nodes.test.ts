@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {addNode, addToServices, removeNode, replaceNode} from '../../src/config/edit-nodes.ts';
+import {addNode, addToServices, removeNode, replaceNode} from '../../src/config/edit/nodes.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {naming} from '../naming.ts';
 import {accept} from './support.ts';

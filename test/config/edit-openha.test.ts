@@ -5,7 +5,7 @@ import {
   addService,
   removeMonitorLine,
   removeService,
-} from '../../src/config/edit-openha.ts';
+} from '../../src/config/edit/openha.ts';
 import {naming} from '../naming.ts';
 import {openhaFiles} from './support.ts';
 

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {removeService, renameService} from '../../src/config/edit-services.ts';
+import {removeService, renameService} from '../../src/config/edit/services.ts';
 import {naming} from '../naming.ts';
 import {accept, filesOf} from './support.ts';
 

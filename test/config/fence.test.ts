@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {namedPaths} from '../../src/config/parse.ts';
-import {inequalities} from '../../src/config/rules.ts';
-import {gradeOf, takeoverOf} from '../../src/config/takeover.ts';
+import {inequalities} from '../../src/config/times/rules.ts';
+import {gradeOf, takeoverOf} from '../../src/config/times/takeover.ts';
 import {accept, filesOf, parse, render, twoLinks, webService} from './support.ts';
 
 const fenced = (text: string): string => `${twoLinks}${text}`;

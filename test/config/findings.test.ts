@@ -1,9 +1,9 @@
 /** Every code of the table is produced by a text, or by one of the two tests named at the end. */
 
 import {describe, expect, it} from 'vitest';
-import {configCodes, type ConfigCode} from '../../src/config/codes.ts';
-import {collectFindings} from '../../src/config/findings.ts';
-import type {HostFacts} from '../../src/config/host-facts.ts';
+import {configCodes, type ConfigCode} from '../../src/config/findings/codes.ts';
+import {collectFindings} from '../../src/config/findings/findings.ts';
+import type {HostFacts} from '../../src/config/check/host-facts.ts';
 import {naming} from '../naming.ts';
 import {sectionRows} from './section-rows.ts';
 import {openhaFiles, parse, render, twoLinks, webService, withDisk, type Texts} from './support.ts';

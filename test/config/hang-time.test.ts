@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
-import {hangTime} from '../../src/config/hang-time.ts';
-import {leaseEnds} from '../../src/config/lease-ends.ts';
+import {hangTime} from '../../src/config/times/hang-time.ts';
+import {leaseEnds} from '../../src/config/times/lease-ends.ts';
 import {accept, twoLinks, webService, withDisk} from './support.ts';
 
 const set = (text: string, line: string): string => text.replace('[hb#1]', `${line}\n[hb#1]`);

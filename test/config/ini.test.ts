@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
-import {collectFindings} from '../../src/config/findings.ts';
-import {readIni, unquote} from '../../src/config/ini.ts';
+import {collectFindings} from '../../src/config/findings/findings.ts';
+import {readIni, unquote} from '../../src/config/read/ini.ts';
 import {render} from './support.ts';
 
 function read(text: string): {sections: Record<string, unknown>; findings: string} {

@@ -1,6 +1,6 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {initialClusterConf} from '../../src/config/initial.ts';
+import {initialClusterConf} from '../../src/config/edit/initial.ts';
 import {parse, render, withDisk} from './support.ts';
 
 const conf = new URL('../../conf/', import.meta.url);

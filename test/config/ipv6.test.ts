@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {withFamilies} from '../../src/cli/first-steps/sight.ts';
-import {initialClusterConf} from '../../src/config/initial.ts';
+import {initialClusterConf} from '../../src/config/edit/initial.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, parse} from './support.ts';
 

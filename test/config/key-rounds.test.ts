@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
-import {keyRounds} from '../../src/config/key-rounds.ts';
-import {isKeyText} from '../../src/config/key-text.ts';
+import {keyRounds} from '../../src/config/cluster/key-rounds.ts';
+import {isKeyText} from '../../src/config/cluster/key-text.ts';
 
 const [one, two, three] = ['a1', 'b2', 'c3'].map((pair) => pair.repeat(32)) as [
   string,

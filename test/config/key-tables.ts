@@ -1,9 +1,9 @@
 /** Every table of keys, by the heading that it has in docs/configuration.md. */
 
-import type {KeyTable} from '../../src/config/key-spec.ts';
-import {filesCopyKeys} from '../../src/config/files-copy.ts';
+import type {KeyTable} from '../../src/config/read/key-spec.ts';
+import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
-import {fenceKeys} from '../../src/config/fence.ts';
+import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {
   clusterKeys,
   defaultKeys,
@@ -15,13 +15,13 @@ import {
 import {commonKeys} from '../../src/config/resources/common-keys.ts';
 import {subsetKeys} from '../../src/config/resources/subsets.ts';
 import {kindList} from '../../src/drivers/types.ts';
-import {pingKeys} from '../../src/config/ping.ts';
+import {pingKeys} from '../../src/config/cluster/ping.ts';
 import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
-import {arbitratorKeys} from '../../src/config/arbitrator.ts';
-import {watchdogKeys} from '../../src/config/watchdog.ts';
-import {alertKeys} from '../../src/config/alert.ts';
-import {trackCheckKeys} from '../../src/config/track-checks.ts';
-import {webKeys} from '../../src/config/web.ts';
+import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
+import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
+import {alertKeys} from '../../src/config/cluster/alert.ts';
+import {trackCheckKeys} from '../../src/config/service/track-checks.ts';
+import {webKeys} from '../../src/config/cluster/web.ts';
 
 /** `[app#N]`; where a section is of several kinds, with the type that each of them takes. */
 function kindTable({keys, sections}: (typeof kindList)[number]): readonly [string, KeyTable] {

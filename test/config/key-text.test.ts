@@ -1,7 +1,7 @@
 /** The check of secret.key must promise neither more nor less than the daemon accepts. */
 
 import {describe, expect, it} from 'vitest';
-import {isKeyText} from '../../src/config/key-text.ts';
+import {isKeyText} from '../../src/config/cluster/key-text.ts';
 import {generateKey, parseKeyFile, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
 
 const one = generateKey(1);

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {addService} from '../../src/config/edit-openha.ts';
+import {addService} from '../../src/config/edit/openha.ts';
 import {namedPaths} from '../../src/config/parse.ts';
 import {
   accept,

@@ -2,10 +2,10 @@
 
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
-import {configCodes} from '../../src/config/codes.ts';
-import {isSampleKey} from '../../src/config/key-text.ts';
+import {configCodes} from '../../src/config/findings/codes.ts';
+import {isSampleKey} from '../../src/config/cluster/key-text.ts';
 import {namedPaths, parseConfig} from '../../src/config/parse.ts';
-import type {Finding} from '../../src/config/place.ts';
+import type {Finding} from '../../src/config/findings/place.ts';
 import {anyText} from '../any-text.ts';
 import {
   filesOf,

@@ -1,9 +1,9 @@
 /** Services are read one by one before all of them are needed at once. */
 
 import {expect, test} from 'vitest';
-import {unknownHost} from '../../src/config/host-facts.ts';
+import {unknownHost} from '../../src/config/check/host-facts.ts';
 import {parseConfig, parseSteps} from '../../src/config/parse.ts';
-import {readAhead} from '../../src/config/read-ahead.ts';
+import {readAhead} from '../../src/config/service/read-ahead.ts';
 import {twoLinks} from './support.ts';
 
 const conf = '[DEFAULT]\nnodes = node1 node2\n[fs#1]\ntype = flag\n';

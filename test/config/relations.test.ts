@@ -1,8 +1,8 @@
 /** What services want of each other is put together in one look at each of them. */
 
 import {expect, test} from 'vitest';
-import {silent} from '../../src/config/findings.ts';
-import {placeServices} from '../../src/config/relations.ts';
+import {silent} from '../../src/config/findings/findings.ts';
+import {placeServices} from '../../src/config/service/relations.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from './support.ts';
 

@@ -1,8 +1,8 @@
 /** The table of the rules of time. */
 
 import {describe, expect, it} from 'vitest';
-import {inequalityCodes, ruleIds} from '../../src/config/inequalities.ts';
-import {absentRules, inequalities, safetyRules} from '../../src/config/rules.ts';
+import {inequalityCodes, ruleIds} from '../../src/config/times/inequalities.ts';
+import {absentRules, inequalities, safetyRules} from '../../src/config/times/rules.ts';
 import {accept, openhaFiles, twoLinks, withDisk} from './support.ts';
 
 const place = {file: 'cluster.conf', line: 0};

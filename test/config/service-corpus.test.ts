@@ -5,7 +5,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import type {ConfigCode} from '../../src/config/codes.ts';
+import type {ConfigCode} from '../../src/config/findings/codes.ts';
 import {parse, webService, withDisk} from './support.ts';
 
 /** Text behind the seven lines of a good file, the code, and the line of it where not the 8th. */

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
-import {takeoverOf} from '../../src/config/takeover.ts';
-import {timeline, type Timeline} from '../../src/config/timeline.ts';
+import {takeoverOf} from '../../src/config/times/takeover.ts';
+import {timeline, type Timeline} from '../../src/config/times/timeline.ts';
 import {accept, openhaFiles, twoLinks, webService, withDisk, type Texts} from './support.ts';
 
 function read(texts: Texts): Timeline {

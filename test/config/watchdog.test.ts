@@ -1,9 +1,9 @@
 /** `[watchdog]` of two nodes that differ in every key: each gets its own, and so do the rules. */
 
 import {describe, expect, it} from 'vitest';
-import {inequalities} from '../../src/config/rules.ts';
+import {inequalities} from '../../src/config/times/rules.ts';
 import type {ClusterConfig, WatchdogConfig} from '../../src/config/types.ts';
-import {watchdogKeys} from '../../src/config/watchdog.ts';
+import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {accept, withDisk} from './support.ts';

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
-import {nearest} from '../../src/config/nearest.ts';
-import {splitWords} from '../../src/config/words.ts';
+import {nearest} from '../../src/config/read/nearest.ts';
+import {splitWords} from '../../src/config/read/words.ts';
 
 describe('a command line', () => {
   it.each([

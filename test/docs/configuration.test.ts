@@ -5,7 +5,7 @@
  */
 
 import {describe, expect, test} from 'vitest';
-import {rangeOf, unitOf, type KeySpec, type KeyTable} from '../../src/config/key-spec.ts';
+import {rangeOf, unitOf, type KeySpec, type KeyTable} from '../../src/config/read/key-spec.ts';
 import {runKeys} from '../../src/drivers/container/image/type.ts';
 import {btrfsCopyKeys} from '../../src/drivers/copy/btrfs/type.ts';
 import {defaultKeys} from '../../src/config/keys.ts';

@@ -4,9 +4,9 @@ import {test} from 'vitest';
 import {commands} from '../../src/cli/command-table/commands.ts';
 import {groups} from '../../src/cli/command-line/command-spec.ts';
 import {usage} from '../../src/cli/command-line/help.ts';
-import {configCodes} from '../../src/config/codes.ts';
-import {ruleIds} from '../../src/config/inequalities.ts';
-import {safetyRules} from '../../src/config/rules.ts';
+import {configCodes} from '../../src/config/findings/codes.ts';
+import {ruleIds} from '../../src/config/times/inequalities.ts';
+import {safetyRules} from '../../src/config/times/rules.ts';
 import {
   leftKeys,
   nodeLists,

@@ -1,7 +1,7 @@
 /** What the drivers of the registry give the guard, through all their wrappers. */
 
 import {describe, expect, test} from 'vitest';
-import {reachOf} from '../../src/config/guard.ts';
+import {reachOf} from '../../src/config/check/guard.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {IpResource} from '../../src/drivers/ip/address/type.ts';
 import {resourceKinds, type ResourceConfig} from '../../src/drivers/types.ts';

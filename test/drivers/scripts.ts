@@ -1,6 +1,6 @@
 /** Real scripts in a folder of their own, and the configuration records that name them. */
 
-import {plainPlacement} from '../../src/config/placement.ts';
+import {plainPlacement} from '../../src/config/service/placement.ts';
 import {chmod, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';

@@ -2,7 +2,7 @@
  * One engine on a desk: inputs by hand, effects as readable lines, a peer that speaks when told to.
  */
 
-import {plainPlacement} from '../../src/config/placement.ts';
+import {plainPlacement} from '../../src/config/service/placement.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../src/config/types.ts';
 import type {LeftoverKind} from '../../src/engine/state/ports.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
-import type {TrackCheck} from '../../src/config/track-checks.ts';
+import type {TrackCheck} from '../../src/config/service/track-checks.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
 import type {RunCommand} from '../../src/engine/state/types.ts';

@@ -3,7 +3,7 @@
 import {describe, expect, test} from 'vitest';
 import type {WatchdogReport} from '../../src/arbitration/watchdog.ts';
 import type {ClusterConfig, ServiceClass} from '../../src/config/types.ts';
-import {watchedWaitMs} from '../../src/config/inequalities.ts';
+import {watchedWaitMs} from '../../src/config/times/inequalities.ts';
 import {peerEvidence} from '../../src/ownership/evidence.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {attestedMs} from '../../src/engine/proof/watchdog.ts';

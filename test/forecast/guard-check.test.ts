@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest';
-import {configCodes} from '../../src/config/codes.ts';
-import {timeline} from '../../src/config/timeline.ts';
+import {configCodes} from '../../src/config/findings/codes.ts';
+import {timeline} from '../../src/config/times/timeline.ts';
 import {checkGuard} from '../../src/operator/forecast/guard-check.ts';
 import type {Machine} from '../../src/operator/forecast/guard-known.ts';
 import {longestStops} from '../../src/operator/forecast/measured-stops.ts';

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {takeoverOf} from '../../src/config/takeover.ts';
+import {takeoverOf} from '../../src/config/times/takeover.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import {forecastService} from '../../src/operator/forecast/play.ts';

@@ -5,7 +5,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {fenceMsMax} from '../../src/config/fence-time.ts';
+import {fenceMsMax} from '../../src/config/times/fence-time.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import {forecastService} from '../../src/operator/forecast/play.ts';

@@ -1,13 +1,13 @@
 /** Files that people, other programs and former versions wrote, spoiled. */
 
 import {describe, expect, it} from 'vitest';
-import {configCodes} from '../../src/config/codes.ts';
-import {setKey} from '../../src/config/edit-ini.ts';
+import {configCodes} from '../../src/config/findings/codes.ts';
+import {setKey} from '../../src/config/edit/ini.ts';
 import {parseHastConf} from '../../src/drivers/disk/hast/config/parse.ts';
 import {readOcfMetadata} from '../../src/drivers/app/ocf/config/metadata.ts';
 import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {readPython} from '../../src/drivers/array/config/proxy/python-data.ts';
-import type {Finding} from '../../src/config/place.ts';
+import type {Finding} from '../../src/config/findings/place.ts';
 import {formatFacts, noNodeFacts, parseFacts} from '../../src/daemon/saved-state/facts-format.ts';
 import {parseKeyFile, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import {parseLine} from '../../src/journal/chain.ts';

@@ -102,7 +102,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'without a majority a node goes on with what no other one may run',
-    file: 'config/inequalities.ts',
+    file: 'config/times/inequalities.ts',
     find: "if (byMajority) return need === 'P2' || need === 'P3';",
     replace: '',
     by: {scenario: 'quorum-only-node'},

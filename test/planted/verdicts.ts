@@ -56,7 +56,7 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'the wait forgets the watchdog of the other node',
-    file: 'config/inequalities.ts',
+    file: 'config/times/inequalities.ts',
     find: 'return leaseWaitMs(leaseMs + 2 * watchdogMs, clockErrorRatio);',
     replace: 'return leaseWaitMs(leaseMs + 0 * watchdogMs, clockErrorRatio);',
     by: {scenario: 'watchdog-stop-hangs'},

@@ -4,7 +4,7 @@ import {mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
-import type {Bundle} from '../../src/config/bundle.ts';
+import type {Bundle} from '../../src/config/edit/bundle.ts';
 import {finishInstalls, installBundle} from '../../src/config/io/install-bundle.ts';
 import {readBundle} from '../../src/config/io/service-bundle.ts';
 import {afterCut, cutsOf} from './cuts.ts';

@@ -1,6 +1,6 @@
 /** Words and codes that scripts match: in answers, in the journal, in messages. */
 
-import {configCodes} from '../../src/config/codes.ts';
+import {configCodes} from '../../src/config/findings/codes.ts';
 import {monitorActionWords, serviceClasses} from '../../src/config/types.ts';
 import {dropReasons} from '../../src/heartbeat/types.ts';
 import {reasons} from '../../src/base/common/reasons.ts';

@@ -1,20 +1,20 @@
 /** Keys that users wrote are written again: each must be read, and change what it changed. */
 
-import {alertKeys} from '../../src/config/alert.ts';
-import {arbitratorKeys} from '../../src/config/arbitrator.ts';
+import {alertKeys} from '../../src/config/cluster/alert.ts';
+import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
-import {fenceKeys} from '../../src/config/fence.ts';
-import {filesCopyKeys} from '../../src/config/files-copy.ts';
-import type {KeyTable} from '../../src/config/key-spec.ts';
+import {fenceKeys} from '../../src/config/cluster/fence.ts';
+import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
+import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import * as keys from '../../src/config/keys.ts';
-import {pingKeys} from '../../src/config/ping.ts';
+import {pingKeys} from '../../src/config/cluster/ping.ts';
 import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {actionKeysOf, serviceTriggerKeys} from '../../src/config/resources/action-keys.ts';
 import {commonKeys} from '../../src/config/resources/common-keys.ts';
 import {subsetKeys} from '../../src/config/resources/subsets.ts';
 import {kindList} from '../../src/drivers/types.ts';
-import {watchdogKeys} from '../../src/config/watchdog.ts';
-import {webKeys} from '../../src/config/web.ts';
+import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
+import {webKeys} from '../../src/config/cluster/web.ts';
 import {isOpen, valuesFor} from './key-values.ts';
 import {keepPromises} from './promised.ts';
 import {sections} from './sections.ts';

@@ -1,6 +1,6 @@
 /** Values that a key takes, by its row in the tables: enough that one of them changes something. */
 
-import type {KeySpec} from '../../src/config/key-spec.ts';
+import type {KeySpec} from '../../src/config/read/key-spec.ts';
 
 const durations = ['2s', '3s', '7s', '11s', '45s', '1m', '2m', '25m', '3h', '700ms', '250ms', '0'];
 

@@ -1,8 +1,8 @@
 /** What the commands have in common that change the files of all nodes. */
 
-import type {Refusal} from '../../config/edit-services.ts';
+import type {Refusal} from '../../config/edit/services.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isPresent} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';

@@ -2,7 +2,7 @@
  * Builds the help pages from the command table. Examples come first, because readers look for them.
  */
 
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import {wrap} from '../../operator/status/text.ts';
 import {groups} from './command-spec.ts';
 import type {CommandSpec} from './command-spec.ts';

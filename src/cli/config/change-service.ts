@@ -1,9 +1,9 @@
 /** Changes a service file for `ha config set`, `unset` and `edit`. */
 
-import {findKey, setKey, unsetKey} from '../../config/edit-ini.ts';
-import {silent} from '../../config/findings.ts';
-import {readIni, unquote} from '../../config/ini.ts';
-import {assignedValue, parseAssignment, parseKeyPath} from '../../config/key-path.ts';
+import {findKey, setKey, unsetKey} from '../../config/edit/ini.ts';
+import {silent} from '../../config/findings/findings.ts';
+import {readIni, unquote} from '../../config/read/ini.ts';
+import {assignedValue, parseAssignment, parseKeyPath} from '../../config/edit/key-path.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
 import {printable} from '../../operator/status/text.ts';

@@ -1,6 +1,6 @@
 /** Formats the errors, warnings and notes about the configuration as text. */
 
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import type {Line, Tone} from '../../operator/status/lines.ts';
 import {dim, paragraph, strong} from '../../operator/status/lines.ts';
 import {plural} from '../../base/common/plural.ts';

@@ -3,7 +3,7 @@
  * checked before it is written, because the daemon refuses a configuration with errors.
  */
 
-import {serviceFileName, serviceOfFile} from '../../config/service-names.ts';
+import {serviceFileName, serviceOfFile} from '../../config/service/service-names.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';

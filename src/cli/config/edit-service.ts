@@ -7,7 +7,7 @@
 import {mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {splitWords} from '../../config/words.ts';
+import {splitWords} from '../../config/read/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -1,6 +1,6 @@
 /** Finds a service by its name. If there is none, prints an error that suggests a similar name. */
 
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';

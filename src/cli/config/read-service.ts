@@ -3,17 +3,17 @@
  * no daemon.
  */
 
-import {findKey, type KeyPath} from '../../config/edit-ini.ts';
-import {silent} from '../../config/findings.ts';
-import {readIni, unquote} from '../../config/ini.ts';
-import {parseKeyPath} from '../../config/key-path.ts';
+import {findKey, type KeyPath} from '../../config/edit/ini.ts';
+import {silent} from '../../config/findings/findings.ts';
+import {readIni, unquote} from '../../config/read/ini.ts';
+import {parseKeyPath} from '../../config/edit/key-path.ts';
 import type {LanguageFailure} from '../../config/language/language.ts';
 import {
   evaluateKey,
   evaluateService,
   readers,
   type EvaluatedSection,
-} from '../../config/service-values.ts';
+} from '../../config/service/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import {findingLines} from './config-lines.ts';

@@ -1,7 +1,7 @@
 /** Finds the configuration file of the service that the user has typed on the command line. */
 
-import {nearest} from '../../config/nearest.ts';
-import {serviceFileName, serviceFileNames} from '../../config/service-names.ts';
+import {nearest} from '../../config/read/nearest.ts';
+import {serviceFileName, serviceFileNames} from '../../config/service/service-names.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';

@@ -3,7 +3,7 @@
  * without a duration does not end. A fault without a time begins at once.
  */
 
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {limits} from '../../base/common/limit-table.ts';

@@ -5,8 +5,8 @@
 
 import {readFile, stat} from 'node:fs/promises';
 import {resolve} from 'node:path';
-import {addNode} from '../../config/edit-nodes.ts';
-import {clusterFile} from '../../config/cluster-file.ts';
+import {addNode} from '../../config/edit/nodes.ts';
+import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/apply/carried.ts';
 import {partsOf} from '../../daemon/apply/marks.ts';

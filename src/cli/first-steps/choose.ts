@@ -3,7 +3,7 @@
  * give. Pressing Enter accepts the default, which is shown in brackets.
  */
 
-import type {InitialChoice} from '../../config/initial.ts';
+import type {InitialChoice} from '../../config/edit/initial.ts';
 import {isName} from '../../base/common/ids.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import {printable} from '../../operator/status/text.ts';

@@ -4,7 +4,7 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import type {InitialChoice} from '../../config/initial.ts';
+import type {InitialChoice} from '../../config/edit/initial.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';
 import {isName} from '../../base/common/ids.ts';
 import {familyOf, isLinkLocal} from '../../base/common/ip-address.ts';

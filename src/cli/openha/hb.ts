@@ -1,6 +1,6 @@
 /** OpenHA's command `hb`. */
 
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/check/host-facts.ts';
 import {parseConfig} from '../../config/parse.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {openhaLinks} from '../../operator/status/openha.ts';
@@ -59,7 +59,7 @@ export async function editLinks(
     line.world.stderr.write(openhaUsage);
     return exitCodes.usage;
   }
-  const {addMonitorLine, removeMonitorLine} = await import('../../config/edit-openha.ts');
+  const {addMonitorLine, removeMonitorLine} = await import('../../config/edit/openha.ts');
   const adding = option === '-a';
   const verb = adding ? 'Add' : 'Remove';
   return editFile(line, {

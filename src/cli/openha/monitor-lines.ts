@@ -3,8 +3,8 @@
  * OpenHA's file `monitor`. If there is no such file, the lines are grouped by node.
  */
 
-import {readMonitor} from '../../config/openha-lines.ts';
-import type {MonitorLine} from '../../config/openha-lines.ts';
+import {readMonitor} from '../../config/openha/lines.ts';
+import type {MonitorLine} from '../../config/openha/lines.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {OpenhaLine} from '../../operator/status/openha.ts';

@@ -112,7 +112,7 @@ async function actOne(line: OpenhaLine, node: NodeName, command: Command): Promi
 
 /** Carries out `service -a NAME SCRIPT PRIMARY SECONDARY CHECK`, which adds a service. */
 export async function addService(line: OpenhaLine, fields: readonly string[]): Promise<number> {
-  const {addService: add} = await import('../../config/edit-openha.ts');
+  const {addService: add} = await import('../../config/edit/openha.ts');
   const [name, script, primary, secondary, check] = fields as [
     string,
     string,
@@ -130,7 +130,7 @@ export async function addService(line: OpenhaLine, fields: readonly string[]): P
 }
 
 export async function removeService(line: OpenhaLine, name: string): Promise<number> {
-  const {removeService: remove} = await import('../../config/edit-openha.ts');
+  const {removeService: remove} = await import('../../config/edit/openha.ts');
   return editFile(line, {
     file: 'services',
     edit: (text) => remove(text, name),

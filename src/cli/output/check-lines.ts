@@ -3,9 +3,9 @@
  * --all it also shows every timing rule.
  */
 
-import type {Inequality, RuleStatus} from '../../config/inequalities.ts';
-import type {AbsentRule} from '../../config/rules.ts';
-import type {ServiceGrade, Timeline} from '../../config/timeline.ts';
+import type {Inequality, RuleStatus} from '../../config/times/inequalities.ts';
+import type {AbsentRule} from '../../config/times/rules.ts';
+import type {ServiceGrade, Timeline} from '../../config/times/timeline.ts';
 import type {Guarded} from '../../operator/forecast/guard-check.ts';
 import type {Scenario} from '../../operator/forecast/scenarios.ts';
 import type {WeakWatchdog} from '../../operator/forecast/weak-watchdogs.ts';

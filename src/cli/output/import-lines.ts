@@ -3,7 +3,7 @@
  * next.
  */
 
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import type {Written} from '../../operator/import/io/write-files.ts';
 import type {Imported, ImportNote} from '../../operator/import/types.ts';
 import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';

@@ -3,8 +3,8 @@
  * and the sequence of events after one chosen fault.
  */
 
-import type {Takeover} from '../../config/takeover.ts';
-import type {ServiceGrade} from '../../config/timeline.ts';
+import type {Takeover} from '../../config/times/takeover.ts';
+import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {FaultForecast, Outcome, ServiceForecast, Span} from '../../operator/forecast/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {Line, Piece, Tone} from '../../operator/status/lines.ts';

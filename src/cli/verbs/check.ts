@@ -3,9 +3,9 @@
  * protects the services against faults.
  */
 
-import type {Inequality} from '../../config/inequalities.ts';
-import type {Finding} from '../../config/place.ts';
-import {timeline, type Timeline} from '../../config/timeline.ts';
+import type {Inequality} from '../../config/times/inequalities.ts';
+import type {Finding} from '../../config/findings/place.ts';
+import {timeline, type Timeline} from '../../config/times/timeline.ts';
 import {checkGuard} from '../../operator/forecast/guard-check.ts';
 import type {Guarded, GuardQuestion} from '../../operator/forecast/guard-check.ts';
 import {asKnown} from '../../operator/forecast/guard-known.ts';

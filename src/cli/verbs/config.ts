@@ -3,7 +3,7 @@
  * also create, change, rename and remove a service, and show and restore generations.
  */
 
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 

@@ -6,7 +6,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {hintCharsMax, hintSources} from '../../base/common/hint.ts';
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import {printable} from '../../operator/status/text.ts';
 import {ask, explainFailure} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -6,7 +6,7 @@
 import {mkdtemp, rm, stat} from 'node:fs/promises';
 import {hostname, tmpdir} from 'node:os';
 import {join, resolve} from 'node:path';
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import {readHeartbeat} from '../../operator/import/io/read-heartbeat.ts';
 import {readKeepalived} from '../../operator/import/io/read-keepalived.ts';
 import {openhaPlaces, opensvcPlaces} from '../../operator/import/io/places.ts';

@@ -2,15 +2,15 @@
 
 import {resolve} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
-import {clusterFile} from '../../config/cluster-file.ts';
-import {setKey} from '../../config/edit-ini.ts';
-import {addNode, addToServices, fenceSections, listedNodes} from '../../config/edit-nodes.ts';
-import {removeNode, replaceNode} from '../../config/edit-nodes.ts';
-import type {Refusal} from '../../config/edit-services.ts';
+import {clusterFile} from '../../config/cluster/cluster-file.ts';
+import {setKey} from '../../config/edit/ini.ts';
+import {addNode, addToServices, fenceSections, listedNodes} from '../../config/edit/nodes.ts';
+import {removeNode, replaceNode} from '../../config/edit/nodes.ts';
+import type {Refusal} from '../../config/edit/services.ts';
 import {readConfigDirectory, reparse} from '../../config/io/read-directory.ts';
 import type {ConfigReading} from '../../config/io/read-directory.ts';
-import {parseAssignment} from '../../config/key-path.ts';
-import {changedTexts, sectionsOf} from '../../config/rewrite-ini.ts';
+import {parseAssignment} from '../../config/edit/key-path.ts';
+import {changedTexts, sectionsOf} from '../../config/edit/rewrite-ini.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName, type NodeName} from '../../base/common/ids.ts';

@@ -2,9 +2,9 @@
 
 import {lstat} from 'node:fs/promises';
 import {readBundle} from '../../config/io/service-bundle.ts';
-import {rootNames} from '../../config/bundle.ts';
-import {removeService, renameService, type Refusal} from '../../config/edit-services.ts';
-import {nearest} from '../../config/nearest.ts';
+import {rootNames} from '../../config/edit/bundle.ts';
+import {removeService, renameService, type Refusal} from '../../config/edit/services.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {applyChange, tryChange} from '../apply/apply-change.ts';
 import {confirm} from '../ask-daemon/confirm.ts';

@@ -1,6 +1,6 @@
 /** `ha sync VERB SVC` copies the data of a service, and its configuration files. */
 
-import {nearest} from '../../config/nearest.ts';
+import {nearest} from '../../config/read/nearest.ts';
 import {serviceName} from '../../base/common/ids.ts';
 import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import {nodeFlag} from '../ask-daemon/ask.ts';

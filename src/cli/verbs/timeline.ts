@@ -1,6 +1,6 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
-import {timeline as timelineOf} from '../../config/timeline.ts';
+import {timeline as timelineOf} from '../../config/times/timeline.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
 import {forecastService} from '../../operator/forecast/play.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';

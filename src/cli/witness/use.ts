@@ -15,9 +15,9 @@ import {
   type Asked,
   type Request,
 } from '../../arbitration/io/etcd-session.ts';
-import {clusterFile} from '../../config/cluster-file.ts';
-import {findKey, setKey} from '../../config/edit-ini.ts';
-import {rewriteIni} from '../../config/rewrite-ini.ts';
+import {clusterFile} from '../../config/cluster/cluster-file.ts';
+import {findKey, setKey} from '../../config/edit/ini.ts';
+import {rewriteIni} from '../../config/edit/rewrite-ini.ts';
 import type {ArbiterFiles} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {nodeName} from '../../base/common/ids.ts';

@@ -3,7 +3,7 @@
 import {checkProgram} from '../../base/host/check-program.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
-import type {AgentFact} from '../host-facts.ts';
+import type {AgentFact} from '../check/host-facts.ts';
 import {readOcfMetadata} from '../../drivers/app/ocf/config/metadata.ts';
 import {system} from '../../base/os/system.ts';
 

@@ -2,7 +2,7 @@
 
 import {readdir} from 'node:fs/promises';
 import {carpRulesIn} from '../../drivers/disk/hast/config/old-failover.ts';
-import type {DevdRule} from '../host-facts.ts';
+import type {DevdRule} from '../check/host-facts.ts';
 import {readBounded} from './bounded.ts';
 
 /** sbin/devd/devd.conf names these folders. */

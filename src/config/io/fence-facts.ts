@@ -4,7 +4,7 @@ import {stat} from 'node:fs/promises';
 import {checkProgram} from '../../base/host/check-program.ts';
 import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {whyNoPower} from '../../base/common/fence-agent.ts';
-import type {FenceProgramFact} from '../host-facts.ts';
+import type {FenceProgramFact} from '../check/host-facts.ts';
 import {isMissing} from './bounded.ts';
 
 /** Checks whether a fence agent can run. With `ask`, also runs it to get its metadata. */

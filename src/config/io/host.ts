@@ -5,12 +5,12 @@
 
 import {constants} from 'node:fs';
 import {access, lstat, realpath, stat} from 'node:fs/promises';
-import {isKeyText, isSampleKey, keyFileBytesMax} from '../key-text.ts';
+import {isKeyText, isSampleKey, keyFileBytesMax} from '../cluster/key-text.ts';
 import {executionFault} from '../../base/host/check-program.ts';
 import {ask, query} from '../../base/host/query.ts';
 import {mountAround} from '../../base/os/parts/storage.ts';
 import {system} from '../../base/os/system.ts';
-import type {DeviceFact, HostFacts} from '../host-facts.ts';
+import type {DeviceFact, HostFacts} from '../check/host-facts.ts';
 import {codeOf, isMissing, readBounded} from './bounded.ts';
 
 const sectorBytes = 512;

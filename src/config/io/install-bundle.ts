@@ -25,7 +25,7 @@ import {
 } from 'node:fs/promises';
 import type {FileHandle} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {isLeftOut, rootNames, type Bundle, type BundleEntry} from '../bundle.ts';
+import {isLeftOut, rootNames, type Bundle, type BundleEntry} from '../edit/bundle.ts';
 import {isMissing} from './bounded.ts';
 
 /** The result of an installation, which can be kept or undone. */

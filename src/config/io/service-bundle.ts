@@ -12,8 +12,8 @@ import {
   rootNames,
   type Bundle,
   type BundleEntry,
-} from '../bundle.ts';
-import {fileBytesMax} from '../limits.ts';
+} from '../edit/bundle.ts';
+import {fileBytesMax} from '../read/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {isMissing, readBounded, reasonOf, within} from './bounded.ts';
 

@@ -2,8 +2,8 @@
 
 import {readStoredFiles} from '../../base/host/stored-files.ts';
 import type {StoredValue} from '../../base/common/stored-values.ts';
-import {storedKey} from '../check-stored.ts';
-import type {StoredFact} from '../host-facts.ts';
+import {storedKey} from '../check/stored.ts';
+import type {StoredFact} from '../check/host-facts.ts';
 import {mapBounded, within} from './bounded.ts';
 
 /** Returns the problems that would make a start fail. The files' contents are not kept. */

@@ -1,7 +1,7 @@
 /** Asks systemd about the units that the configured resources use. */
 
 import {run} from '../../base/host/run.ts';
-import type {UnitFact} from '../host-facts.ts';
+import type {UnitFact} from '../check/host-facts.ts';
 import {readUnitFacts, unitProperties} from '../../drivers/app/systemd/config/check-host.ts';
 
 /**

@@ -4,8 +4,8 @@
  * know it by that name.
  */
 
-import {quote, type Report} from '../findings.ts';
-import {unquote, type IniDocument, type IniEntry, type IniSection} from '../ini.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import {unquote, type IniDocument, type IniEntry, type IniSection} from '../read/ini.ts';
 import {oldSections, otherNames, type OtherName} from './generations.ts';
 import {scopeWords} from './members.ts';
 

@@ -7,12 +7,12 @@
 
 import {limits} from '../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import type {ConfigCode} from '../codes.ts';
-import {quote} from '../findings.ts';
-import {unquote, type IniDocument, type IniEntry, type IniSection} from '../ini.ts';
-import {valueCharsMax} from '../limits.ts';
-import {didYouMean} from '../nearest.ts';
-import type {Place} from '../place.ts';
+import type {ConfigCode} from '../findings/codes.ts';
+import {quote} from '../findings/findings.ts';
+import {unquote, type IniDocument, type IniEntry, type IniSection} from '../read/ini.ts';
+import {valueCharsMax} from '../read/limits.ts';
+import {didYouMean} from '../read/nearest.ts';
+import type {Place} from '../findings/place.ts';
 import {familyOfSection} from './aliases.ts';
 import {devicesHint, exposedDevices, volumeName, volumePath} from './exposed.ts';
 import {evaluateExpression} from './expression.ts';

@@ -4,7 +4,7 @@
  * the node, the first one in this order applies.
  */
 
-import type {IniEntry} from '../ini.ts';
+import type {IniEntry} from '../read/ini.ts';
 
 /** The lists of nodes that can be used as a scope. */
 export interface Members {

@@ -3,7 +3,7 @@
  */
 
 import {digestText} from '../../base/common/hash.ts';
-import type {IniSection} from '../ini.ts';
+import type {IniSection} from '../read/ini.ts';
 
 export interface Surroundings {
   readonly service: string;

@@ -3,7 +3,7 @@
  * are converted to the setting with a scope: `disable@node2 = true`.
  */
 
-import type {IniDocument, IniEntry, IniSection} from '../ini.ts';
+import type {IniDocument, IniEntry, IniSection} from '../read/ini.ts';
 import {nodeLists} from './generations.ts';
 import type {Members} from './members.ts';
 

@@ -3,8 +3,8 @@
  * if OpenSVC 2 and OpenSVC 3 would both give it one.
  */
 
-import {quote, type Report} from '../findings.ts';
-import type {IniEntry} from '../ini.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {IniEntry} from '../read/ini.ts';
 
 const quotedOrEscaped = /\\.|'[^']*'|"(?:[^"\\]|\\.)*"/g;
 

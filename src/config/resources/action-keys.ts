@@ -6,7 +6,7 @@
  * the resource does not support the action, a note is reported for the key.
  */
 
-import type {KeySpec} from '../key-spec.ts';
+import type {KeySpec} from '../read/key-spec.ts';
 
 /**
  * The actions of OpenSVC 1.x and 2.x that can have commands before and after them, such as

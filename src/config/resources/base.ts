@@ -1,11 +1,11 @@
 /** The properties that all types of resources have. */
 
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
-import {settleMsDefault, type Deadlines} from '../deadlines.ts';
-import {quote, type Report} from '../findings.ts';
-import type {Condition} from '../key-spec.ts';
-import type {Place} from '../place.ts';
-import {readBoolean} from '../value.ts';
+import {settleMsDefault, type Deadlines} from '../service/deadlines.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {Condition} from '../read/key-spec.ts';
+import type {Place} from '../findings/place.ts';
+import {readBoolean} from '../read/value.ts';
 import {
   conditionActions,
   moments,

@@ -1,8 +1,8 @@
 /** Keys that every resource section accepts, besides those of its type. */
 
-import type {KeyTable} from '../key-spec.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import {actionKeysOf, plainActions} from './action-keys.ts';
-import {dayMs, hourMs} from '../spans.ts';
+import {dayMs, hourMs} from '../read/spans.ts';
 
 /** Common keys that have an effect in this version. */
 const usedKeys = {

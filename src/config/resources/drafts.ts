@@ -1,7 +1,7 @@
 /** Reads all resources of one service for one node, and sorts them by start order. */
 
 import {startRank} from '../../base/common/families.ts';
-import {silent, type Report} from '../findings.ts';
+import {silent, type Report} from '../findings/findings.ts';
 import {impliedLaunchers, type AppResource} from '../../drivers/app/forking/type.ts';
 import {heedTags} from './base.ts';
 import {settleReservations} from './disks-below.ts';

@@ -4,7 +4,7 @@
  * whose driver needs to inspect the host.
  */
 
-import type {Report} from '../findings.ts';
+import type {Report} from '../findings/findings.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 
 export function checkEncapsulated(

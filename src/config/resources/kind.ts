@@ -7,12 +7,12 @@
 import type {Launch} from './run-as.ts';
 import {resourceId} from '../../base/common/ids.ts';
 import type {ResourceTypeName} from '../../base/common/families.ts';
-import type {Deadlines} from '../deadlines.ts';
-import type {Report} from '../findings.ts';
-import type {IniSection} from '../ini.ts';
-import type {KeyTable} from '../key-spec.ts';
-import type {LauncherFolder} from '../launcher-folder.ts';
-import {readSection, type SectionContext} from '../section.ts';
+import type {Deadlines} from '../service/deadlines.ts';
+import type {Report} from '../findings/findings.ts';
+import type {IniSection} from '../read/ini.ts';
+import type {KeyTable} from '../read/key-spec.ts';
+import type {LauncherFolder} from '../service/launcher-folder.ts';
+import {readSection, type SectionContext} from '../read/section.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {actionKeysOf, plainActions, type ActionName} from './action-keys.ts';
 import {encapsulation, readBase, type ResourceBase} from './base.ts';

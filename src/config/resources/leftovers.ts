@@ -1,6 +1,6 @@
 /** The key that says what becomes of the processes that the stop of a resource leaves. */
 
-import type {KeyTable} from '../key-spec.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import type {ResourceBase} from './base.ts';
 
 export const leftoverKeys = {

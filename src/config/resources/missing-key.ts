@@ -1,6 +1,6 @@
 /** Reports a section without a required key. */
 
-import type {KeyTable} from '../key-spec.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import type {ReadOptions} from './kind.ts';
 import type {Values} from './values.ts';
 

@@ -3,8 +3,8 @@
  * service: the host paths of `[volume#N]`, and the networks and ports of `[ip#N]`.
  */
 
-import type {Report} from '../findings.ts';
-import {quote} from '../findings.ts';
+import type {Report} from '../findings/findings.ts';
+import {quote} from '../findings/findings.ts';
 import type {ImageContainer} from '../../drivers/container/image/type.ts';
 import type {ResourceConfig, ResourceOf} from '../../drivers/types.ts';
 

@@ -1,7 +1,7 @@
 /** The keys that say how a node checks whether it could take a service. */
 
-import type {KeyTable, Verb} from '../key-spec.ts';
-import {dayMs, secondMs} from '../spans.ts';
+import type {KeyTable, Verb} from '../read/key-spec.ts';
+import {dayMs, secondMs} from '../read/spans.ts';
 import type {ResourceBase} from './base.ts';
 
 export const readyKeys = {

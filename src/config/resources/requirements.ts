@@ -4,8 +4,8 @@
  * start.
  */
 
-import type {Report} from '../findings.ts';
-import type {Condition} from '../key-spec.ts';
+import type {Report} from '../findings/findings.ts';
+import type {Condition} from '../read/key-spec.ts';
 import type {Requirement} from './base.ts';
 import type {ResourceConfig} from '../../drivers/types.ts';
 

@@ -5,10 +5,10 @@
 
 import type {RunAs} from '../../base/common/run-as.ts';
 import {reservedNames} from '../../base/common/stored-values.ts';
-import {quote, type Report} from '../findings.ts';
-import type {KeyTable} from '../key-spec.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import {splitVariables} from '../language/variables.ts';
-import {splitWords} from '../words.ts';
+import {splitWords} from '../read/words.ts';
 import type {Values} from './values.ts';
 
 /** The settings of a command that runs as the daemon's user, in `/`, without additional limits. */

@@ -7,7 +7,7 @@
  */
 
 import {isVolume} from '../../base/common/disk-source.ts';
-import type {Report} from '../findings.ts';
+import type {Report} from '../findings/findings.ts';
 import {makes} from './disks-below.ts';
 import {kindOf, type ResourceConfig, type ResourceOf} from '../../drivers/types.ts';
 

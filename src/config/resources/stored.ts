@@ -5,11 +5,11 @@
 
 import {nameFault, readStoredWord} from '../../base/common/stored-values.ts';
 import type {Store, StoredValue, StoredWord} from '../../base/common/stored-values.ts';
-import type {KeyTable} from '../key-spec.ts';
+import type {KeyTable} from '../read/key-spec.ts';
 import {storedForms} from '../language/generations.ts';
 import {splitVariables} from '../language/variables.ts';
-import {readBoolean} from '../value.ts';
-import {splitWords} from '../words.ts';
+import {readBoolean} from '../read/value.ts';
+import {splitWords} from '../read/words.ts';
 import type {ReadOptions} from './kind.ts';
 import type {runAsKeys} from './run-as.ts';
 import type {Values} from './values.ts';

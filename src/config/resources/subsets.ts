@@ -6,10 +6,10 @@
  */
 
 import {familyOf} from '../../base/common/families.ts';
-import type {IniSection} from '../ini.ts';
-import type {KeyTable} from '../key-spec.ts';
-import {readSection, type SectionContext} from '../section.ts';
-import type {KnownSection} from '../service-sections.ts';
+import type {IniSection} from '../read/ini.ts';
+import type {KeyTable} from '../read/key-spec.ts';
+import {readSection, type SectionContext} from '../read/section.ts';
+import type {KnownSection} from '../service/service-sections.ts';
 import type {DraftSource} from './drafts.ts';
 
 /** Keys of `[subset#FAMILY:NAME]` in a service file. */

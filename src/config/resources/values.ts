@@ -1,8 +1,8 @@
 /** The values of one section for one node. The `read` function of each resource type gets them. */
 
-import type {KeyTable, KeyValue} from '../key-spec.ts';
-import type {Section} from '../section.ts';
-import type {Place} from '../place.ts';
+import type {KeyTable, KeyValue} from '../read/key-spec.ts';
+import type {Section} from '../read/section.ts';
+import type {Place} from '../findings/place.ts';
 
 export interface Values<Keys extends KeyTable> {
   /** The name of the section, such as `ip#0`. */

@@ -5,12 +5,12 @@
  */
 
 import {posix} from 'node:path';
-import {silent} from '../../config/findings.ts';
-import {readIni} from '../../config/ini.ts';
+import {silent} from '../../config/findings/findings.ts';
+import {readIni} from '../../config/read/ini.ts';
 import {mapBounded} from '../../config/io/bounded.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
-import {fileBytesMax} from '../../config/limits.ts';
-import {serviceOfFile} from '../../config/service-names.ts';
+import {fileBytesMax} from '../../config/read/limits.ts';
+import {serviceOfFile} from '../../config/service/service-names.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {digestOf, foldersAbove, keyFile, markOf, type Contents, type Marks} from './marks.ts';
 import {contentOf, isTooLarge, parallelMax, type Content, type Tree} from './tree.ts';

@@ -2,7 +2,7 @@
 
 import {posix} from 'node:path';
 import {loadConfig, type Coming} from '../../config/io/read-directory.ts';
-import {renamesBetween} from '../../config/renames.ts';
+import {renamesBetween} from '../../config/edit/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../config-files/judge-files.ts';

@@ -1,6 +1,6 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
-import {decidingFiles} from '../../config/deciding-files.ts';
+import {decidingFiles} from '../../config/check/deciding-files.ts';
 import {mapBounded, within} from '../../config/io/bounded.ts';
 import {inSlices} from '../../config/io/in-slices.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';

@@ -8,7 +8,7 @@
 import type {Stats} from 'node:fs';
 import {chmod, lstat, mkdir, open, readdir, readFile, rename, rm, symlink} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {isBackup} from '../../config/bundle.ts';
+import {isBackup} from '../../config/edit/bundle.ts';
 import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
 import {replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';

@@ -1,9 +1,9 @@
 /** Works out which files an operator wants to have in force. */
 
-import {clusterFile} from '../../config/cluster-file.ts';
-import {silent} from '../../config/findings.ts';
+import {clusterFile} from '../../config/cluster/cluster-file.ts';
+import {silent} from '../../config/findings/findings.ts';
 import {readHead} from '../../config/draft.ts';
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/check/host-facts.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
 import {readMarks, snapshotOf, type Snapshot} from './carried.ts';
 import type {Parts} from './catch-up.ts';

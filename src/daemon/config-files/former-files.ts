@@ -6,9 +6,9 @@
  * stopped.
  */
 
-import {clusterFile} from '../../config/cluster-file.ts';
-import {silent} from '../../config/findings.ts';
-import {readIni, unquote} from '../../config/ini.ts';
+import {clusterFile} from '../../config/cluster/cluster-file.ts';
+import {silent} from '../../config/findings/findings.ts';
+import {readIni, unquote} from '../../config/read/ini.ts';
 import {judgeAccepted} from '../../config/io/judge-accepted.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {firstConfig, type DurableFacts} from '../../engine/index.ts';

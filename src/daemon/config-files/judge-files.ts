@@ -4,7 +4,7 @@
  * in a separate process (`judge-files-process.ts`).
  */
 
-import {decidingFiles} from '../../config/deciding-files.ts';
+import {decidingFiles} from '../../config/check/deciding-files.ts';
 import {namedPaths} from '../../config/parse.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {inSlices} from '../../config/io/in-slices.ts';

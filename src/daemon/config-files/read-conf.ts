@@ -2,9 +2,9 @@
 
 import {join} from 'node:path';
 import type {ConfigFiles} from '../../config/config-files.ts';
-import {unknownHost} from '../../config/host-facts.ts';
+import {unknownHost} from '../../config/check/host-facts.ts';
 import {loadConfig} from '../../config/io/read-directory.ts';
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {readKeyFile} from '../../heartbeat/io/key-file.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';

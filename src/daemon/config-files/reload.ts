@@ -7,7 +7,7 @@
 
 import {performance} from 'node:perf_hooks';
 import {setTimeout as delay} from 'node:timers/promises';
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {waitText, type Awaited, type EngineView} from '../../engine/index.ts';

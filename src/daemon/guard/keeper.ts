@@ -5,7 +5,7 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import {needsGuard} from '../../config/guard.ts';
+import {needsGuard} from '../../config/check/guard.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';

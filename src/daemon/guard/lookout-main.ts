@@ -8,7 +8,7 @@ import {createInterface} from 'node:readline';
 import {setTimeout as delay} from 'node:timers/promises';
 import {EtcdArbiter} from '../../arbitration/io/etcd.ts';
 import {createSeal} from '../../arbitration/io/seal.ts';
-import {heldMs, markEveryMs} from '../../config/inequalities.ts';
+import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import {lineOf, machineMs} from '../../guard/io/wire.ts';
 import {peekHeader} from '../../heartbeat/decode-frame.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';

@@ -1,6 +1,6 @@
 /** Formats configuration errors and warnings as lines with the position, the message and a hint. */
 
-import type {Finding} from '../../config/place.ts';
+import type {Finding} from '../../config/findings/place.ts';
 
 /**
  * Formats one error or warning, for example:

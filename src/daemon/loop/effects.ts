@@ -21,7 +21,7 @@ import type {HaError} from '../../base/common/result.ts';
 import type {OutwardEffect} from './executor.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from './waiting-clients.ts';
-import type {OwnLink} from '../../config/own-link.ts';
+import type {OwnLink} from '../../config/cluster/own-link.ts';
 import type {Check} from '../../base/common/readiness.ts';
 
 export interface EffectPorts {

@@ -3,7 +3,7 @@
  * slow mail server can not delay a heartbeat.
  */
 
-import type {AlertConfig} from '../../config/alert.ts';
+import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptServant} from '../../base/host/kept-servant.ts';
 

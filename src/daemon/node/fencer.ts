@@ -1,7 +1,7 @@
 /** Calls the fence devices of other nodes for the engine, and reports the results. */
 
-import {isBlind, SeenOn} from '../../config/fence-seen.ts';
-import {powerDeviceOf} from '../../config/fence-time.ts';
+import {isBlind, SeenOn} from '../../config/cluster/fence-seen.ts';
+import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {fenceNode, powerOf, type Fenced, type FencePorts} from '../../drivers/fence/fence.ts';
 import {apart, settled} from '../../base/host/faults.ts';

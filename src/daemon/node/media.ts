@@ -4,7 +4,7 @@
  */
 
 import {performance} from 'node:perf_hooks';
-import {overlaps, ownLinks, type OwnLink} from '../../config/own-link.ts';
+import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
 import type {Input} from '../../engine/state/types.ts';
 import {apart, attempt} from '../../base/host/faults.ts';

@@ -4,7 +4,7 @@
  * meanwhile, and it sends them again. A hold that fails is logged, and fails no start or stop.
  */
 
-import {heldAddresses, type HeldAddress} from '../../config/held-clients.ts';
+import {heldAddresses, type HeldAddress} from '../../config/service/held-clients.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {withRest} from '../../drivers/kit/call.ts';
 import {apart, settled} from '../../base/host/faults.ts';

@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {readFileSync} from 'node:fs';
-import {gradeOf} from '../../config/takeover.ts';
+import {gradeOf} from '../../config/times/takeover.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView, EngineView} from '../../engine/state/view.ts';
 import {isPresent} from '../../operator/status/model.ts';

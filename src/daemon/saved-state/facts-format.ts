@@ -16,11 +16,11 @@ import type {
 } from '../../engine/state/saved-state.ts';
 import {err, ok} from '../../base/common/result.ts';
 import {nodeName, resourceId, serviceName, diskId} from '../../base/common/ids.ts';
-import {resourcesMax} from '../../config/limits.ts';
+import {resourcesMax} from '../../config/read/limits.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Result} from '../../base/common/result.ts';
-import type {OwnLink} from '../../config/own-link.ts';
+import type {OwnLink} from '../../config/cluster/own-link.ts';
 import {readOrders} from './saved-orders.ts';
 
 /** The content of `facts.json`. */

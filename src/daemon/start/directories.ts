@@ -4,7 +4,7 @@
  */
 
 import {chmod, mkdir, readdir, stat} from 'node:fs/promises';
-import {otherFiles} from '../../config/deciding-files.ts';
+import {otherFiles} from '../../config/check/deciding-files.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';

@@ -1,8 +1,8 @@
 /** Reports the state of the daemon to systemd. Does nothing if systemd did not start the daemon. */
 
 import {performance} from 'node:perf_hooks';
-import {hangTime} from '../../config/hang-time.ts';
-import {feedsPerTimeout} from '../../config/inequalities.ts';
+import {hangTime} from '../../config/times/hang-time.ts';
+import {feedsPerTimeout} from '../../config/times/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {openNotify} from '../../base/host/notify-socket.ts';
 import type {Notify} from '../../base/host/notify-socket.ts';

@@ -9,8 +9,8 @@
  * ids are checked before a ZFS pool is imported, and the last runs before a start on a copy.
  */
 
-import {changedMsOf} from '../../config/bundle.ts';
-import {differenceLines, differingParts, type FileTable} from '../../config/differences.ts';
+import {changedMsOf} from '../../config/edit/bundle.ts';
+import {differenceLines, differingParts, type FileTable} from '../../config/edit/differences.ts';
 import {clusterPart, partDigests} from '../../config/digest.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import {mapBounded} from '../../config/io/bounded.ts';

@@ -5,7 +5,7 @@
  */
 
 import {readBundle} from '../../config/io/service-bundle.ts';
-import {dayMs} from '../../config/spans.ts';
+import {dayMs} from '../../config/read/spans.ts';
 import {isDataCopy} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';

@@ -4,10 +4,10 @@
  */
 
 import {createHash, createHmac} from 'node:crypto';
-import type {Bundle} from '../../config/bundle.ts';
-import {entriesOf, type FileEntries, type FileTable} from '../../config/differences.ts';
+import type {Bundle} from '../../config/edit/bundle.ts';
+import {entriesOf, type FileEntries, type FileTable} from '../../config/edit/differences.ts';
 import {readBounded} from '../../config/io/bounded.ts';
-import {fileBytesMax} from '../../config/limits.ts';
+import {fileBytesMax} from '../../config/read/limits.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 
 /** The files of the cluster itself, in the order in which they are read. */

@@ -11,8 +11,8 @@ import {
   parseBundle,
   type Bundle,
   type OfferVerdict,
-} from '../../config/bundle.ts';
-import {differenceLines} from '../../config/differences.ts';
+} from '../../config/edit/bundle.ts';
+import {differenceLines} from '../../config/edit/differences.ts';
 import {installBundle} from '../../config/io/install-bundle.ts';
 import {readConfigDirectory, reparseBundle} from '../../config/io/read-directory.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';

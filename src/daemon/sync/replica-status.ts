@@ -8,7 +8,7 @@
  */
 
 import type {DataCopyResource} from '../../drivers/types.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {DatasetTime} from '../../drivers/copy/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';

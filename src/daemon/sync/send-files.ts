@@ -3,10 +3,10 @@
  * daemon has itself loaded without errors are sent. Each receiver decides whether to install them.
  */
 
-import {changedMsOf} from '../../config/bundle.ts';
+import {changedMsOf} from '../../config/edit/bundle.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';

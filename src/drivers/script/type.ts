@@ -3,10 +3,10 @@
  * succeed.
  */
 
-import type {KeyTable} from '../../config/key-spec.ts';
+import type {KeyTable} from '../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../config/resources/base.ts';
 import {defineKind} from '../../config/resources/kind.ts';
-import {isPath} from '../../config/value.ts';
+import {isPath} from '../../config/read/value.ts';
 
 export interface ScriptResource extends ResourceBase {
   readonly type: 'script';

@@ -5,8 +5,8 @@
 
 import type {RunAs} from '../../base/common/run-as.ts';
 import type {Schedule} from '../../base/common/schedule/types.ts';
-import {ownOnly, type KeyTable} from '../../config/key-spec.ts';
-import {dayMs} from '../../config/spans.ts';
+import {ownOnly, type KeyTable} from '../../config/read/key-spec.ts';
+import {dayMs} from '../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../config/resources/base.ts';
 import {containerOf, runKeys, type ImageContainer} from '../container/image/type.ts';
 import {defineKind, type HostNeeds} from '../../config/resources/kind.ts';

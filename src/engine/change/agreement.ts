@@ -7,7 +7,7 @@
  * 4. `ready`: it has heard that all nodes have decided, so it relies on no old lease of theirs.
  */
 
-import {overlaps, ownLinks} from '../../config/own-link.ts';
+import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalWord} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';

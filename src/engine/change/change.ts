@@ -3,7 +3,7 @@
  * on which a node with other files can be heard and told.
  */
 
-import {overlaps, ownLinks, type OwnLink} from '../../config/own-link.ts';
+import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {decodeFrame} from '../../heartbeat/decode-frame.ts';
 import type {Frame} from '../../heartbeat/types.ts';

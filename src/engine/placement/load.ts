@@ -3,7 +3,7 @@
  * a service that is down. A running service is never moved because of load.
  */
 
-import type {PlacementPolicy} from '../../config/placement.ts';
+import type {PlacementPolicy} from '../../config/service/placement.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {averageOf} from '../../base/common/node-load.ts';
 import type {NodeLoad} from '../../base/common/node-load.ts';

@@ -3,8 +3,8 @@
  * reports the result to the others. The result `unknown` never causes a move.
  */
 
-import {pingIntervalsKept} from '../../config/ping.ts';
-import type {TrackConfig} from '../../config/track.ts';
+import {pingIntervalsKept} from '../../config/cluster/ping.ts';
+import type {TrackConfig} from '../../config/service/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
 import {announceService} from '../state/claims.ts';

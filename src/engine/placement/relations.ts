@@ -3,8 +3,8 @@
  * and anti-affinity. A condition about a service whose state is unknown counts as not met.
  */
 
-import type {Placement} from '../../config/placement.ts';
-import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/placement.ts';
+import type {Placement} from '../../config/service/placement.ts';
+import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';

@@ -9,7 +9,7 @@
  */
 
 import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
-import {heldMs, markEveryMs} from '../../config/inequalities.ts';
+import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isWriteDue, noteWrite} from './arbiter-write.ts';

@@ -4,8 +4,8 @@
  * takes back no trust, and a test that is running gives way to a real fencing.
  */
 
-import {deviceMark, deviceSettings, isBlind} from '../../config/fence-seen.ts';
-import {powerDeviceOf} from '../../config/fence-time.ts';
+import {deviceMark, deviceSettings, isBlind} from '../../config/cluster/fence-seen.ts';
+import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {Check} from '../../base/common/readiness.ts';

@@ -8,7 +8,7 @@
  * false answer. The device is not trusted until an operator has checked it.
  */
 
-import {powerDeviceOf} from '../../config/fence-time.ts';
+import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';

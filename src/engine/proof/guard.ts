@@ -3,7 +3,7 @@
  * its start until it has stopped, or until no other node can take it over by a lease.
  */
 
-import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/guard.ts';
+import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/check/guard.ts';
 import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';

@@ -10,8 +10,8 @@
  * the devices of living nodes.
  */
 
-import {powerDeviceOf} from '../../config/fence-time.ts';
-import {deviceMark} from '../../config/fence-seen.ts';
+import {powerDeviceOf} from '../../config/times/fence-time.ts';
+import {deviceMark} from '../../config/cluster/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {PowerLook, PeerRuntime} from '../state/peer.ts';

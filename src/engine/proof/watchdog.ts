@@ -6,8 +6,8 @@
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
-import {sharesMachine} from '../../config/guard.ts';
-import {feedSlackMs, feedsPerTimeout} from '../../config/inequalities.ts';
+import {sharesMachine} from '../../config/check/guard.ts';
+import {feedSlackMs, feedsPerTimeout} from '../../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';

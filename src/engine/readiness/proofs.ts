@@ -4,9 +4,9 @@
  */
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
-import {resetBarrier} from '../../config/guard.ts';
-import {isAcross} from '../../config/sites.ts';
-import {takeoverOf, type Takeover} from '../../config/takeover.ts';
+import {resetBarrier} from '../../config/check/guard.ts';
+import {isAcross} from '../../config/service/sites.ts';
+import {takeoverOf, type Takeover} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import {claimsToRun} from '../state/claims.ts';

@@ -12,8 +12,8 @@
  */
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
-import {biasMs} from '../../config/fence-time.ts';
-import {isAcross} from '../../config/sites.ts';
+import {biasMs} from '../../config/times/fence-time.ts';
+import {isAcross} from '../../config/service/sites.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';

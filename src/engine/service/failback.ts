@@ -3,7 +3,7 @@
  * the move, like `ha switch`. This file only proposes: it changes no condition of a stop or start.
  */
 
-import type {FailbackConfig} from '../../config/failback.ts';
+import type {FailbackConfig} from '../../config/service/failback.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {plural} from '../../base/common/plural.ts';

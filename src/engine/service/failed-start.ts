@@ -6,7 +6,7 @@
  * - The start failed, and a part of the service may still run. An operator must decide.
  */
 
-import {retryDefaults} from '../../config/deadlines.ts';
+import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime, RetryRuntime} from '../state/service.ts';

@@ -5,7 +5,7 @@
  * service moves back only with `failback = auto`.
  */
 
-import {isAcross} from '../../config/sites.ts';
+import {isAcross} from '../../config/service/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {moveAway} from './companions.ts';

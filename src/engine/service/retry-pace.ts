@@ -4,7 +4,7 @@
  * up again after a temporary fault, and a permanent fault causes only a few retries per hour.
  */
 
-import {retryDefaults} from '../../config/deadlines.ts';
+import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {Pace} from '../state/facts.ts';
 import type {Failures} from '../state/service.ts';

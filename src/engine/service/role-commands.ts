@@ -5,7 +5,7 @@
  */
 
 import {asDaemon} from '../../config/resources/run-as.ts';
-import type {Role} from '../../config/role-commands.ts';
+import type {Role} from '../../config/service/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';

@@ -1,6 +1,6 @@
 /** The state of a change of the configuration (docs/safety.md). */
 
-import type {OwnLink} from '../../config/own-link.ts';
+import type {OwnLink} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {ProposalWord} from '../../heartbeat/types.ts';
 

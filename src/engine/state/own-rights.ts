@@ -11,7 +11,7 @@ import type {
   WitnessWarnings,
   WriteFault,
 } from '../../arbitration/arbiter.ts';
-import type {leasesOf} from '../../config/inequalities.ts';
+import type {leasesOf} from '../../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import type {NodeName, DiskId} from '../../base/common/ids.ts';
 

@@ -24,7 +24,7 @@ import type {RunAs} from '../../base/common/run-as.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
-import type {OwnLink} from '../../config/own-link.ts';
+import type {OwnLink} from '../../config/cluster/own-link.ts';
 
 /**
  * A command from an operator, another node or a system event. The input that carries the command

@@ -4,8 +4,8 @@
  */
 
 import {proofRank} from '../../arbitration/types.ts';
-import {isDisasterNode, mainNodes} from '../../config/sites.ts';
-import type {Takeover} from '../../config/takeover.ts';
+import {isDisasterNode, mainNodes} from '../../config/service/sites.ts';
+import type {Takeover} from '../../config/times/takeover.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';

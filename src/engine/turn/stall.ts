@@ -6,7 +6,7 @@
  * the peers were off does it wait for a renewal, because the guard has watched for them meanwhile.
  */
 
-import {leasesOf} from '../../config/inequalities.ts';
+import {leasesOf} from '../../config/times/inequalities.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {markAllDirty} from '../state/state.ts';

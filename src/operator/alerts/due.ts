@@ -1,6 +1,6 @@
 /** Decides which alerts this node has to send now. */
 
-import type {AlertConfig} from '../../config/alert.ts';
+import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {Answer} from './answer.ts';
 import {isEvent, untold, type Entry, type Telling} from './book.ts';
 import {isAtLeast} from './causes.ts';

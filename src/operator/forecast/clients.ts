@@ -4,7 +4,7 @@
  * takeover.
  */
 
-import {stopBudgetMs} from '../../config/inequalities.ts';
+import {stopBudgetMs} from '../../config/times/inequalities.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import {interfaceLookMs} from '../../base/common/reach.ts';
 import type {FaultForecast, Ground, Moment, Span} from './types.ts';

@@ -12,7 +12,7 @@ import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';
 import type {Phase} from './evidence.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../../base/common/reasons.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 
 /** A takeover verdict, and the time after the fault at which it is reached. */
 interface Look {

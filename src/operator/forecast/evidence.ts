@@ -14,16 +14,16 @@ import type {
   LinkEvidence,
   QuorumEvidence,
 } from '../../arbitration/types.ts';
-import {holdOf} from '../../config/guard-hold.ts';
+import {holdOf} from '../../config/times/guard-hold.ts';
 import {
   contenderWaitMs,
   markEveryMs,
   ownerEndsMs,
   watchedWaitMs,
-} from '../../config/inequalities.ts';
-import type {OwnersNumbers} from '../../config/inequalities.ts';
+} from '../../config/times/inequalities.ts';
+import type {OwnersNumbers} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig} from '../../config/types.ts';
-import {expiryMs, rereadMs} from '../../config/takeover.ts';
+import {expiryMs, rereadMs} from '../../config/times/takeover.ts';
 import type {Ground, Signs} from './types.ts';
 
 export type Phase = 'early' | 'late';

@@ -1,6 +1,6 @@
 /** Computes which node fences the other one in a forecast, and when. */
 
-import {fenceMsMax, powerDeviceOf, turnSpan} from '../../config/fence-time.ts';
+import {fenceMsMax, powerDeviceOf, turnSpan} from '../../config/times/fence-time.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import type {Phase} from './evidence.ts';
 import type {FaultSpec} from './faults.ts';

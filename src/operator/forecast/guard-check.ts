@@ -1,11 +1,11 @@
 /** For `ha check`: how each service is guarded, and where that proves less than usual. */
 
-import {collectFindings, type Report} from '../../config/findings.ts';
-import {holdOf, type Hold, type Way} from '../../config/guard-hold.ts';
-import {resetBarrier, sharesMachine} from '../../config/guard.ts';
-import {leasesOf, stopBudgetMs, stopReserveMs} from '../../config/inequalities.ts';
-import type {Finding} from '../../config/place.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {collectFindings, type Report} from '../../config/findings/findings.ts';
+import {holdOf, type Hold, type Way} from '../../config/times/guard-hold.ts';
+import {resetBarrier, sharesMachine} from '../../config/check/guard.ts';
+import {leasesOf, stopBudgetMs, stopReserveMs} from '../../config/times/inequalities.ts';
+import type {Finding} from '../../config/findings/place.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

@@ -1,8 +1,13 @@
 /** Adds to a configuration what this machine and the running nodes tell about their guards. */
 
-import {holdOf, withoutReset} from '../../config/guard-hold.ts';
-import {leasedResources, needsCgroup, resetBarrier, sharesMachine} from '../../config/guard.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {holdOf, withoutReset} from '../../config/times/guard-hold.ts';
+import {
+  leasedResources,
+  needsCgroup,
+  resetBarrier,
+  sharesMachine,
+} from '../../config/check/guard.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import type {ClusterConfig, Outliving, ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 

@@ -1,6 +1,6 @@
 /** Says what the guard does with a service whose stop has not ended by the deadline. */
 
-import type {Hold} from '../../config/guard-hold.ts';
+import type {Hold} from '../../config/times/guard-hold.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 
 const force = 'removes the addresses and kills the processes';

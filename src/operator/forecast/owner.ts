@@ -3,10 +3,15 @@
  * stop begins, and what ends the service if the stop fails. The engine uses the same functions.
  */
 
-import {holdOf, type Hold} from '../../config/guard-hold.ts';
-import {addressHoldMs, guardStopMs, leasedResources} from '../../config/guard.ts';
-import {feedsPerTimeout, leasesOf, stopBudgetMs, stopReserveMs} from '../../config/inequalities.ts';
-import {leaseEnds, type LeaseEnds} from '../../config/lease-ends.ts';
+import {holdOf, type Hold} from '../../config/times/guard-hold.ts';
+import {addressHoldMs, guardStopMs, leasedResources} from '../../config/check/guard.ts';
+import {
+  feedsPerTimeout,
+  leasesOf,
+  stopBudgetMs,
+  stopReserveMs,
+} from '../../config/times/inequalities.ts';
+import {leaseEnds, type LeaseEnds} from '../../config/times/lease-ends.ts';
 import {lastSteps} from './guard-words.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 

@@ -5,14 +5,14 @@
  * within its time limit (`io`), and that the cluster was healthy before the fault.
  */
 
-import {holdOf} from '../../config/guard-hold.ts';
+import {holdOf} from '../../config/times/guard-hold.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {hangTime} from '../../config/hang-time.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {hangTime} from '../../config/times/hang-time.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {reasons} from '../../base/common/reasons.ts';
-import {fenceMsMax} from '../../config/fence-time.ts';
+import {fenceMsMax} from '../../config/times/fence-time.ts';
 import {forecastClients} from './clients.ts';
 import {forecastContender} from './contender.ts';
 import type {ContenderForecast} from './contender.ts';

@@ -4,12 +4,12 @@
  * Some cases also assume that the watchdog or the fencing fails.
  */
 
-import {isUnguarded} from '../../config/guard-hold.ts';
-import {leasedResources} from '../../config/guard.ts';
-import {stopBudgetMs} from '../../config/inequalities.ts';
-import {takeoverOf} from '../../config/takeover.ts';
+import {isUnguarded} from '../../config/times/guard-hold.ts';
+import {leasedResources} from '../../config/check/guard.ts';
+import {stopBudgetMs} from '../../config/times/inequalities.ts';
+import {takeoverOf} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {mainNodes} from '../../config/sites.ts';
+import {mainNodes} from '../../config/service/sites.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {faultSpecs} from './faults.ts';
 import {closedBy, forecastFaults} from './play.ts';

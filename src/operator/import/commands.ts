@@ -3,7 +3,7 @@
  * run without a shell.
  */
 
-import {splitWords} from '../../config/words.ts';
+import {splitWords} from '../../config/read/words.ts';
 
 /** Returns the command. If it needs a shell, `/bin/sh -c` is added. */
 export function commandValue(text: string): string {

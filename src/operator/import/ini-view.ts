@@ -3,8 +3,8 @@
  * `key@NODE`.
  */
 
-import {silent} from '../../config/findings.ts';
-import {readIni, unquote, type IniSection} from '../../config/ini.ts';
+import {silent} from '../../config/findings/findings.ts';
+import {readIni, unquote, type IniSection} from '../../config/read/ini.ts';
 
 export class IniView {
   readonly sections: readonly IniSection[];

@@ -3,7 +3,7 @@
  * equivalent.
  */
 
-import type {Place} from '../../config/place.ts';
+import type {Place} from '../../config/findings/place.ts';
 import {listed} from './plan.ts';
 import {changed, missing, type ImportNote} from './types.ts';
 

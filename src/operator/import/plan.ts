@@ -3,8 +3,8 @@
  * configuration. `filesOf` turns this result into configuration files.
  */
 
-import {definingFile, type Bundle} from '../../config/bundle.ts';
-import {writtenValue} from '../../config/edit-ini.ts';
+import {definingFile, type Bundle} from '../../config/edit/bundle.ts';
+import {writtenValue} from '../../config/edit/ini.ts';
 import {isName} from '../../base/common/ids.ts';
 import {changed, type Imported, type ImportNote} from './types.ts';
 

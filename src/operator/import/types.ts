@@ -1,6 +1,6 @@
 /** The result of a conversion: the new files, and what the user must know. */
 
-import type {Bundle} from '../../config/bundle.ts';
+import type {Bundle} from '../../config/edit/bundle.ts';
 
 export interface ImportNote {
   /**

@@ -7,8 +7,8 @@
 
 import {view} from '../../engine/index.ts';
 import type {RecordEntry} from '../../engine/state/types.ts';
-import {isPlain} from '../../config/placement.ts';
-import {siteNodes} from '../../config/sites.ts';
+import {isPlain} from '../../config/service/placement.ts';
+import {siteNodes} from '../../config/service/sites.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {interfaceLookMs} from '../../base/common/reach.ts';

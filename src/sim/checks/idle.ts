@@ -11,7 +11,7 @@
 import {view} from '../../engine/index.ts';
 import {activeStates} from '../../engine/state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {isPlain} from '../../config/placement.ts';
+import {isPlain} from '../../config/service/placement.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';

@@ -4,7 +4,7 @@
  * from the events of the simulation, never from an engine's internal state.
  */
 
-import {sharesMachine} from '../../config/guard.ts';
+import {sharesMachine} from '../../config/check/guard.ts';
 import type {ServiceFacts} from '../../engine/state/saved-state.ts';
 import type {RecordEntry} from '../../engine/state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';

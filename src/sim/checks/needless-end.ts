@@ -5,7 +5,7 @@
  * - S18: it resets a node only if something of the service is left, or was not seen to end.
  */
 
-import {leasesOf} from '../../config/inequalities.ts';
+import {leasesOf} from '../../config/times/inequalities.ts';
 import type {Command} from '../../engine/state/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

@@ -10,7 +10,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
-import {isPlain} from '../../config/placement.ts';
+import {isPlain} from '../../config/service/placement.ts';
 import {isMute} from './unclear-probe.ts';
 
 const lookEveryMs = 1_000;

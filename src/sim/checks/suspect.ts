@@ -3,8 +3,8 @@
  * findings ask about it.
  */
 
-import {resetBarrier} from '../../config/guard.ts';
-import {leasesOf} from '../../config/inequalities.ts';
+import {resetBarrier} from '../../config/check/guard.ts';
+import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../config/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Machine} from '../machine.ts';

@@ -3,7 +3,7 @@
  * adopts or replaces the guard, and takes the last steps itself if the guard misses a deadline.
  */
 
-import {needsGuard} from '../../config/guard.ts';
+import {needsGuard} from '../../config/check/guard.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {againMs, GripBook} from '../../engine/grip-book.ts';
 import type {PlanProgress} from '../../failover/types.ts';

@@ -1,6 +1,6 @@
 /** The grips on simulated resources, and the timer of a guard. */
 
-import {reachOf} from '../../config/guard.ts';
+import {reachOf} from '../../config/check/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {noGrip, type Grip} from '../../base/common/grip.ts';
 import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';

@@ -1,7 +1,7 @@
 /** The lookout of a simulated guard. It does what src/daemon/guard/lookout-main.ts does. */
 
 import type {ArbiterAnswer, ArbiterQuestion, NodeEntry} from '../../arbitration/arbiter.ts';
-import {heldMs, markEveryMs} from '../../config/inequalities.ts';
+import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {peekHeader} from '../../heartbeat/decode-frame.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';

@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
 import {checkOldFailover} from '../../../src/drivers/disk/hast/config/old-failover.ts';
-import {unknownHost, type HostFacts} from '../../../src/config/host-facts.ts';
+import {unknownHost, type HostFacts} from '../../../src/config/check/host-facts.ts';
 import {devdRules} from '../../../src/config/io/devd-rules.ts';
 import {carpResource} from '../../drivers/carp/resource.ts';
 

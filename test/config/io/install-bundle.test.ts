@@ -14,7 +14,7 @@ import {renameSync, rmSync, symlinkSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {Bundle} from '../../../src/config/bundle.ts';
+import type {Bundle} from '../../../src/config/edit/bundle.ts';
 import {finishInstalls, installBundle} from '../../../src/config/io/install-bundle.ts';
 import {readBundle, sumOf} from '../../../src/config/io/service-bundle.ts';
 import {canMount, smallDisk} from '../../daemon/small-disk.ts';

@@ -6,8 +6,8 @@ import {chmod, mkdir, mkdtemp, rm, symlink, truncate, writeFile} from 'node:fs/p
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, it, test} from 'vitest';
-import {checkSecret} from '../../../src/config/check-host.ts';
-import {collectFindings} from '../../../src/config/findings.ts';
+import {checkSecret} from '../../../src/config/check/host.ts';
+import {collectFindings} from '../../../src/config/findings/findings.ts';
 import {secretFact} from '../../../src/config/io/host.ts';
 import {checkProgram} from '../../../src/base/host/check-program.ts';
 import {loadConfig, readConfigDirectory} from '../../../src/config/io/read-directory.ts';

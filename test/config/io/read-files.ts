@@ -6,7 +6,7 @@
 import {execFileSync} from 'node:child_process';
 import {chmod, chown, lchown, mkdir, rename, rm, stat, symlink, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import type {decidingKinds} from '../../../src/config/deciding-files.ts';
+import type {decidingKinds} from '../../../src/config/check/deciding-files.ts';
 
 export type KindName = keyof typeof decidingKinds;
 

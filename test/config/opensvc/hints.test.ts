@@ -1,7 +1,7 @@
 /** Does what the hint of a finding says, and checks that a working service is left. */
 
 import {describe, expect, it} from 'vitest';
-import type {Finding} from '../../../src/config/place.ts';
+import type {Finding} from '../../../src/config/findings/place.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import {readService} from './read.ts';
 

@@ -1,7 +1,7 @@
 /** Files that are valid here and in OpenSVC, but mean something else. */
 
 import {expect, it} from 'vitest';
-import {meaningFindings} from '../../../src/config/opensvc-meanings.ts';
+import {meaningFindings} from '../../../src/config/check/opensvc-meanings.ts';
 import {readOpensvc} from '../../../src/operator/import/io/read-opensvc.ts';
 import {textOfBundle} from '../../../src/operator/import/plan.ts';
 import {finish} from '../../../src/base/common/steps.ts';

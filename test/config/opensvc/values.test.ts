@@ -2,11 +2,11 @@
 
 import {execFileSync} from 'node:child_process';
 import {describe, expect, it} from 'vitest';
-import {withOwnFlag} from '../../../src/config/copies-only.ts';
-import {silent} from '../../../src/config/findings.ts';
-import {readIni} from '../../../src/config/ini.ts';
+import {withOwnFlag} from '../../../src/config/service/copies-only.ts';
+import {silent} from '../../../src/config/findings/findings.ts';
+import {readIni} from '../../../src/config/read/ini.ts';
 import type {AppResource} from '../../../src/drivers/app/forking/type.ts';
-import {sortSections} from '../../../src/config/service-sections.ts';
+import {sortSections} from '../../../src/config/service/service-sections.ts';
 import {accepted, readService} from './read.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';

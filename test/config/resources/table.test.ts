@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {commonKeys} from '../../../src/config/resources/common-keys.ts';
-import type {KeySpec} from '../../../src/config/key-spec.ts';
+import type {KeySpec} from '../../../src/config/read/key-spec.ts';
 import {kindList, resourceKinds} from '../../../src/drivers/types.ts';
 import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';
 

@@ -1,7 +1,7 @@
 /** A service with a disaster site, seen from one node of each site. */
 
 import {describe, expect, it} from 'vitest';
-import {quorumOf} from '../../../src/config/quorum.ts';
+import {quorumOf} from '../../../src/config/cluster/quorum.ts';
 import type {ClusterConfig, ServiceClass} from '../../../src/config/types.ts';
 import {nodeName, resourceId, type NodeName} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node1, node2, run, startedHere, web} from '../rig.ts';

@@ -12,7 +12,7 @@ export const growth: readonly Defect[] = [
   },
   {
     name: 'each service is looked for among the children of all others',
-    file: 'config/relations.ts',
+    file: 'config/service/relations.ts',
     find: 'const placed = services.map((service) => {',
     replace: 'const placed = services.map((service) => {\n services.forEach(({name}) => name);',
     by: {test: 'test/config/relations.test.ts'},

@@ -10,7 +10,7 @@ const trial = (title: string) => ({
 export const atLimits: readonly Defect[] = [
   {
     name: 'files that are as large as a copy may be are not copied',
-    file: 'config/bundle.ts',
+    file: 'config/edit/bundle.ts',
     find: 'Math.floor((content.length * 3) / 4) - padding',
     replace: 'Math.floor((content.length * 3) / 4) + 0 * padding',
     by: trial('files.copiedBytes'),
@@ -26,7 +26,7 @@ export const atLimits: readonly Defect[] = [
   },
   {
     name: 'one condition too many is taken for one that is misspelt',
-    file: 'config/requires.ts',
+    file: 'config/read/requires.ts',
     find: 'return conditions.length > conditionsMax ? conditions.length : conditions;',
     replace: 'return conditions.length > conditionsMax ? whole : conditions;',
     by: trial('service.conditions'),

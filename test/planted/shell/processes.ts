@@ -67,7 +67,7 @@ export const processes: readonly Defect[] = [
   },
   {
     name: 'service files are read whoever can change them',
-    file: 'config/deciding-files.ts',
+    file: 'config/check/deciding-files.ts',
     find: "const ownNames = [...texts.keys()].filter((name) => !name.includes('/'));",
     replace: 'const ownNames = [...texts.keys()].filter((name) => name === clusterFile);',
     by: {test: 'test/config/io/writers.test.ts', title: 'it can be written by everybody'},

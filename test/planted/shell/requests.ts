@@ -98,7 +98,7 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'the comment behind a value belongs to the value',
-    file: 'config/ini.ts',
+    file: 'config/read/ini.ts',
     find: 'const content = stripComment(whole);',
     replace: 'const content = whole;',
     by: {test: 'test/config/ini.test.ts'},
@@ -121,7 +121,7 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'a reload keeps what a service file said before it was changed',
-    file: 'config/unchanged-service.ts',
+    file: 'config/service/unchanged-service.ts',
     find: 'former?.text === text && former.around === around',
     replace: 'former?.around === around',
     by: {test: 'test/config/unchanged-service.test.ts', title: 'its text'},

@@ -64,7 +64,7 @@ export const resources: readonly Defect[] = [
   },
   {
     name: 'the time-out of one node counts for the watchdogs of all',
-    file: 'config/watchdog.ts',
+    file: 'config/cluster/watchdog.ts',
     find: "timeoutMs: values.get('timeout', node) ?? timeoutMsDefault,",
     replace: "timeoutMs: values.get('timeout', nodes[0]!) ?? timeoutMsDefault,",
     by: {test: 'test/config/watchdog.test.ts'},

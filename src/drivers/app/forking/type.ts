@@ -7,9 +7,9 @@
 import type {RunAs} from '../../../base/common/run-as.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 import {launcherNameFault} from '../../../base/common/launcher-name.ts';
-import type {KeyTable, Verb} from '../../../config/key-spec.ts';
+import type {KeyTable, Verb} from '../../../config/read/key-spec.ts';
 import type {ConfigFiles} from '../../../config/config-files.ts';
-import {quote, type Report} from '../../../config/findings.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
 import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {
@@ -35,7 +35,7 @@ import {
   type WithStored,
 } from '../../../config/resources/stored.ts';
 import type {Values} from '../../../config/resources/values.ts';
-import {isPath} from '../../../config/value.ts';
+import {isPath} from '../../../config/read/value.ts';
 import {readyCommandOf, readyKeys} from '../../../config/resources/ready-keys.ts';
 
 export interface AppResource extends ResourceBase, WithStored {

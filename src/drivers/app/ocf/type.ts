@@ -4,15 +4,15 @@
  * must be written in `params`.
  */
 
-import {quote} from '../../../config/findings.ts';
-import {unquote, type IniEntry, type IniSection} from '../../../config/ini.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import {unquote, type IniEntry, type IniSection} from '../../../config/read/ini.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {resourceId} from '../../../base/common/ids.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {isResourceKey, resourceKeyFate} from '../../../config/known-keys.ts';
-import {readSection, type SectionContext} from '../../../config/section.ts';
-import {splitWords} from '../../../config/words.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {isResourceKey, resourceKeyFate} from '../../../config/read/known-keys.ts';
+import {readSection, type SectionContext} from '../../../config/read/section.ts';
+import {splitWords} from '../../../config/read/words.ts';
 import {encapsulation, readBase, type ResourceBase} from '../../../config/resources/base.ts';
 import {sharedKeys} from '../../../config/resources/common-keys.ts';
 import type {OpenSection, ReadOptions, ResourceKind} from '../../../config/resources/kind.ts';

@@ -3,7 +3,7 @@
  * work if the service is not enabled.
  */
 
-import type {KeyTable} from '../../../config/key-spec.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';

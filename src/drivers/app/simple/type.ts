@@ -1,7 +1,7 @@
 /** `[app#N]` with `type = simple`: a program in the foreground that the daemon supervises. */
 
 import type {RunAs} from '../../../base/common/run-as.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {namesOf, readCommands, readRetcodes, type AppResource} from '../forking/type.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';

@@ -1,11 +1,11 @@
 /** `[systemd#N]`: a systemd unit that ha starts and stops with this service. */
 
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';
 import {readyInsideFault} from '../forking/type.ts';
-import {isPath} from '../../../config/value.ts';
+import {isPath} from '../../../config/read/value.ts';
 
 export interface SystemdResource extends ResourceBase {
   readonly type: 'app.systemd';

@@ -4,11 +4,11 @@
  * which they know it (its "target name").
  */
 
-import {quote, type Report} from '../../../config/findings.ts';
-import type {IniSection} from '../../../config/ini.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {readSection, type Section} from '../../../config/section.ts';
-import type {Place} from '../../../config/place.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
+import type {IniSection} from '../../../config/read/ini.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {readSection, type Section} from '../../../config/read/section.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 
 const secondMs = 1_000;

@@ -1,8 +1,8 @@
 /** Checks that the arrays named by resources exist in cluster.conf. */
 
 import type {ClusterDraft} from '../../../config/draft.ts';
-import {quote, type Report} from '../../../config/findings.ts';
-import {nearest} from '../../../config/nearest.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
+import {nearest} from '../../../config/read/nearest.ts';
 
 export function checkArrays({config}: ClusterDraft, report: Report): void {
   const known = config.arrays.map(({name}) => name);

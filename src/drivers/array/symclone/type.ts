@@ -4,9 +4,9 @@
  */
 
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {dayMs, hourMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';

@@ -2,8 +2,8 @@
 
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';

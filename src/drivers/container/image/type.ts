@@ -1,10 +1,10 @@
 /** `[container#N]` with `type = docker` or `podman`: a container that is created from an image. */
 
 import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
-import {quote, type Report} from '../../../config/findings.ts';
-import {ownOnly, type KeyTable} from '../../../config/key-spec.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
+import {ownOnly, type KeyTable} from '../../../config/read/key-spec.ts';
 import {splitVariables} from '../../../config/language/variables.ts';
-import {splitWords} from '../../../config/words.ts';
+import {splitWords} from '../../../config/read/words.ts';
 import type {commonKeys, Requirement, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';

@@ -1,6 +1,6 @@
 /** `[container#N]` with `type = lxc`: an LXC container. */
 
-import type {KeyTable} from '../../../config/key-spec.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';
 

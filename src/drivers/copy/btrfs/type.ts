@@ -5,9 +5,9 @@
 
 import {resourceId} from '../../../base/common/ids.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {dayMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {dayMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {
   copyTimeKeys,

@@ -6,9 +6,9 @@
 import {parseRetention, type KeepRule} from '../../../base/common/retention.ts';
 import {parseSchedule} from '../../../base/common/schedule/parse.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {dayMs, hourMs} from '../../../config/read/spans.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import type {ReadOptions} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';

@@ -4,9 +4,9 @@
  */
 
 import {resourceId} from '../../../base/common/ids.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/spans.ts';
-import {splitWords} from '../../../config/words.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {dayMs, hourMs} from '../../../config/read/spans.ts';
+import {splitWords} from '../../../config/read/words.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {

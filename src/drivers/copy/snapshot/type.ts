@@ -3,9 +3,9 @@
  * service. The daemon treats them as a replication whose only target is the local node.
  */
 
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {hourMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {hourMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {copyTimeKeys, readCopy, type CopyBase} from '../config/copy.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';

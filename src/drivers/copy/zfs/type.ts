@@ -5,9 +5,9 @@
 
 import {resourceId} from '../../../base/common/ids.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {dayMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {dayMs} from '../../../config/read/spans.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {

@@ -1,7 +1,7 @@
 /** `[disk#N]` with `type = hast`: disks that FreeBSD's HAST replicates to the other node. */
 
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';

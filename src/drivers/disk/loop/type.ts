@@ -2,7 +2,7 @@
  * `[disk#N]` with `type = loop` (`[loop#N]` in older files): a file that is used as a block device.
  */
 
-import type {KeyTable} from '../../../config/key-spec.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';

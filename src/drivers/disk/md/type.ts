@@ -1,8 +1,8 @@
 /** `[disk#N]` with `type = md` (`[md#N]` in older files): a Linux software RAID array. */
 
 import {limits} from '../../../base/common/limit-table.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {deviceName} from '../../../config/language/exposed.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';

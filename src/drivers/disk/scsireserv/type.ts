@@ -8,8 +8,8 @@
 import {compareNames, resourceId} from '../../../base/common/ids.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {keyTwins, parseKey, type KeyScheme} from '../../../base/common/reservation-key.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {baseDefaults, type commonKeys, type ResourceBase} from '../../../config/resources/base.ts';
 import {sourcesOf, type DiskSource, type OnDisk} from '../../../base/common/disk-source.ts';
 import {

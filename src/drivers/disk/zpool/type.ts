@@ -1,8 +1,8 @@
 /** `[disk#N]` with `type = zpool` (`[zpool#N]` or `[pool#N]` in older files): a ZFS pool. */
 
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import {minuteMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import {minuteMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import {reservedKeys, withReservation} from '../scsireserv/type.ts';

@@ -1,8 +1,8 @@
 /** The owner and mode to set on a folder when its resource starts: `user`, `group` and `perm`. */
 
-import {quote, type Report} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
-import type {Place} from '../../../config/place.ts';
+import {quote, type Report} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import type {ReadOptions} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
 

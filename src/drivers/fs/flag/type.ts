@@ -1,6 +1,6 @@
 /** `[fs#N]` with `type = flag`: a file that exists only while the service runs on this node. */
 
-import type {KeyTable} from '../../../config/key-spec.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {deviceName} from '../../../config/language/exposed.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';

@@ -1,8 +1,8 @@
 /** `[fs#N]`: a file system that is mounted on the node that runs the service. */
 
-import {quote} from '../../../config/findings.ts';
-import {ownOnly, type KeyTable} from '../../../config/key-spec.ts';
-import {minuteMs} from '../../../config/spans.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import {ownOnly, type KeyTable} from '../../../config/read/key-spec.ts';
+import {minuteMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import {ownerKeys, ownerPrograms, readOwner, type Owner} from '../config/owner.ts';

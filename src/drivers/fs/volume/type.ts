@@ -3,8 +3,8 @@
  * In ha, the folder is on a local disk of each node, or on a file system of the service.
  */
 
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {volumeName, volumePath} from '../../../config/language/exposed.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind} from '../../../config/resources/kind.ts';

@@ -1,8 +1,8 @@
 /** `[ip#N]`: a service IP address, which is added to an interface of the active node. */
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {instead} from '../../../config/language/generations.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';

@@ -5,8 +5,8 @@
  */
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {interfaceName, isInterface} from '../address/type.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';

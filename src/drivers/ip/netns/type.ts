@@ -6,8 +6,8 @@
 
 import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {interfaceName, isHostName, isInterface} from '../address/type.ts';

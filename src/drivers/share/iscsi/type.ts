@@ -8,8 +8,8 @@
 import {digestText} from '../../../base/common/hash.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {targetPrograms} from '../../../base/common/target-programs.ts';
-import {quote} from '../../../config/findings.ts';
-import type {KeyTable} from '../../../config/key-spec.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';

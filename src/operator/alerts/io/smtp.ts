@@ -3,7 +3,7 @@
 import {once} from 'node:events';
 import {Socket} from 'node:net';
 import {createTransport, type SendMailOptions} from 'nodemailer';
-import type {AlertConfig, MailWay} from '../../../config/alert.ts';
+import type {AlertConfig, MailWay} from '../../../config/cluster/alert.ts';
 import {orLate} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {greetingName} from '../mail-names.ts';

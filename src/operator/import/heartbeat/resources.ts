@@ -4,7 +4,7 @@
  * types (docs/resources.md).
  */
 
-import type {Place} from '../../../config/place.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import {quotedWord} from '../commands.ts';
 import type {Notes} from '../notes.ts';
 import type {Key, PlannedSection, PlannedService, ServiceNames} from '../plan.ts';

@@ -6,10 +6,10 @@
 
 import {readdir, realpath, stat} from 'node:fs/promises';
 import {dirname, join, resolve} from 'node:path';
-import type {Bundle, BundleEntry} from '../../../config/bundle.ts';
-import {isLeftOut, modeMax} from '../../../config/bundle.ts';
+import type {Bundle, BundleEntry} from '../../../config/edit/bundle.ts';
+import {isLeftOut, modeMax} from '../../../config/edit/bundle.ts';
 import {readBounded} from '../../../config/io/bounded.ts';
-import {fileBytesMax, launchersMax} from '../../../config/limits.ts';
+import {fileBytesMax, launchersMax} from '../../../config/read/limits.ts';
 
 const folderMode = 0o755;
 

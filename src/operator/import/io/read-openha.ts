@@ -4,9 +4,9 @@
  */
 
 import {basename, dirname, join} from 'node:path';
-import type {Bundle} from '../../../config/bundle.ts';
-import {silent} from '../../../config/findings.ts';
-import {readServices} from '../../../config/openha-lines.ts';
+import type {Bundle} from '../../../config/edit/bundle.ts';
+import {silent} from '../../../config/findings/findings.ts';
+import {readServices} from '../../../config/openha/lines.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';

@@ -2,13 +2,13 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {join} from 'node:path';
-import {definingFile, type Bundle} from '../../../config/bundle.ts';
-import type {IniSection} from '../../../config/ini.ts';
+import {definingFile, type Bundle} from '../../../config/edit/bundle.ts';
+import type {IniSection} from '../../../config/read/ini.ts';
 import {readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {readBundle} from '../../../config/io/service-bundle.ts';
-import {fileBytesMax} from '../../../config/limits.ts';
-import {serviceOfFile} from '../../../config/service-names.ts';
+import {fileBytesMax} from '../../../config/read/limits.ts';
+import {serviceOfFile} from '../../../config/service/service-names.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {plural} from '../../../base/common/plural.ts';
 import {IniView} from '../ini-view.ts';

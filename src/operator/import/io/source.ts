@@ -3,7 +3,7 @@
 import {lookup, lookupService} from 'node:dns/promises';
 import {mapBounded, readBounded, within} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
-import {fileBytesMax} from '../../../config/limits.ts';
+import {fileBytesMax} from '../../../config/read/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 
 export interface SourceOptions {

@@ -3,7 +3,7 @@
  * file.
  */
 
-import type {Place} from '../../../config/place.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import type {SourceLine} from './lines.ts';
 
 export interface Statement extends Place {

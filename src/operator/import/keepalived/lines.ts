@@ -3,7 +3,7 @@
  * substitutes definitions (`$NAME=...`) and expands sequences (`~SEQ`, `~LST`).
  */
 
-import type {Place} from '../../../config/place.ts';
+import type {Place} from '../../../config/findings/place.ts';
 
 export interface SourceLine extends Place {
   readonly text: string;

@@ -4,7 +4,7 @@
  */
 
 import {isIPv4} from 'node:net';
-import {dayMs, hourMs, secondMs} from '../../../config/spans.ts';
+import {dayMs, hourMs, secondMs} from '../../../config/read/spans.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {firstLinks} from '../links.ts';
 import type {Key, PlannedSection} from '../plan.ts';

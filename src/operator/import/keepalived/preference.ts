@@ -1,6 +1,6 @@
 /** Converts priorities and preemption: the order of the nodes, and whether a service returns. */
 
-import {dayMs, secondMs} from '../../../config/spans.ts';
+import {dayMs, secondMs} from '../../../config/read/spans.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import type {Key} from '../plan.ts';
 import type {Statement} from './blocks.ts';

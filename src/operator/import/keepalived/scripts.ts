@@ -3,7 +3,7 @@
  * on keepalived.
  */
 
-import {splitWords} from '../../../config/words.ts';
+import {splitWords} from '../../../config/read/words.ts';
 import {commandValue} from '../commands.ts';
 import type {Statement} from './blocks.ts';
 import {globalsOf, named, type KeepalivedSource, type NodeView} from './view.ts';

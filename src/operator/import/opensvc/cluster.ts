@@ -3,7 +3,7 @@
  * arrays.
  */
 
-import type {IniSection} from '../../../config/ini.ts';
+import type {IniSection} from '../../../config/read/ini.ts';
 import {clusterWords} from '../../../config/language/names.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {IniView, keyLines, valueOn} from '../ini-view.ts';

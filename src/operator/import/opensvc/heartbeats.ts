@@ -1,6 +1,6 @@
 /** Converts the heartbeats in OpenSVC's cluster.conf to our sections. */
 
-import type {IniSection} from '../../../config/ini.ts';
+import type {IniSection} from '../../../config/read/ini.ts';
 import {parseDuration} from '../../../base/common/duration.ts';
 import {keyLines, valueOn, type IniView} from '../ini-view.ts';
 import {changed, missing, type ImportNote} from '../types.ts';

@@ -5,13 +5,13 @@
  * that it is unambiguous.
  */
 
-import type {KeyPath} from '../../../config/edit-ini.ts';
-import type {IniSection} from '../../../config/ini.ts';
+import type {KeyPath} from '../../../config/edit/ini.ts';
+import type {IniSection} from '../../../config/read/ini.ts';
 import {shellOperator} from '../../../config/language/shell-command.ts';
 import {
   alwaysOnAtDisasterSite,
   containersWithoutNetwork,
-} from '../../../config/opensvc-meanings.ts';
+} from '../../../config/check/opensvc-meanings.ts';
 import {pauseImage} from '../../../drivers/container/image/config/pause-image.ts';
 import type {IniView} from '../ini-view.ts';
 

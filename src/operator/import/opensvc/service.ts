@@ -4,9 +4,9 @@
  * differently.
  */
 
-import type {Bundle, BundleEntry} from '../../../config/bundle.ts';
-import {definingFile} from '../../../config/bundle.ts';
-import {setKey} from '../../../config/edit-ini.ts';
+import type {Bundle, BundleEntry} from '../../../config/edit/bundle.ts';
+import {definingFile} from '../../../config/edit/bundle.ts';
+import {setKey} from '../../../config/edit/ini.ts';
 import {IniView} from '../ini-view.ts';
 import {changed, missing, type ImportNote} from '../types.ts';
 import {keptMeanings, rewritesOf, type Rewrite} from './rewrites.ts';

@@ -3,9 +3,9 @@
  * user must copy them into files.
  */
 
-import {unquote} from '../../../config/ini.ts';
+import {unquote} from '../../../config/read/ini.ts';
 import {splitVariables} from '../../../config/language/variables.ts';
-import {splitWords} from '../../../config/words.ts';
+import {splitWords} from '../../../config/read/words.ts';
 import {fillCommand, objectPath, readStoredWord} from '../../../base/common/stored-values.ts';
 import type {Store, StoredWord} from '../../../base/common/stored-values.ts';
 import {IniView, wordsOf} from '../ini-view.ts';

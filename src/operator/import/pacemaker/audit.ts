@@ -4,7 +4,7 @@
  * reads a value reports it.
  */
 
-import type {Place} from '../../../config/place.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import type {Notes} from '../notes.ts';
 import type {Element} from './xml.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the resources in cib.xml, and keeps their line numbers for error messages. */
 
-import type {Place} from '../../../config/place.ts';
+import type {Place} from '../../../config/findings/place.ts';
 import type {Notes} from '../notes.ts';
 import {audit} from './audit.ts';
 import {attribute, below, withoutReferences, type Element} from './xml.ts';

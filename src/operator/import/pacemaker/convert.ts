@@ -3,7 +3,7 @@
  * taken from the corosync configuration.
  */
 
-import {targetText} from '../../../config/address-values.ts';
+import {targetText} from '../../../config/read/address-values.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {unicastLinks, unknownNetwork, type Network} from '../links.ts';

@@ -3,9 +3,9 @@
  * to keys.
  */
 
-import type {Place} from '../../../config/place.ts';
-import {isResourceKey} from '../../../config/known-keys.ts';
-import {dayMs} from '../../../config/spans.ts';
+import type {Place} from '../../../config/findings/place.ts';
+import {isResourceKey} from '../../../config/read/known-keys.ts';
+import {dayMs} from '../../../config/read/spans.ts';
 import {formatDuration, parseDuration} from '../../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Notes} from '../notes.ts';

@@ -4,8 +4,8 @@
  */
 
 import {formatDuration} from '../../../../base/common/duration.ts';
-import {quote, type Report} from '../../../../config/findings.ts';
-import type {HostFacts, AgentFact} from '../../../../config/host-facts.ts';
+import {quote, type Report} from '../../../../config/findings/findings.ts';
+import type {HostFacts, AgentFact} from '../../../../config/check/host-facts.ts';
 import type {OcfResource} from '../type.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 import {checkParameters, type ParameterFault} from './check-parameters.ts';

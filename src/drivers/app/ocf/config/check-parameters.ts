@@ -1,6 +1,6 @@
 /** Checks the parameters of a resource against the metadata of its agent. */
 
-import {nearest} from '../../../../config/nearest.ts';
+import {nearest} from '../../../../config/read/nearest.ts';
 import {ocfTimeMs, type OcfMetadata, type OcfParameter} from './metadata.ts';
 
 export type ParameterFault =

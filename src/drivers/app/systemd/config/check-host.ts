@@ -1,8 +1,8 @@
 /** Checks `[systemd#N]` on this host, with the data that systemd reports about the units. */
 
 import {durationMsMax, formatDuration} from '../../../../base/common/duration.ts';
-import type {Report} from '../../../../config/findings.ts';
-import type {HostFacts, UnitFact} from '../../../../config/host-facts.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {HostFacts, UnitFact} from '../../../../config/check/host-facts.ts';
 import type {SystemdResource} from '../type.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 

@@ -5,13 +5,13 @@
  */
 
 import {readArrays, type ArrayConfig} from '../array.ts';
-import {collectFindings, quote, type Report} from '../../../../config/findings.ts';
-import {readIni, type IniSection} from '../../../../config/ini.ts';
-import type {KeyTable} from '../../../../config/key-spec.ts';
-import {nearest} from '../../../../config/nearest.ts';
-import {readSection} from '../../../../config/section.ts';
-import {minuteMs} from '../../../../config/spans.ts';
-import type {Finding, Place} from '../../../../config/place.ts';
+import {collectFindings, quote, type Report} from '../../../../config/findings/findings.ts';
+import {readIni, type IniSection} from '../../../../config/read/ini.ts';
+import type {KeyTable} from '../../../../config/read/key-spec.ts';
+import {nearest} from '../../../../config/read/nearest.ts';
+import {readSection} from '../../../../config/read/section.ts';
+import {minuteMs} from '../../../../config/read/spans.ts';
+import type {Finding, Place} from '../../../../config/findings/place.ts';
 
 export const proxyFile = 'array-proxy.ini';
 

@@ -3,8 +3,8 @@
  * containers.
  */
 
-import type {Report} from '../../../../config/findings.ts';
-import {unquote, type IniDocument, type IniSection} from '../../../../config/ini.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import {unquote, type IniDocument, type IniSection} from '../../../../config/read/ini.ts';
 
 export const pauseImage = 'ghcr.io/opensvc/pause';
 

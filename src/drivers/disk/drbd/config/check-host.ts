@@ -3,8 +3,8 @@
  * per line, with the common options before those of the resource.
  */
 
-import type {Report} from '../../../../config/findings.ts';
-import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {HostFacts} from '../../../../config/check/host-facts.ts';
 import type {DrbdDisk} from '../type.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 

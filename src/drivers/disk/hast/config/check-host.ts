@@ -1,7 +1,7 @@
 /** Checks `[disk#N]` with `type = hast` against the hast.conf of this host. */
 
-import type {Report} from '../../../../config/findings.ts';
-import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {HostFacts} from '../../../../config/check/host-facts.ts';
 import type {HastDisk} from '../type.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 import {namesOfHost, resourceOn} from './on-node.ts';

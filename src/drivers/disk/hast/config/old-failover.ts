@@ -3,8 +3,8 @@
  * change roles or pools, and an advskew in rc.conf that wins against the active node.
  */
 
-import type {Report} from '../../../../config/findings.ts';
-import type {DevdRule, HostFacts} from '../../../../config/host-facts.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {DevdRule, HostFacts} from '../../../../config/check/host-facts.ts';
 import {rcConfPath, type CarpResource} from '../../../ip/carp/type.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 

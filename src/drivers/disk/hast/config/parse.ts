@@ -3,8 +3,8 @@
  * If a setting appears twice in the same section, the last one applies.
  */
 
-import {quote} from '../../../../config/findings.ts';
-import {nearest} from '../../../../config/nearest.ts';
+import {quote} from '../../../../config/findings/findings.ts';
+import {nearest} from '../../../../config/read/nearest.ts';
 import {readTokens, type HastFault, type Token} from './tokens.ts';
 import type {HastConf, HastEnd, HastSection} from './types.ts';
 

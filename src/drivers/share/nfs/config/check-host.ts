@@ -1,8 +1,8 @@
 /** Checks the NFS shares of a host that exports with mountd. */
 
 import {exportLines} from '../../../../base/common/mountd-exports.ts';
-import type {Report} from '../../../../config/findings.ts';
-import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {HostFacts} from '../../../../config/check/host-facts.ts';
 import type {ResourceConfig} from '../../../../config/types.ts';
 
 export function checkNfsHost(

@@ -1,0 +1,124 @@
+/** What the configuration alone tells about the guard's hold on a service (docs/safety.md). */
+
+import {lastStepsMs} from '../../base/common/ending.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {leasesOf, waitMarginMs} from '../times/inequalities.ts';
+import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../types.ts';
+
+/**
+ * - `always`: the guard can end the resource.
+ * - `measured`: it can if the running resource has processes that the daemon knows.
+ * - `never`: only the resource's own stop or a reset ends it.
+ */
+export type Reach = 'always' | 'measured' | 'never';
+
+const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
+  'ip': 'always',
+  'ip.carp': 'always',
+  'fs.flag': 'always',
+  'fs.directory': 'always',
+  'fs.volume': 'always',
+  'fs.handover': 'always',
+  'fs.origin': 'always',
+  'fs.subvolume': 'always',
+  'task': 'always',
+  'task.rsync': 'always',
+  'task.zfs': 'always',
+  'task.btrfs': 'always',
+  'task.snapshot': 'always',
+  'app.simple': 'always',
+  'container.image': 'always',
+  'container.lxc': 'always',
+  'ip.netns': 'measured',
+  'script': 'measured',
+  'app': 'measured',
+  'app.ocf': 'measured',
+  'app.rc': 'measured',
+  'app.systemd': 'measured',
+};
+
+/** The `measured` types whose processes the daemon knows only from their cgroup. */
+const groupedTypes: ReadonlySet<string> = new Set(['script', 'app', 'app.ocf', 'app.rc']);
+
+export function needsCgroup({type}: ResourceConfig): boolean {
+  return groupedTypes.has(type);
+}
+
+export function reachOf({type, leftovers}: ResourceConfig): Reach {
+  return leftovers === 'keep' ? 'never' : (reaches[type] ?? 'never');
+}
+
+/**
+ * The resources that must have ended when the lease ends. Standby resources run on every node, and
+ * what is inside a container ends with it.
+ */
+export function leasedResources({resources}: ServiceConfig): readonly ResourceConfig[] {
+  return resources.filter(
+    ({disabled, standby, encap, tags}) =>
+      !disabled && !standby && !encap && !tags.includes('noaction'),
+  );
+}
+
+/** True if any service could need a guard. */
+export function needsGuard(config: ClusterConfig): boolean {
+  const hasLease = leasesOf(config).length > 0;
+  return config.services.some(
+    ({serviceClass}) => serviceClass === 'address' || (hasLease && serviceClass !== 'none'),
+  );
+}
+
+/**
+ * True if the heartbeats do not leave this machine, as in `ha demo`. A reset would then end every
+ * node, so these nodes promise each other no more than the ordinary stop.
+ */
+export function sharesMachine({links}: Pick<ClusterConfig, 'links'>): boolean {
+  const isLocal = ({iface, address}: LinkEnd): boolean =>
+    iface === 'lo' || iface === 'lo0' || address?.startsWith('127.') === true;
+  return links.some(({kind, loopback, ends}) => {
+    return (kind === 'multicast' && loopback) || [...ends.values()].some(isLocal);
+  });
+}
+
+/** What in the configuration keeps the guard from resetting the node, or null. */
+export function resetBarrier(config: ClusterConfig, node: NodeName): string | null {
+  if (config.neverReset?.includes(node) === true) return 'cluster.conf has guard_reset = no';
+  if (config.watchdogs.get(node)?.selfFence === 'exit') return '[watchdog] has self_fence = exit';
+  return sharesMachine(config) ? 'the nodes share one machine' : null;
+}
+
+/**
+ * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
+ * at that very moment, so the last steps must be over by then. The other leases have a margin.
+ */
+export function arbiterLeadMs(reserveMs: number): number {
+  return Math.min(lastStepsMs, reserveMs / 2);
+}
+
+/**
+ * The guard's deadline lies this long after the end of a promise. The node that gave it waits half
+ * a lease longer for the stop, but if it gave it on a disk, only until that lease has expired.
+ */
+export function promiseSlackMs(leaseMs: number, promisedMs: number): number {
+  return Math.max(0, Math.min(leaseMs / 2, leaseMs + waitMarginMs - promisedMs) - lastStepsMs);
+}
+
+/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
+const precedenceMs = 100;
+
+/** When the guard runs the stop that a daemon begins at `beginMs`. `endMs` is its deadline. */
+export function guardStopMs(times: Record<'beginMs' | 'endMs' | 'reserveMs', number>): number {
+  const {beginMs, endMs, reserveMs} = times;
+  return Math.min(Math.max(beginMs + precedenceMs, endMs - reserveMs), endMs);
+}
+
+/** The addresses of class `address` go this long before another node may add them. */
+const addressLeadMs = 150;
+
+/** How long the addresses of class `address` stay after the last heartbeat of the daemon. */
+export function addressHoldMs({links, disks}: ClusterConfig): number {
+  const silencesMs = [
+    ...links.map(({deadMs}) => deadMs),
+    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
+  ];
+  return Math.max(...silencesMs) - addressLeadMs;
+}

@@ -1,0 +1,308 @@
+/**
+ * Checks the configuration against the devices, interfaces and programs of this host. A check is
+ * skipped if the fact that it needs was not collected from the host.
+ */
+
+import type {NodeName} from '../../base/common/ids.ts';
+import {familyOf} from '../../base/common/ip-address.ts';
+import {ipv6GroupOf} from '../read/address-values.ts';
+import {launchKey} from '../../base/common/run-as.ts';
+import type {Steps} from '../../base/common/steps.ts';
+import {checkArrayHost} from '../../drivers/array/config/array-host.ts';
+import {checkArbiterHost} from '../cluster/arbitrator.ts';
+import {refuseLacking} from './lacks.ts';
+import {checkNfsHost} from '../../drivers/share/nfs/config/check-host.ts';
+import {checkStored} from './stored.ts';
+import type {ConfigFiles} from '../config-files.ts';
+import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
+import type {ClusterDraft} from '../draft.ts';
+import type {DiskDraft} from '../cluster/drafts.ts';
+import {checkDrbdHost} from '../../drivers/disk/drbd/config/check-host.ts';
+import {checkFenceHost, fencesOn} from './fence-host.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import {secretBytesMin} from '../read/limits.ts';
+import {checkHastHost} from '../../drivers/disk/hast/config/check-host.ts';
+import {checkOldFailover} from '../../drivers/disk/hast/config/old-failover.ts';
+import {checkHolds} from '../service/held-clients.ts';
+import type {HostFacts} from './host-facts.ts';
+import {nearest} from '../read/nearest.ts';
+import {checkOcfHost} from '../../drivers/app/ocf/config/check-host.ts';
+import type {Place} from '../findings/place.ts';
+import type {Launch} from '../resources/run-as.ts';
+import {needsOf} from '../../drivers/types.ts';
+import {checkUnits} from '../../drivers/app/systemd/config/check-host.ts';
+import {checkWatchdogHost} from '../cluster/watchdog.ts';
+import type {ResourceConfig} from '../types.ts';
+
+const blockBytes = 512;
+
+/** Runs all host checks. Yields after each service, so that the event loop is not blocked. */
+export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Report): Steps<void> {
+  checkSecret(files.facts.secret, report);
+  const own = draft.config.nodes.find((node) => node === files.facts.nodeName);
+  checkWriters(yield* decidingFiles(draft.config, own, files), files.facts.writers, report);
+  yield;
+  if (own === undefined) return;
+  for (const disk of draft.media.disks) checkDevice(disk, own, {facts: files.facts, report});
+  checkFenceHost(fencesOn(draft.config, own), files.facts, report);
+  checkWatchdogHost(draft.config.watchdogs.get(own), files.facts, report);
+  checkArbiterHost(draft.config.arbiter, own, {facts: files.facts, report});
+  checkArrayHost(draft.config.arrays, files.facts, report);
+  checkInterfaces(draft, own, {facts: files.facts, report});
+  checkIpv4(draft, own, {facts: files.facts, report});
+  const services = resourcesOn(draft, own);
+  yield* checkNeeds(services, files, report);
+  checkAddresses(services.flat(), {facts: files.facts, report});
+  yield;
+  for (const service of draft.config.services.filter(({nodes}) => nodes.includes(own))) {
+    checkStored(service.resources, files.facts, report);
+    for (const path of serviceTriggers(service)) {
+      checkScript({path, place: service.place}, files.facts, report);
+    }
+  }
+}
+
+/**
+ * Returns one list of resources for each service that may run on `node`. Resources inside a
+ * container are left out.
+ */
+function resourcesOn(draft: ClusterDraft, node: NodeName): readonly (readonly ResourceConfig[])[] {
+  return draft.config.services
+    .filter((service) => service.nodes.includes(node))
+    .map((service) => service.resources.filter(({encap}) => !encap));
+}
+
+/** Reports missing interfaces. This is only a warning, because a program may create them later. */
+function checkAddresses(
+  resources: readonly ResourceConfig[],
+  {facts: {interfaces, platform}, report}: Judged,
+): void {
+  for (const resource of resources) {
+    if (resource.disabled) continue;
+    const device = deviceOf(resource);
+    if (device === null) continue;
+    const {rid, place} = resource;
+    if (resource.type === 'ip.carp' && platform !== 'freebsd' && resource.passwordFile === null) {
+      const lacks = `[${rid}] lacks the key "password_file": ucarp needs a password`;
+      report('HA_CONF_MISSING_KEY', place, lacks, 'Write password_file = /etc/ha/carp.password.');
+    }
+    if (interfaces === null || interfaces.includes(device)) continue;
+    const message = `${rid} uses the interface ${quote(device)}, which this host does not have`;
+    report('HA_CONF_IPDEV_MISSING', place, message, interfaceHint(device, interfaces));
+  }
+}
+
+/**
+ * Returns the network interface of this host that an IP address resource needs. Null if the
+ * resource needs no interface, or is not an IP address resource.
+ */
+function deviceOf(resource: ResourceConfig): string | null {
+  if (resource.type === 'ip.netns') return resource.plug?.device ?? null;
+  return resource.type === 'ip' || resource.type === 'ip.carp' ? resource.device : null;
+}
+
+function interfaceHint(name: string, interfaces: readonly string[]): string {
+  const near = nearest(name, interfaces);
+  return near === null ? `This host has: ${interfaces.join(' ')}.` : `Did you mean "${near}"?`;
+}
+
+interface Judged {
+  readonly facts: HostFacts;
+  readonly report: Report;
+}
+
+export function checkSecret(secret: HostFacts['secret'], report: Report): void {
+  const place: Place = {file: 'secret.key', line: 0};
+  if (secret === null) {
+    report('HA_CONF_SECRET_MISSING', place, 'the cluster key file secret.key is missing');
+    return;
+  }
+  if (secret.isLink) {
+    report('HA_CONF_SECRET_LINK', place, 'this is a link or special file, not a regular file');
+  }
+  if ((secret.mode & 0o077) !== 0) {
+    const found = (secret.mode & 0o777).toString(8).padStart(4, '0');
+    report('HA_CONF_SECRET_READABLE', place, `the file must have mode 0600, but has ${found}`);
+  }
+  if (secret.fault !== undefined) {
+    const message = `the file can not be read: ${secret.fault}`;
+    report('HA_CONF_FILE_UNREADABLE', place, message);
+  } else if (secret.bytes < secretBytesMin) {
+    const message = `the file is too short: ${secret.bytes} bytes (minimum: ${secretBytesMin})`;
+    report('HA_CONF_SECRET_SHORT', place, message);
+  } else if (secret.isSample === true) {
+    report('HA_CONF_SECRET_SAMPLE', place, 'the key is a published example, or is not random');
+  } else if (secret.isMalformed === true) {
+    const message =
+      'wrong format: the file must have one or two lines, ' +
+      'each with a key id and 64 hexadecimal digits';
+    report('HA_CONF_SECRET_FORMAT', place, message);
+  }
+}
+
+function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): void {
+  const path = disk.config.device.get(own);
+  const device = path === undefined ? undefined : facts.devices.get(path);
+  if (path === undefined || device === undefined) return;
+  const {id, slotBlocks, place} = disk.config;
+  if (device === null) {
+    const message = `${id}: the device ${path} can not be opened for reading and writing`;
+    report('HA_CONF_DEVICE_MISSING', disk.places.get(own) ?? place, message);
+    return;
+  }
+  if (device.isCached === true) {
+    const message =
+      `${id}: ${path} is on NFS. This system reads it from a cache, so it would miss ` +
+      'the heartbeats of the other nodes';
+    const hint = 'Use a disk that all nodes see, for example over iSCSI.';
+    report('HA_CONF_SYSTEM_LACKS', disk.places.get(own) ?? place, message, hint);
+  }
+  const blocks = Math.max(1, device.blockBytes / blockBytes);
+  const why = `the device has logical blocks of ${device.blockBytes} bytes`;
+  if (slotBlocks % blocks !== 0) {
+    const message =
+      `${id}: each node's area (slot) on the heartbeat disk is ${slotBlocks} blocks long, ` +
+      `but its size must be a multiple of ${blocks} blocks`;
+    const hint =
+      `Make the distance between the slots a multiple of ${blocks} blocks, because ${why}. ` +
+      'In the configuration, a block is always 512 bytes.';
+    report('HA_CONF_SLOT_UNALIGNED', place, message, hint);
+  }
+  for (const [node, slot] of disk.config.slotBlock) {
+    const slotPlace = disk.places.get(node) ?? place;
+    if (slot % blocks !== 0) {
+      const message =
+        `${node}'s area (slot) on the heartbeat disk begins at block ${slot}, ` +
+        `but must begin at a multiple of ${blocks}`;
+      const hint = `Use block ${Math.ceil(slot / blocks) * blocks}, because ${why}.`;
+      report('HA_CONF_SLOT_UNALIGNED', slotPlace, message, hint);
+    }
+    const endBytes = (slot + slotBlocks) * blockBytes;
+    if (endBytes <= device.bytes) continue;
+    const message =
+      `${node}'s area (slot) does not fit on the heartbeat disk: ` +
+      `it ends at byte ${endBytes}, but the device has only ${device.bytes} bytes`;
+    const hint = `Configure a lower start block for the slot on ${path}, or use a larger device.`;
+    report('HA_CONF_SLOT_BEYOND_END', slotPlace, message, hint);
+  }
+}
+
+/** Reports a heartbeat over IPv4 on an interface, or a host, that has only IPv6. */
+function checkIpv4(draft: ClusterDraft, own: NodeName, {facts, report}: Judged): void {
+  for (const {config, places} of draft.media.links) {
+    const end = config.ends.get(own);
+    if (end === undefined || config.kind !== 'multicast' || config.loopback) continue;
+    if (end.address !== null || end.listen.some(({address}) => familyOf(address) === 6)) continue;
+    const there = [...(facts.addresses ?? [])].filter(([name]) => name === (end.iface ?? name));
+    if (there.length === 0 || there.some(([, address]) => familyOf(address) === 4)) continue;
+    const message = `${config.id} uses IPv4, but ${end.iface ?? 'this host'} has only IPv6`;
+    const hint = `Add an IPv4 address, or write iface and a group such as ${ipv6GroupOf(1)}.`;
+    report('HA_CONF_INTERFACE_MISSING', places.get(own) ?? config.place, message, hint);
+  }
+}
+
+function checkInterfaces(draft: ClusterDraft, own: NodeName, {facts, report}: Judged): void {
+  const {interfaces} = facts;
+  if (interfaces === null) return;
+  for (const link of draft.media.links) {
+    const iface = link.config.ends.get(own)?.iface ?? null;
+    if (iface === null || interfaces.includes(iface)) continue;
+    const hint = interfaceHint(iface, interfaces);
+    const message = `${link.config.id} uses the interface ${quote(iface)}, which this host lacks`;
+    report('HA_CONF_INTERFACE_MISSING', link.places.get(own) ?? link.config.place, message, hint);
+  }
+}
+
+/**
+ * Checks that this host has the scripts and programs that the resources need. If several resources
+ * need the same missing script or program, there is only one finding, which points to the last of
+ * these resources.
+ */
+function* checkNeeds(
+  services: readonly (readonly ResourceConfig[])[],
+  files: ConfigFiles,
+  report: Report,
+): Steps<void> {
+  const paths = new Map<string, Place>();
+  const programs = new Map<string, ResourceConfig>();
+  for (const resources of services) {
+    for (const resource of resources) {
+      if (refuseLacking(resource, files, report)) continue;
+      const needs = needsOf(resource, files);
+      for (const path of needs.scripts) paths.set(path, resource.place);
+      for (const program of needs.programs) programs.set(program, resource);
+      checkAnyProgram(resource, needs.anyProgram, files.facts, report);
+      checkLaunches(resource, needs.commands, {facts: files.facts, report});
+    }
+    yield;
+  }
+  for (const [path, place] of paths) checkScript({path, place}, files.facts, report);
+  for (const [program, {rid, place}] of programs) {
+    const fault = files.facts.programs?.get(program) ?? '';
+    if (fault === '') continue;
+    const message = `${rid} needs the program ${program}: ${fault}`;
+    report('HA_CONF_PROGRAM_MISSING', place, message);
+  }
+  yield;
+  const resources = services.flat();
+  checkOcfHost(resources, files.facts, report);
+  checkHastHost(resources, files.facts, report);
+  checkNfsHost(resources, files.facts, report);
+  checkHolds(services, files.facts, report);
+  checkOldFailover(resources, files.facts, report);
+  checkDrbdHost(resources, files.facts, report);
+  checkUnits(resources, files.facts, report);
+}
+
+function checkLaunches(
+  {rid, place}: ResourceConfig,
+  commands: readonly Launch[],
+  {facts, report}: Judged,
+): void {
+  for (const {runAs, program} of commands) {
+    const fault = facts.launches?.get(launchKey(runAs, program)) ?? '';
+    if (fault === '') continue;
+    const message = `${rid} can not run with its configured user, folder or limits`;
+    report('HA_CONF_RUN_AS', place, `${message}: ${fault}`);
+  }
+}
+
+/**
+ * Checks a resource that can work with any one of several programs, and reports it if all of them
+ * are missing. A program that was not looked up on this host is assumed to exist.
+ */
+function checkAnyProgram(
+  {rid, place}: ResourceConfig,
+  any: readonly string[],
+  {programs}: HostFacts,
+  report: Report,
+): void {
+  const faults = any.map((program) => programs?.get(program) ?? '');
+  if (any.length === 0 || faults.includes('')) return;
+  const message =
+    `${rid} needs one of the programs ${any.join(', ')}, but none of them can run: ` +
+    faults.join('; ');
+  report('HA_CONF_PROGRAM_MISSING', place, message);
+}
+
+function checkScript(
+  script: {readonly path: string; readonly place: Place},
+  facts: HostFacts,
+  report: Report,
+): void {
+  const {path, place} = script;
+  const problem = facts.scripts.get(path) ?? '';
+  if (problem === '') return;
+  if (problem !== 'missing' && problem !== 'not executable') {
+    report('HA_CONF_SCRIPT_UNFIT', place, `the script can not be run: ${problem}`);
+    return;
+  }
+  const isThere = problem === 'not executable';
+  const code = isThere ? 'HA_CONF_SCRIPT_NOT_EXECUTABLE' : 'HA_CONF_SCRIPT_MISSING';
+  const message = `the script ${path} is ${problem}`;
+  const split = /\s/.test(path)
+    ? 'ha reads the whole value as the path, including its blanks. To pass arguments, write ' +
+      'start = COMMAND and stop = COMMAND instead.'
+    : undefined;
+  report(code, place, message, isThere ? `Type "chmod +x ${path}".` : split);
+}

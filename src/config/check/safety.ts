@@ -1,0 +1,104 @@
+/**
+ * Checks the timing rules, and whether the configuration can give the proof that each class of
+ * service needs.
+ */
+
+import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
+import type {ClusterDraft} from '../draft.ts';
+import type {Report} from '../findings/findings.ts';
+import {inequalityCodes} from '../times/inequalities.ts';
+import type {Inequality} from '../times/inequalities.ts';
+import {inequalities} from '../times/rules.ts';
+import {mainNodes} from '../service/sites.ts';
+import {takeoverOf} from '../times/takeover.ts';
+import type {ServiceClass, ServiceConfig} from '../types.ts';
+
+/**
+ * Reports broken timing rules, and services whose required proof this configuration can not give.
+ * Returns the results of all timing rules, because some callers print them.
+ */
+export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequality[] {
+  const {config, place} = draft;
+  const list = inequalities({...config, place});
+  for (const inequality of list) {
+    const code = inequalityCodes[inequality.id];
+    if (inequality.holds || code === undefined) continue;
+    const {id, subject, formula, leftMs, rightMs, remedy} = inequality;
+    const message =
+      `the times configured for ${subject} break safety rule ${id}: in ${formula}, ` +
+      `the left side is ${leftMs} ms, but must be at least ${rightMs} ms ` +
+      '(docs/safety.md explains the rule and its symbols)';
+    report(code, inequality.place, message, remedy);
+  }
+  if (config.nodes.length > 1) {
+    checkFences(draft, report);
+    checkProofs(draft, report);
+  }
+  return list;
+}
+
+/**
+ * If only some nodes have a fence section, reports the nodes without one. There is one finding for
+ * all of them, at the first fence section.
+ */
+function checkFences({config}: ClusterDraft, report: Report): void {
+  const [first] = config.fences;
+  if (first === undefined) return;
+  const without = config.nodes.filter((node) => !config.fences.some((one) => one.node === node));
+  if (without.length === 0) return;
+  const found = `${listNames(without)} can not be fenced`;
+  const message = `not every node has a section [fence#NODE], so ${found}`;
+  report('HA_CONF_FENCE_PARTIAL', first.place, message);
+}
+
+/**
+ * Warns about services that can not fail over, because this configuration can not give the proof
+ * that their class requires. Also warns about class `none`, which fails over without any proof.
+ * There is one warning per class, and it points to the first service of that class.
+ */
+function checkProofs({config}: ClusterDraft, report: Report): void {
+  const named = (services: readonly ServiceConfig[]): string =>
+    listNames(services.map(({name}) => name));
+  const ofClass = (serviceClass: ServiceClass): readonly ServiceConfig[] =>
+    config.services.filter((one) => one.serviceClass === serviceClass && !isMovedByOrder(one));
+  const unproven = ofClass('none');
+  if (unproven[0] !== undefined) {
+    const message =
+      `with class none, a node takes over ${named(unproven)} from a silent peer at once, ` +
+      `without proof that the peer has stopped its services`;
+    report('HA_CONF_CLASS_NONE', unproven[0].place, message);
+  }
+  if (config.takeover === 'manual') return;
+  // Returns the strongest proof that a takeover of the service can get. Only the fence devices and
+  // watchdogs of the service's own nodes count, because other nodes never run it.
+  const proofOf = (service: ServiceConfig): ProofClass =>
+    takeoverOf(config, service.serviceClass, {nodes: mainNodes(service)}).proof;
+  for (const serviceClass of ['exclusive', 'data'] as const) {
+    const needed = proofNeeded[serviceClass];
+    const lacking = ofClass(serviceClass).filter(
+      (service) => proofRank(proofOf(service)) < proofRank(needed),
+    );
+    const [first] = lacking;
+    if (first === undefined) continue;
+    const given = proofOf(first);
+    const expected =
+      `needs proof that ${proofMeanings[needed]} (${needed}). ` +
+      `This configuration can prove only that ${proofMeanings[given]} (${given})`;
+    const message = `a takeover of ${named(lacking)} (class ${serviceClass}) ${expected}`;
+    report('HA_CONF_PROOF_MISSING', first.place, message);
+  }
+}
+
+/**
+ * True if the service has just one regular node, plus nodes at a disaster site. Such a service
+ * never fails over automatically, only on an operator's command, so it needs no proof.
+ */
+function isMovedByOrder(service: ServiceConfig): boolean {
+  return service.drpnodes.length > 0 && mainNodes(service).length === 1;
+}
+
+/** Lists up to three names, then the number of the others. */
+function listNames(names: readonly string[]): string {
+  if (names.length <= 3) return names.join(', ');
+  return `${names.slice(0, 3).join(', ')} and ${names.length - 3} more`;
+}

@@ -1,0 +1,185 @@
+/**
+ * `[arbitrator#1]` of cluster.conf: an external etcd cluster. Each node renews a lease there, which
+ * permits it to run its services. All nodes must use the same etcd, so there is only one such
+ * section.
+ */
+
+import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {HostFacts} from '../check/host-facts.ts';
+import type {IniSection} from '../read/ini.ts';
+import type {KeyTable} from '../read/key-spec.ts';
+import type {Place} from '../findings/place.ts';
+import {readSection, type Section} from '../read/section.ts';
+import type {ArbiterConfig, ArbiterFiles} from '../types.ts';
+import {limits} from '../../base/common/limit-table.ts';
+
+const secondMs = 1_000;
+const minuteMs = 60_000;
+
+export const arbitratorKeys = {
+  type: {type: 'choice', choices: ['etcd'], fallback: '-'},
+  endpoints: {type: 'urls', fallback: '-'},
+  prefix: {type: 'path', fallback: '/understudy'},
+  ttl: {
+    type: 'duration',
+    minMs: 2 * secondMs,
+    maxMs: 10 * minuteMs,
+    fallback: '10s, fast 5s',
+  },
+  timeout: {type: 'duration', minMs: 100, maxMs: minuteMs, fallback: '`ttl` / 8'},
+  ca_file: {type: 'path', fallback: 'the CA certificates of the system', scoped: true},
+  cert_file: {type: 'path', fallback: '-', scoped: true},
+  key_file: {type: 'path', fallback: '-', scoped: true},
+  user: {type: 'word', fallback: '-', scoped: true},
+  password_file: {type: 'path', fallback: '-', scoped: true},
+} as const satisfies KeyTable;
+
+/**
+ * How many times a node renews its lease per TTL. A node whose renewals fail may have to begin
+ * stopping its services as early as half a TTL after the last success. With four renewals per TTL,
+ * the next one is due after a quarter of the TTL, which leaves time to retry it once.
+ */
+const renewalsPerLease = 4;
+const endpointsMax = limits.cluster.endpoints.most;
+const prefixDefault = '/understudy';
+
+export interface ArbitratorScope {
+  readonly nodes: readonly string[];
+  readonly report: Report;
+  /** The default lease time in ms. It depends on `profile`. */
+  readonly ttlMs: number;
+}
+
+/** Returns the arbiter of the cluster, or null if none is configured. */
+export function readArbitrator(
+  sections: readonly IniSection[],
+  scope: ArbitratorScope,
+): ArbiterConfig | null {
+  const {report, nodes} = scope;
+  const [first, second] = sections;
+  if (first === undefined) return null;
+  if (second !== undefined) {
+    const name = quote(`[${second.name}]`);
+    const message = `${name} is a second arbitrator, but only one is allowed`;
+    report(
+      'HA_CONF_TOO_MANY',
+      second,
+      message,
+      'Keep only one such section: all nodes must use the same etcd.',
+    );
+  }
+  if (!/^arbitrator#[1-9]\d{0,2}$/.test(first.name)) {
+    const message = `expected [arbitrator#1], found ${quote(`[${first.name}]`)}`;
+    report('HA_CONF_BAD_VALUE', first, message, 'Write [arbitrator#1].');
+  }
+  const values = readSection(first, arbitratorKeys, {report, nodes});
+  for (const key of ['type', 'endpoints'] as const) {
+    if (values.has(key)) continue;
+    const message = `[${first.name}] lacks the required key "${key}"`;
+    const hint =
+      key === 'type' ? 'Write type = etcd.' : 'Write endpoints = https://192.0.2.1:2379 ...';
+    report('HA_CONF_MISSING_KEY', first, message, hint);
+  }
+  const endpoints = values.get('endpoints') ?? [];
+  checkEndpoints(endpoints, values.placeOf('endpoints'), report);
+  const ttlMs = values.get('ttl') ?? scope.ttlMs;
+  return {
+    id: first.name,
+    kind: 'etcd',
+    endpoints,
+    prefix: (values.get('prefix') ?? prefixDefault).replace(/\/+$/, ''),
+    ttlMs,
+    renewMs: Math.floor(ttlMs / renewalsPerLease),
+    timeoutMs: values.get('timeout') ?? Math.floor(ttlMs / (2 * renewalsPerLease)),
+    files: new Map(nodes.map((node) => [nodeName(node), filesOf(values, node, report)])),
+    place: values.place,
+  };
+}
+
+function checkEndpoints(endpoints: readonly string[], place: Place, report: Report): void {
+  if (endpoints.length > endpointsMax) {
+    const found = `but lists ${endpoints.length}`;
+    const message = `the key "endpoints" may list at most ${endpointsMax} URLs, ${found}`;
+    report('HA_CONF_TOO_MANY', place, message, 'Write one URL for each etcd member.');
+  }
+  const plain = endpoints.filter((url) => url.startsWith('http:'));
+  if (plain.length > 0) {
+    const message = `the etcd endpoint ${quote(plain[0]!)} is not encrypted`;
+    report('HA_CONF_ARBITER_PLAIN', place, message);
+  }
+  // Warn if etcd has exactly two members. Such an etcd cluster stops if either member fails, so it
+  // is less reliable than an etcd with one member. An etcd with one member is accepted without a
+  // warning, because services keep running while etcd is down.
+  if (endpoints.length === 2) {
+    const message =
+      '"endpoints" lists two etcd members. ' +
+      'With only two members, etcd stops working if either one fails';
+    report('HA_CONF_ARBITER_FEW', place, message);
+  }
+}
+
+function filesOf(
+  values: Section<typeof arbitratorKeys>,
+  node: string,
+  report: Report,
+): ArbiterFiles {
+  const files = {
+    ca: values.get('ca_file', node),
+    cert: values.get('cert_file', node),
+    key: values.get('key_file', node),
+    user: values.get('user', node),
+    password: values.get('password_file', node),
+  };
+  const pairs = [
+    ['cert_file', 'key_file', files.cert, files.key],
+    ['user', 'password_file', files.user, files.password],
+  ] as const;
+  for (const [left, right, one, other] of pairs) {
+    if ((one === null) === (other === null)) continue;
+    const [found, missing] = one === null ? [right, left] : [left, right];
+    const message = `the key "${found}" also needs the key "${missing}"`;
+    report('HA_CONF_MISSING_KEY', values.placeOf(found, node), message, `Write ${missing} = ...`);
+  }
+  return files;
+}
+
+/** Returns the paths of the key, certificate and password files that a node reads. */
+export function credentialPaths(
+  arbiter: ArbiterConfig | null,
+  node: NodeName,
+): readonly {readonly path: string; readonly isSecret: boolean}[] {
+  const files = arbiter?.files.get(node);
+  if (files === undefined) return [];
+  const all = [
+    {path: files.ca, isSecret: false},
+    {path: files.cert, isSecret: false},
+    {path: files.key, isSecret: true},
+    {path: files.password, isSecret: true},
+  ];
+  return all.flatMap(({path, isSecret}) => (path === null ? [] : [{path, isSecret}]));
+}
+
+/**
+ * Checks the key, certificate and password files that this host uses for the arbiter. Skips files
+ * that are not in `facts`.
+ */
+export function checkArbiterHost(
+  arbiter: ArbiterConfig | null,
+  own: NodeName,
+  {facts, report}: {readonly facts: HostFacts; readonly report: Report},
+): void {
+  if (arbiter === null || facts.credentials === undefined) return;
+  for (const {path, isSecret} of credentialPaths(arbiter, own)) {
+    const fact = facts.credentials.get(path);
+    if (fact === undefined) continue;
+    if (fact === null) {
+      const message = `${path} is missing or can not be read`;
+      report('HA_CONF_ARBITER_FILE', arbiter.place, message);
+    } else if (isSecret && (fact.mode & 0o077) !== 0) {
+      const found = (fact.mode & 0o777).toString(8).padStart(4, '0');
+      const message = `${path} must have mode 0600, but has ${found}`;
+      report('HA_CONF_ARBITER_SECRET', arbiter.place, message, `Type "chmod 600 ${path}".`);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Reads the key `no_quorum` of `[cluster]`, for clusters of three or more nodes.
+ *
+ * A node without a majority never takes over a service. The key says what happens to the services
+ * that the node already runs:
+ * - `stop`, `self-fence`: the node must stop its services of class `exclusive` and `data`. After a
+ *   long enough silence, the majority can therefore assume that these services have stopped.
+ * - `freeze`: the services keep running. The silence of a node then proves nothing.
+ */
+
+import type {Report} from '../findings/findings.ts';
+import {leaseWaitMs} from '../times/inequalities.ts';
+import type {Place} from '../findings/place.ts';
+import type {ClusterConfig, QuorumConfig} from '../types.ts';
+
+export const quorumPolicies = ['ignore', 'freeze', 'stop', 'self-fence'] as const;
+
+/**
+ * The duration of the majority lease, in dead times. A node may keep running services of class
+ * `exclusive` and `data` for this long after it last heard from a majority of the nodes.
+ */
+const deadTimesPerLease = 2;
+
+export interface QuorumSource {
+  readonly policy: (typeof quorumPolicies)[number] | null;
+  readonly config: Pick<ClusterConfig, 'nodes' | 'links' | 'disks' | 'arbiter' | 'timing'>;
+  readonly place: Place;
+}
+
+/** Returns the quorum settings, or null if services do not need quorum. */
+export function readQuorum(
+  {policy, config, place}: QuorumSource,
+  report: Report,
+): QuorumConfig | null {
+  if (policy === null || policy === 'ignore') return null;
+  const {nodes, disks, arbiter} = config;
+  if (nodes.length < 3) {
+    const rule = 'needs at least three nodes';
+    const message = `no_quorum = ${policy} ${rule}, but the cluster has ${nodes.length}`;
+    report('HA_CONF_QUORUM', place, message);
+    return null;
+  }
+  if (policy !== 'freeze' && (disks.length > 0 || arbiter !== null)) {
+    const found = arbiter === null ? 'a disk heartbeat' : `[${arbiter.id}]`;
+    const message = `no_quorum = ${policy} can not be used together with ${found}`;
+    report('HA_CONF_QUORUM', place, message, 'Write no_quorum = freeze, or remove the key.');
+    return null;
+  }
+  return quorumOf(policy, config);
+}
+
+export function quorumOf(
+  policy: QuorumConfig['policy'],
+  {nodes, links, timing}: Pick<ClusterConfig, 'nodes' | 'links' | 'timing'>,
+): QuorumConfig {
+  const deadMs = Math.max(timing.deadMs, ...links.map((link) => link.deadMs));
+  const leaseMs = deadTimesPerLease * deadMs;
+  return {
+    policy,
+    needed: Math.floor(nodes.length / 2) + 1,
+    leaseMs: policy === 'freeze' ? null : leaseMs,
+    // How long the majority waits before it takes over from a silent node: the lease plus one dead
+    // time. The extra time is needed because the nodes of the majority may have lost contact with
+    // the silent node at different moments.
+    waitMs: leaseWaitMs(leaseMs + deadMs, timing.clockErrorRatio),
+  };
+}

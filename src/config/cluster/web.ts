@@ -1,0 +1,159 @@
+/** `[web]` of cluster.conf: the HTTP port of `ha web`. Each node may have its own values. */
+
+import {limits} from '../../base/common/limit-table.ts';
+import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {IniSection} from '../read/ini.ts';
+import type {KeyTable} from '../read/key-spec.ts';
+import type {Place} from '../findings/place.ts';
+import {readSection, type Section} from '../read/section.ts';
+
+export const webKeys = {
+  listen: {type: 'text', fallback: '127.0.0.1:7780', scoped: true},
+  user: {type: 'word', fallback: 'nobody', scoped: true},
+  look: {type: 'choice', choices: ['everyone', 'token'], fallback: '`everyone`', scoped: true},
+  orders: {type: 'boolean', fallback: 'no', scoped: true},
+  names: {type: 'text', fallback: '-', scoped: true},
+  tls: {type: 'boolean', fallback: 'yes with a `certificate`, else no', scoped: true},
+  certificate: {type: 'path', fallback: '-', scoped: true},
+  key: {type: 'path', fallback: '-', scoped: true},
+} as const satisfies KeyTable;
+
+export interface WebAddress {
+  /** An IP address. Null for all addresses of the node. */
+  readonly host: string | null;
+  readonly port: number;
+}
+
+export interface WebConfig {
+  readonly listen: readonly WebAddress[];
+  /** The user that the web process switches to after it has opened its ports. */
+  readonly user: string;
+  /** Who may see the status of the cluster. */
+  readonly look: 'everyone' | 'token';
+  /** True if token holders may send commands that change the cluster. */
+  readonly orders: boolean;
+  /**
+   * The host names that browsers may use for this node, in lower case. Its IP addresses are always
+   * allowed.
+   */
+  readonly names: readonly string[];
+  /** Those of `names` that are not the name of another node. */
+  readonly ownNames: readonly string[];
+  /** The TLS certificate: given as files, or `own` if the node makes it. Null if TLS is off. */
+  readonly tls: WebFiles | 'own' | null;
+  readonly place: Place;
+}
+
+export interface WebFiles {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+const listenDefault: readonly WebAddress[] = [{host: '127.0.0.1', port: 7_780}];
+
+const webDefault = {
+  listen: listenDefault,
+  user: 'nobody',
+  look: 'everyone',
+  orders: false,
+  ownNames: [],
+  tls: null,
+} as const;
+
+/** Returns the settings that `ha web` uses if there is no `[web]` section. */
+export function defaultWeb(nodes: readonly string[]): WebConfig {
+  return {...webDefault, names: namesOf(nodes), place: {file: 'cluster.conf', line: 0}};
+}
+
+export function readWeb(
+  section: IniSection,
+  nodes: readonly string[],
+  report: Report,
+): ReadonlyMap<NodeName, WebConfig> {
+  const values = readSection(section, webKeys, {report, nodes});
+  const read = (node: string): WebConfig => {
+    const place = values.placeOf('listen', node);
+    const text = values.get('listen', node);
+    const listen = text === null ? listenDefault : addressesIn(text, place, report);
+    const tls = tlsOf(values, node, report);
+    const needsToken = values.get('orders', node) === true || values.get('look', node) === 'token';
+    if (needsToken && tls === null && listen.some(({host}) => !isLoopback(host))) {
+      const message =
+        '[web] listens on the network without TLS, so others can read and use the access tokens';
+      report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
+    }
+    const more = wordsIn(values.get('names', node) ?? '');
+    return {
+      listen,
+      user: values.get('user', node) ?? webDefault.user,
+      look: values.get('look', node) ?? webDefault.look,
+      orders: values.get('orders', node) ?? webDefault.orders,
+      names: namesOf([...nodes, ...more]),
+      ownNames: namesOf([node, ...more]),
+      tls,
+      place,
+    };
+  };
+  return new Map(nodes.map((node) => [nodeName(node), read(node)]));
+}
+
+const isLoopback = (host: string | null): boolean => /^(?:127\.|::1$)/.test(host ?? '');
+
+function tlsOf(
+  values: Section<typeof webKeys>,
+  node: string,
+  report: Report,
+): WebFiles | 'own' | null {
+  const certificate = values.get('certificate', node);
+  const key = values.get('key', node);
+  if ((certificate === null) !== (key === null)) {
+    const [there, missing] = key === null ? ['certificate', 'key'] : ['key', 'certificate'];
+    const place = values.placeOf(there as 'key', node);
+    report(
+      'HA_CONF_MISSING_KEY',
+      place,
+      `in [web], the key "${there}" also needs the key "${missing}"`,
+    );
+  }
+  const isOn = values.get('tls', node) ?? certificate !== null;
+  if (!isOn) return null;
+  return certificate === null || key === null ? 'own' : {certificate, key};
+}
+
+const namesOf = (names: readonly string[]): readonly string[] =>
+  names.map((name) => name.toLowerCase());
+
+function wordsIn(text: string): readonly string[] {
+  return text.split(/[\s,]+/).filter((word) => word !== '');
+}
+
+function addressesIn(text: string, place: Place, report: Report): readonly WebAddress[] {
+  const words = wordsIn(text);
+  const most = limits.cluster.webAddresses.most;
+  if (words.length > most) {
+    report(
+      'HA_CONF_TOO_MANY',
+      place,
+      `the key "listen" lists ${words.length} addresses, but the limit is ${most}`,
+    );
+  }
+  const found = words.slice(0, most).map(readAddress);
+  const wrong = found.indexOf(null);
+  if (wrong < 0 && words.length > 0) return found.filter((one) => one !== null);
+  const expected = 'ADDRESS:PORT, such as 127.0.0.1:7780, [::1]:7780 or *:7780';
+  const message = `"listen" must be ${expected}, but is ${quote(words[wrong] ?? '')}`;
+  report('HA_CONF_BAD_VALUE', place, message, `Write ${expected}.`);
+  return listenDefault;
+}
+
+/** Parses `ADDRESS:PORT`. A port alone means the loopback address, which is the safe default. */
+function readAddress(word: string): WebAddress | null {
+  const match = /^(?:(?:\[([0-9a-f:.]+)\]|(\d+(?:\.\d+){3})|(\*)):)?(\d{1,5})$/i.exec(word);
+  if (match === null) return null;
+  const [, six, four, all, digits] = match;
+  const port = Number(digits);
+  const isFour = four === undefined || four.split('.').every((part) => Number(part) <= 255);
+  if (port > 65_535 || !isFour || six?.includes(':') === false) return null;
+  return {host: all === undefined ? (six ?? four ?? '127.0.0.1') : null, port};
+}

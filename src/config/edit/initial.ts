@@ -1,0 +1,126 @@
+/**
+ * The text of the cluster.conf that `ha init` writes. It can be used without changes, and explains
+ * its options in comments.
+ */
+
+import {ipv6GroupOf} from '../read/address-values.ts';
+
+export interface InitialChoice {
+  /** The names of the nodes, in order of preference. `isName` must accept them. */
+  readonly nodes: readonly string[];
+  /**
+   * The interfaces to use, one heartbeat on each. If there are none, a single heartbeat uses the
+   * interface that the routing table selects.
+   */
+  readonly interfaces?: readonly string[];
+  /** Those of them that have no IPv4 address. */
+  readonly ipv6?: readonly string[];
+  /** Path of a disk that all nodes share. */
+  readonly disk?: string | null;
+  /**
+   * The OpenHA files that exist in the directory. They already define the nodes or the heartbeats.
+   */
+  readonly openha?: readonly ('nodes' | 'monitor')[];
+}
+
+/** Returns the text. conf/cluster.conf.example is this text for node1 and node2. */
+export function initialClusterConf(choice: InitialChoice): string {
+  const {nodes} = choice;
+  return `# Configuration of the cluster; the same file on every node.
+# Each key, its range and what it changes: docs/configuration.md. Run "ha check" after edits.
+
+[cluster]
+name = ha
+${nodeLines(choice)}
+# proven: the services of a silent node move with the proof that the class of each service
+# demands. manual: never without an operator ("ha confirm-dead NODE").
+takeover = proven
+# default: beat 1s, dead 5s. fast: beat 200ms, dead 1s, for quiet machines and networks.
+profile = default
+# If a service has not ended with its lease, and the guard can not end it, the guard resets the
+# node. no: it never does, and such a service is not taken over on an expired lease.
+# guard_reset = yes
+
+${heartbeats(choice)}
+# An etcd of three members, for three or more nodes, or if no disk is shared.
+# [arbitrator#1]
+# type = etcd
+# endpoints = https://192.0.2.1:2379 https://192.0.2.2:2379 https://192.0.2.3:2379
+
+# A watchdog resets a node that hangs. Without one, a lease is not enough for class data.
+# [watchdog]
+# mode = required
+
+# Fencing: how the other nodes switch a node off. This is the strongest proof, and needs no lease.
+${nodes.map(fenceOf).join('\n')}
+# Addresses outside of the cluster: a node that reaches none of them is cut off itself.
+# [ping]
+# targets = 192.0.2.254
+`;
+}
+
+function nodeLines({nodes, openha = []}: InitialChoice): string {
+  if (openha.includes('nodes')) return `# The nodes are read from OpenHA's file "nodes".`;
+  const order = 'A service prefers the first listed node that can run it.';
+  return `# Names as "uname -n" prints them. ${order}\nnodes = ${nodes.join(' ')}`;
+}
+
+const proofs = `\
+# Proofs. Silence alone permits a takeover only for services of class address or none. The others
+# need one of the following. ha check grades this file, and ha timeline shows each fault. See
+# docs/safety.md.
+
+# A small shared disk: a node that can no longer write to it must stop its services before the
+# other one starts them.
+`;
+
+/** Returns the heartbeat sections: first the network heartbeats, then the disk heartbeat. */
+function heartbeats(choice: InitialChoice): string {
+  const {nodes, interfaces = [], disk = null, openha = []} = choice;
+  const links = openha.includes('monitor')
+    ? [`# The heartbeats are read from OpenHA's file "monitor". You can add more here.\n`]
+    : [
+        '# Heartbeats. Use at least two. They must not share a cable, switch or power supply.\n',
+        ...networks(interfaces, choice.ipv6 ?? []),
+      ];
+  const second = `# A second network. Use unicast if the switches drop multicast.
+# [hb#2]
+# type = unicast
+${nodes.map((node, rank) => `# address@${node} = 192.168.100.${rank + 1}`).join('\n')}
+
+`;
+  const number = Math.max(3, interfaces.length + 1);
+  const device = `[hb#${number}]\ntype = disk\ndevice = ${disk ?? '/dev/disk/by-id/SHARED-DISK'}\n`;
+  const slots = nodes.map((node, rank) => `slot@${node} = ${rank * 64}\n`).join('');
+  const lease = disk === null ? `${device}${slots}`.replaceAll(/^(?=.)/gm, '# ') : device;
+  return `${links.join('')}
+${interfaces.length > 1 ? '' : second}${proofs}${lease}`;
+}
+
+function networks(interfaces: readonly string[], ipv6: readonly string[]): readonly string[] {
+  const [first, ...others] = interfaces;
+  const iface = first === undefined ? '# iface = eth0' : `iface = ${first}`;
+  return [
+    `[hb#1]
+type = multicast
+group = ${ipv6.includes(first ?? '') ? ipv6GroupOf(1) : '239.192.71.1'}
+port = 10000
+# Without iface, the routing table decides. If the name differs on a node: iface@node1 = bond0
+${iface}
+`,
+    ...others.map((name, index) => {
+      const group = ipv6.includes(name) ? `group = ${ipv6GroupOf(index + 2)}\n` : '';
+      return `\n[hb#${index + 2}]\ntype = multicast\n${group}iface = ${name}\n`;
+    }),
+  ];
+}
+
+function fenceOf(node: string, rank: number): string {
+  return `# [fence#${node}]
+# agent = fence_ipmilan
+# ip = 192.168.101.${rank + 1}
+# username = ha
+# password_file = /etc/ha/bmc.password
+# lanplus = 1
+`;
+}

@@ -1,0 +1,174 @@
+/**
+ * The edits that add, replace or remove a node: in cluster.conf, in the service files, and in the
+ * files of OpenHA. They work on the texts alone. So the operator may write `key@NEW` beforehand,
+ * although that is an error until the node is listed.
+ */
+
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {clusterFile} from '../cluster/cluster-file.ts';
+import {pinSlots, withSlots} from '../cluster/disk-slots.ts';
+import {findKey} from './ini.ts';
+import type {Refusal, Renaming} from './services.ts';
+import {silent} from '../findings/findings.ts';
+import type {IniEntry, IniSection} from '../read/ini.ts';
+import {fieldLines} from '../openha/lines.ts';
+import {changedTexts, eachWord, rewriteFields, rewriteIni} from './rewrite-ini.ts';
+import {sectionsOf, withLastWord, wordsOf, type EntryChange} from './rewrite-ini.ts';
+import {serviceOfFile} from '../service/service-names.ts';
+
+type Texts = ReadonlyMap<string, string>;
+
+/** The keys whose words are nodes, in cluster.conf or in a service file. */
+const listKeys = ['nodes', 'drpnode', 'drpnodes', 'flex_primary', 'drp_flex_primary', 'always_on'];
+/** Which fields of a line are nodes, in each file of OpenHA. */
+const nodeFields: ReadonlyMap<string, readonly number[]> = new Map([
+  ['nodes', [0]],
+  ['monitor', [0]],
+  ['services', [2, 3]],
+]);
+
+const isIni = (file: string): boolean => file === clusterFile || serviceOfFile(file) !== null;
+const isSame = (word: string | null, node: string): boolean =>
+  word?.toLowerCase() === node.toLowerCase();
+
+function listsNodes({key}: IniEntry, {name}: IniSection): boolean {
+  if (key === 'always_on') return true;
+  return listKeys.includes(key) && /^(?:cluster|DEFAULT|alert#.*)$/.test(name);
+}
+
+/** The level of a section `[fence#NODE]` or `[fence#NODE.2]`: '' or '.2'. Null for others. */
+function fenceLevel(section: string, node: string): string | null {
+  const level = section.slice(`fence#${node}`.length);
+  return section.startsWith(`fence#${node}`) && /^(?:\.[2-9])?$/.test(level) ? level : null;
+}
+
+/** The names of the fence sections of a node. */
+export function fenceSections(cluster: string, node: string): readonly string[] {
+  return sectionsOf(cluster).flatMap(({name}) => (fenceLevel(name, node) === null ? [] : [name]));
+}
+
+/** The nodes of the cluster, in their order. */
+export function listedNodes(texts: Texts): readonly string[] {
+  const path = {section: 'cluster', key: 'nodes', scope: null};
+  const entry = findKey(texts.get(clusterFile) ?? '', path);
+  if (entry !== null) return wordsOf(entry);
+  return fieldLines('nodes', texts.get('nodes') ?? '', silent).map(({fields}) => fields[0]!);
+}
+
+/** Adds a node to the end of the cluster's list. Returns the new text of each file that changes. */
+export function addNode(texts: Texts, node: string): Result<Texts, Refusal> {
+  const nodes = listedNodes(texts);
+  if (nodes.includes(node)) return ok(new Map());
+  const slotted = withSlots(texts.get(clusterFile) ?? '', nodes, node);
+  if (!slotted.ok) return slotted;
+  const changed = changedTexts(texts, (file, text) => {
+    if (file === 'nodes') return `${text}${/(?:^|\n)$/.test(text) ? '' : '\n'}${node}\n`;
+    if (file !== clusterFile) return text;
+    return rewriteIni(slotted.value, {
+      entry: (entry, {name}) =>
+        name === 'cluster' && entry.key === 'nodes' ? withLastWord(entry, node) : {},
+    });
+  });
+  return ok(changed);
+}
+
+/** Adds a node as the last choice of each service that lists all the other nodes in `nodes`. */
+export function addToServices(texts: Texts, node: string): Texts {
+  const others = listedNodes(texts).filter((name) => name !== node);
+  return changedTexts(texts, (file, text) => {
+    if (serviceOfFile(file) === null) return text;
+    return rewriteIni(text, {
+      entry(entry, section) {
+        if (section.name !== 'DEFAULT' || entry.key !== 'nodes') return {};
+        const isNamed = section.entries.some(
+          (one) => listsNodes(one, section) && wordsOf(one).includes(node),
+        );
+        const hasAll = others.every((name) => wordsOf(entry).includes(name));
+        return hasAll && !isNamed ? withLastWord(entry, node) : {};
+      },
+    });
+  });
+}
+
+/**
+ * Puts a node in the place of another one. It inherits its rank, its slots, its `key@node` values
+ * and its fence sections, except for those that the files already have for the new name.
+ */
+export function replaceNode(texts: Texts, {from, to}: Renaming): Texts {
+  const swap = (word: string): string => (isSame(word, from) ? to : word);
+  const entry = (one: IniEntry, section: IniSection): EntryChange | null => {
+    const hasNew = section.entries.some(({key, scope}) => key === one.key && isSame(scope, to));
+    if (isSame(one.scope, from) && hasNew) return null;
+    const scope = isSame(one.scope, from) ? {scope: to} : {};
+    if (listsNodes(one, section)) return {...scope, ...eachWord(swap)};
+    if (section.name !== 'DEFAULT') return scope;
+    if (one.key === 'constraints') {
+      return {...scope, value: (part) => part.replaceAll(/(?<=["'])[\w.-]+(?=["'])/g, swap)};
+    }
+    if (one.key !== 'parents') return scope;
+    return {...scope, ...eachWord((word) => word.replace(/(?<=@).*/, swap))};
+  };
+  const hasFence = fenceSections(texts.get(clusterFile) ?? '', to).length > 0;
+  const section = (name: string): string | null => {
+    const level = fenceLevel(name, from);
+    if (level === null) return name;
+    return hasFence ? null : `fence#${to}${level}`;
+  };
+  return changedTexts(texts, (file, text) => {
+    const places = nodeFields.get(file);
+    if (places === undefined) return isIni(file) ? rewriteIni(text, {section, entry}) : text;
+    return rewriteFields(text, (fields) =>
+      fields.map((field, at) => (places.includes(at) ? swap(field) : field)),
+    );
+  });
+}
+
+/** Removes a node with all that is written for it. The other nodes keep their slots. */
+export function removeNode(texts: Texts, node: string): Result<Texts, Refusal> {
+  const need = needOf(texts, node);
+  if (need !== null) return err(need);
+  const isOther = (word: string): boolean => !isSame(word, node);
+  const entry = (one: IniEntry, section: IniSection): EntryChange | null => {
+    if (isSame(one.scope, node)) return null;
+    if (!listsNodes(one, section) || wordsOf(one).every(isOther)) return {};
+    return wordsOf(one).some(isOther) ? eachWord((word) => (isOther(word) ? word : null)) : null;
+  };
+  const section = (name: string): string | null => (fenceLevel(name, node) === null ? name : null);
+  const changed = changedTexts(texts, (file, text) => {
+    if (file === 'nodes' || file === 'monitor') {
+      return rewriteFields(text, (fields) => (isOther(fields[0]!) ? fields : null));
+    }
+    if (!isIni(file)) return text;
+    const pinned = file === clusterFile ? pinSlots(text, listedNodes(texts), node) : text;
+    return rewriteIni(pinned, {section, entry});
+  });
+  return ok(changed);
+}
+
+/** Finds a line that makes no sense without the node. */
+function needOf(texts: Texts, node: string): Refusal | null {
+  const hint = 'Change or remove that line, then repeat this command.';
+  const pair = fieldLines('services', texts.get('services') ?? '', silent).find(({fields}) =>
+    fields.slice(2, 4).includes(node),
+  );
+  if (pair !== undefined) {
+    const message = `services:${pair.line}: ${node} is one of the two nodes of ${pair.fields[0]}`;
+    return {message, hint};
+  }
+  for (const [file, text] of [...texts].filter(([name]) => isIni(name))) {
+    const entries = sectionsOf(text).flatMap((section) =>
+      section.entries.filter((one) => one.key === 'parents' || listsNodes(one, section)),
+    );
+    for (const entry of entries) {
+      const {key, line} = entry;
+      const words = wordsOf(entry);
+      if (key === 'nodes' && isSame(words.join(), node)) {
+        return {message: `${file}:${line}: ${node} is the only node in "nodes"`, hint};
+      }
+      if (key === 'parents' && words.some((word) => isSame(word.split('@')[1] ?? null, node))) {
+        return {message: `${file}:${line}: "parents" needs a service on ${node}`, hint};
+      }
+    }
+  }
+  return null;
+}

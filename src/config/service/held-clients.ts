@@ -1,0 +1,48 @@
+/** Whose packets are held back while a service starts or stops, and whether this host can do it. */
+
+import {holdsAny, type HeldPorts} from '../../base/common/hold.ts';
+import type {Report} from '../findings/findings.ts';
+import type {HostFacts} from '../check/host-facts.ts';
+import type {IpResource} from '../../drivers/ip/address/type.ts';
+import type {ResourceConfig} from '../types.ts';
+
+/** The server, and rpcbind, which a client of version 3 asks before it mounts. */
+const nfsPorts = [111, 2049];
+const iscsiPort = 3260;
+
+export interface HeldAddress extends HeldPorts {
+  readonly resource: IpResource;
+}
+
+function portsOf(resource: ResourceConfig): readonly number[] {
+  if (resource.type === 'share.nfs') return nfsPorts;
+  if (resource.type !== 'share.iscsi') return [];
+  const ports = resource.portals.map((one) => Number(/:(\d+)$/.exec(one)?.[1] ?? iscsiPort));
+  return ports.length === 0 ? [iscsiPort] : ports;
+}
+
+/** `resources` are those of one service. */
+export function heldAddresses(resources: readonly ResourceConfig[]): readonly HeldAddress[] {
+  const own = resources.filter(({disabled, encap, standby}) => !disabled && !encap && !standby);
+  const shares = [...new Set(own.flatMap(portsOf))];
+  return own
+    .filter((one) => one.type === 'ip')
+    .filter(({holds}) => holds !== 'none')
+    .map((resource) => {
+      const programs = resource.holds === 'none' ? [] : (resource.holds ?? []);
+      return {resource, shares, programs};
+    })
+    .filter(holdsAny);
+}
+
+export function checkHolds(
+  services: readonly (readonly ResourceConfig[])[],
+  {holdObstacle}: HostFacts,
+  report: Report,
+): void {
+  if (holdObstacle === undefined) return;
+  for (const {resource} of services.flatMap(heldAddresses)) {
+    const message = `the clients of ${resource.rid} can not be held back: ${holdObstacle}`;
+    report('HA_CONF_NO_HOLD', resource.place, message);
+  }
+}

@@ -1,0 +1,254 @@
+/**
+ * Classifies the sections of a service file: resources, subsets and others.
+ *
+ * A resource of an unsupported type is an error, and is not just skipped. It is safer not to start
+ * a service at all than to start it without, say, its file system.
+ */
+
+import {filesRid} from '../../base/common/sync-verbs.ts';
+import {lacksContainer} from './container-mode.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import {copiesNothing, onlyChecks} from './idle-sections.ts';
+import {unquote, type IniDocument, type IniSection} from '../read/ini.ts';
+import {instead} from '../language/generations.ts';
+import {didYouMean} from '../read/nearest.ts';
+import {appKind, checkOnlyKind} from '../../drivers/app/forking/type.ts';
+import type {ResourceKind, SectionMatch} from '../resources/kind.ts';
+import {reservationKeys, scsiReservationKind} from '../../drivers/disk/scsireserv/type.ts';
+import {rsyncKind} from '../../drivers/copy/rsync/type.ts';
+import {kindList} from '../../drivers/types.ts';
+import {readBoolean} from '../read/value.ts';
+
+/** A section of a supported type. */
+export interface KnownSection {
+  readonly section: IniSection;
+  readonly kind: ResourceKind;
+}
+
+export interface SortedSections {
+  readonly file: string;
+  readonly resources: readonly KnownSection[];
+  /** `[subset#FAMILY:NAME]`. */
+  readonly subsets: readonly IniSection[];
+  /** `[track#N]`. */
+  readonly tracks: readonly IniSection[];
+  /**
+   * The section `[sync#i0]`, which says how the service's own files are copied. Null if there is
+   * none.
+   */
+  readonly filesCopy: IniSection | null;
+  /**
+   * True if the service has a section for disks, file systems or replication. The default class of
+   * the service is then `data`.
+   */
+  readonly hasData: boolean;
+  /** True if a sync section was ignored because it copies nothing. */
+  readonly hasIdleCopy: boolean;
+  /**
+   * The number of sections in `refused`, plus 1 if `mode` asks for a container or virtual machine
+   * that the file does not define.
+   */
+  readonly unsupported: number;
+  /** Names of the sections whose family or type is not supported. */
+  readonly refused: readonly string[];
+}
+
+/**
+ * OpenSVC's section families (the name before `#`) for disks, file systems and replication. This
+ * version supports only some of their types.
+ */
+const dataFamilies = [
+  'disk',
+  'drbd',
+  'fs',
+  'loop',
+  'lv',
+  'md',
+  'pool',
+  'raw',
+  'sync',
+  'vdisk',
+  'vg',
+  'vmdg',
+  'volume',
+  'vxdg',
+  'vxvol',
+  'zpool',
+  'zvol',
+];
+const otherFamilies = ['container', 'expose', 'ip', 'share', 'stonith', 'task'];
+/** Sections that define no resource. They have values for references, labels or other data. */
+const plainSections = ['env', 'labels', 'data'];
+
+export function sortSections(document: IniDocument, report: Report): SortedSections {
+  const resources: KnownSection[] = [];
+  const subsets: IniSection[] = [];
+  const tracks: IniSection[] = [];
+  let hasData = false;
+  let hasIdleCopy = false;
+  let filesCopy: IniSection | null = null;
+  const refused: string[] = [];
+  for (const section of document.sections) {
+    const family = familyOf(section);
+    if (section.name === 'DEFAULT' || section.name === 'env') continue;
+    const base = reservationBase(section, document);
+    if (base !== null) {
+      reportMisplaced(section, {base, document}, report);
+      resources.push({section: settingsIn(section, base), kind: scsiReservationKind});
+      continue;
+    }
+    const named = kindOfSection(section, family);
+    const kind = named === appKind && onlyChecks(section, document) ? checkOnlyKind : named;
+    if (family === 'subset') subsets.push(section);
+    else if (family === 'track') {
+      if (isResourceName(section, family, report)) tracks.push(section);
+    } else if (section.name.toLowerCase() === filesRid) filesCopy = section;
+    else if (kind !== null) {
+      if (kind === rsyncKind && copiesNothing(section, document, report)) hasIdleCopy = true;
+      else if (isResourceName(section, family, report)) resources.push({section, kind});
+      const {holdsData} = kind;
+      hasData ||= typeof holdsData === 'boolean' ? holdsData : holdsData(section);
+    } else if (isImageCopy(section, family)) {
+      const message = `[${section.name}] is ignored: this version does not copy container images`;
+      const hint = 'Make sure that each node can pull the images.';
+      report('HA_CONF_NOT_USED', section, message, hint);
+    } else if (family === 'hb' || plainSections.includes(section.name)) {
+      report('HA_CONF_NOT_USED', section, `[${section.name}] is not used by this version`);
+    } else {
+      if (refuse(section, family, report)) refused.push(section.name);
+      hasData ||= dataFamilies.includes(family);
+    }
+  }
+  const unsupported = refused.length + (lacksContainer(document, report) ? 1 : 0);
+  const {file} = document;
+  return {file, resources, subsets, tracks, filesCopy, hasData, hasIdleCopy, unsupported, refused};
+}
+
+/**
+ * Returns the section of the disk to which a reservation belongs: `[disk#1]` for `[disk#1pr]`. Null
+ * if `section` is not such a reservation.
+ */
+function reservationBase(section: IniSection, {sections}: IniDocument): IniSection | null {
+  const isOwn = section.entries.some(
+    ({key, raw}) =>
+      ['name', 'dev', 'devs', 'vg', 'uuid', 'res', 'file'].includes(key) ||
+      (key === 'type' && !['disk', 'scsireserv'].includes(unquote(raw).toLowerCase())),
+  );
+  if (isOwn || !section.name.endsWith('pr')) return null;
+  return sections.find(({name}) => `${name}pr` === section.name) ?? null;
+}
+
+/**
+ * Reports a `scsireserv` key that has no effect because it is in a section such as `[disk#1pr]`.
+ * That section holds the SCSI reservation settings for `[disk#1]`, but can not turn the reservation
+ * on. As in OpenSVC, `scsireserv` must be in the disk's own section (`base`) or in [DEFAULT].
+ */
+function reportMisplaced(
+  section: IniSection,
+  {base, document}: {readonly base: IniSection; readonly document: IniDocument},
+  report: Report,
+): void {
+  const keyIn = (one?: IniSection) => one?.entries.find(({key}) => key === 'scsireserv');
+  const isOff = (raw: string): boolean => raw === '' || readBoolean(unquote(raw)) === false;
+  const own = keyIn(section);
+  const counts = keyIn(base) ?? keyIn(document.sections.find(({name}) => name === 'DEFAULT'));
+  if (own === undefined || isOff(own.raw) || !isOff(counts?.raw ?? '')) return;
+  const message =
+    `scsireserv has no effect in [${section.name}], ` +
+    `so ${base.name} is not protected by a SCSI reservation`;
+  report('HA_CONF_UNKNOWN_KEY', own, message, `Move this line to [${base.name}].`);
+}
+
+/**
+ * True for `[sync#N]` with `type = docker`, which in OpenSVC copies container images to other
+ * nodes. ha ignores such a section. The service still works if each node pulls the images itself.
+ */
+function isImageCopy({entries}: IniSection, family: string): boolean {
+  const type = entries.find(({key}) => key === 'type');
+  return family === 'sync' && unquote(type?.raw ?? '').toLowerCase() === 'docker';
+}
+
+/**
+ * Returns the section `[disk#1pr]`, completed with the reservation keys that only `[disk#1]`
+ * (`base`) sets. So the order of precedence is `[disk#1pr]`, `[disk#1]`, [DEFAULT].
+ */
+function settingsIn(section: IniSection, base: IniSection): IniSection {
+  const own = section.entries.filter(({key}) => key !== 'type' && key !== 'scsireserv');
+  const more = base.entries.filter(
+    ({key}) => Object.hasOwn(reservationKeys, key) && !own.some((entry) => entry.key === key),
+  );
+  return {...section, entries: [...own, ...more]};
+}
+
+function familyOf(section: IniSection): string {
+  return section.name.split('#')[0]!.toLowerCase();
+}
+
+/** Finds the type of resource from the section's family (the name before `#`) and its `type`. */
+function kindOfSection(section: IniSection, family: string): ResourceKind | null {
+  const entry = section.entries.find(({key, scope}) => key === 'type' && scope === null);
+  const type = unquote(entry?.raw ?? '').toLowerCase();
+  const has = (wanted: (types: SectionMatch['types']) => boolean): ResourceKind | undefined =>
+    kindList.find(({sections}) =>
+      sections.some(({section: name, types}) => name === family && wanted(types)),
+    );
+  const named = has((types) => types !== 'any' && types.includes(type));
+  return named ?? has((types) => types === 'any') ?? null;
+}
+
+/**
+ * Returns true if the section has a valid name for a resource, such as `[app#1]`. `[app]` is valid
+ * without a number, because OpenSVC uses this name for the resource that runs all launchers.
+ */
+function isResourceName(section: IniSection, family: string, report: Report): boolean {
+  const [, number] = section.name.split(/#(.*)/s);
+  const isNumbered = /^[a-z]+#[A-Za-z0-9._-]{1,32}$/.test(section.name);
+  if (isNumbered || (family === 'app' && number === undefined)) return true;
+  const message = `expected [${family}#N], found ${quote(`[${section.name}]`)}`;
+  report('HA_CONF_BAD_NAME', section, message, `Write [${family}#1].`);
+  return false;
+}
+
+/**
+ * Reports a section that is not supported. Returns true if the section is probably a resource: its
+ * family is known, or its name contains `#`.
+ */
+function refuse(section: IniSection, family: string, report: Report): boolean {
+  const ours = [...new Set(kindList.flatMap((kind) => kind.sections.map((one) => one.section)))];
+  const known = [...dataFamilies, ...otherFamilies];
+  if (ours.includes(family)) {
+    const type = unquote(section.entries.find(({key}) => key === 'type')?.raw ?? '').toLowerCase();
+    const hint = instead[family]?.[type];
+    report('HA_CONF_RESOURCE_UNSUPPORTED', section, typeMessage(section, family), hint);
+    return true;
+  }
+  if (known.includes(family)) {
+    const names = ours.map((one) => `[${one}#N]`).join(' ');
+    const message = `[${section.name}] is not supported; the supported resources are ${names}`;
+    report('HA_CONF_RESOURCE_UNSUPPORTED', section, message);
+    return true;
+  }
+  const names = section.name.includes('#')
+    ? [...new Set(['app', ...ours, ...known, 'track'])]
+    : ['DEFAULT', ...plainSections];
+  const hint = didYouMean(section.name.split('#')[0]!, names, 'Write [DEFAULT] or [app#N].');
+  const message = `unknown section ${quote(`[${section.name}]`)}`;
+  if (!section.name.includes('#')) {
+    report('HA_CONF_UNKNOWN_SECTION', section, message, hint);
+    return false;
+  }
+  report('HA_CONF_RESOURCE_UNSUPPORTED', section, message, hint);
+  return true;
+}
+
+/** The message for a supported family with an unsupported `type`. */
+function typeMessage(section: IniSection, family: string): string {
+  const words = kindList
+    .flatMap((kind) => kind.sections)
+    .filter((match) => match.section === family)
+    .flatMap((match) => match.types)
+    .filter((type) => type !== '');
+  const entry = section.entries.find(({key}) => key === 'type');
+  const found = entry === undefined ? 'missing' : quote(unquote(entry.raw));
+  return `"type" in [${section.name}] must be one of ${words.join(' ')}, but is ${found}`;
+}

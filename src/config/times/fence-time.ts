@@ -1,0 +1,88 @@
+/**
+ * The longest time that fencing can take, and which node waits if two nodes want to fence each
+ * other.
+ */
+
+import {isBlind} from '../cluster/fence-seen.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ClusterConfig, FenceConfig, Timing} from '../types.ts';
+
+type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;
+
+const levelsOf = (fences: readonly FenceConfig[], node: NodeName): readonly FenceConfig[] =>
+  fences.filter((fence) => fence.node === node);
+
+/** The longest time in ms that fencing `node` can take, including all levels and retries. */
+export function fenceMsMax({fences}: Fenced, node: NodeName): number {
+  return levelsOf(fences, node).reduce(
+    (sumMs, {timeoutMs, retries}) => sumMs + timeoutMs * (retries + 1),
+    0,
+  );
+}
+
+/**
+ * When two nodes lose their connection, one may notice it later than the other. Returns the largest
+ * possible difference, ms. docs/safety.md calls it T_skew.
+ */
+export function skewMs({beatMs, delayMs, stallMs}: Timing): number {
+  return beatMs + delayMs + stallMs;
+}
+
+/**
+ * The longest time in ms from a lost connection until `node` has finished its first attempt to
+ * fence a peer. It is the sum of two times:
+ * - `skewMs`, because `node` may notice the loss later than the peer
+ * - the longest timeout of any peer's first fence device
+ *
+ * Timing rule I11 (docs/safety.md) recommends that the peers wait at least this long before they
+ * fence `node`, so that two nodes do not fence each other.
+ */
+export function firstShotMs({fences, timing}: Fenced, node: NodeName): number {
+  const others = fences.filter((fence) => fence.node !== node);
+  const first = others.filter(
+    (one) => !others.some((other) => other.node === one.node && other.level < one.level),
+  );
+  return Math.max(0, ...first.map(({timeoutMs}) => timeoutMs)) + skewMs(timing);
+}
+
+/**
+ * Returns the first fence device of `node`, for querying its power state. Null if there is no
+ * device, or if it can not report the power state.
+ */
+export function powerDeviceOf(
+  {fences}: Pick<ClusterConfig, 'fences'>,
+  node: NodeName,
+): FenceConfig | null {
+  const first = fences.find((fence) => fence.node === node);
+  return first === undefined || isBlind(first) ? null : first;
+}
+
+/**
+ * The fence delay of `node`: how many ms a peer that runs fewer services waits before it fences
+ * `node`. If both want to fence each other, this lets `node` fence first and survive.
+ */
+export function biasMs(config: Fenced, node: NodeName): number {
+  return levelsOf(config.fences, node)[0]?.delayMs ?? firstShotMs(config, node);
+}
+
+/**
+ * Returns the shortest and the longest time in ms that the node `own` waits before it fences
+ * `node`.
+ *
+ * The wait keeps two nodes from fencing each other at the same time. The node that believes it runs
+ * fewer services is the one that waits, for the fence delay of the other node. If both believe
+ * this, both wait. To break that tie, the node that is listed later in `nodes` waits longer: for
+ * the sum of both nodes' fence delays.
+ */
+export function turnSpan(
+  config: Fenced & Pick<ClusterConfig, 'nodes' | 'services'>,
+  node: NodeName,
+  own: NodeName,
+): {readonly fromMs: number; readonly untilMs: number} {
+  const {nodes, services} = config;
+  const shared = services.filter((one) => one.nodes.includes(node) && one.nodes.includes(own));
+  const onceMs = biasMs(config, node);
+  if (shared.length <= 1) return {fromMs: onceMs, untilMs: onceMs};
+  const isLater = nodes.indexOf(own) > nodes.indexOf(node);
+  return {fromMs: 0, untilMs: isLater ? onceMs + biasMs(config, own) : onceMs};
+}

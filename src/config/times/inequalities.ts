@@ -1,0 +1,272 @@
+/**
+ * Computes the times that appear in the timing rules of docs/safety.md (listed in rules.ts). The
+ * engine uses the same functions to decide how long to wait and when to stop a service. So the
+ * running daemon follows the same rules that the configuration was checked against.
+ */
+
+import type {ConfigCode} from '../findings/codes.ts';
+import {proofNeeded} from '../../base/common/proof.ts';
+import type {Place} from '../findings/place.ts';
+import type {
+  ClusterConfig,
+  DiskConfig,
+  LinkConfig,
+  ServiceClass,
+  ServiceConfig,
+  Timing,
+} from '../types.ts';
+
+export const ruleIds = [
+  ...(['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8'] as const),
+  ...(['I9', 'I10', 'I11', 'I12', 'I13', 'I14', 'I15', 'I16'] as const),
+] as const;
+export type RuleId = (typeof ruleIds)[number];
+
+/** `REFUSED`: a required rule does not hold. `WARN`: a recommended rule does not hold. */
+export type RuleStatus = 'OK' | 'WARN' | 'REFUSED';
+
+/** One timing rule, with the numbers of one link, disk, node or service. */
+export interface Inequality {
+  readonly id: RuleId;
+  /** The link, disk or node that the numbers belong to, or `cluster`. */
+  readonly subject: string;
+  /** The formula, written as in docs/safety.md: `dead >= 3h + d + S`. */
+  readonly formula: string;
+  /** The formula with the numbers of this configuration: `5s >= 3 x 1s + 50ms + 1s`. */
+  readonly numbers: string;
+  readonly leftMs: number;
+  readonly rightMs: number;
+  /** The left side minus the right side. The rule holds if this is not negative. */
+  readonly slackMs: number;
+  readonly holds: boolean;
+  readonly status: RuleStatus;
+  /** The advice that `ha check` prints if the rule is broken: a fix, or the possible damage. */
+  readonly remedy: string;
+  readonly place: Place;
+}
+
+/** Maps a required rule to the code of the finding that is reported if the rule does not hold. */
+export const inequalityCodes: Readonly<Partial<Record<RuleId, ConfigCode>>> = {
+  I1: 'HA_CONF_I1_DEAD',
+  I2: 'HA_CONF_I2_DISK_DEAD',
+  I3: 'HA_CONF_I3_LEASE',
+  I6: 'HA_CONF_I6_WATCHDOG',
+  I7: 'HA_CONF_I7_GRACE',
+  I12: 'HA_CONF_I12_ARBITER',
+  I13: 'HA_CONF_I13_PROMISE',
+};
+
+/** How many heartbeats in a row may be lost without the link counting as down (timing rule I1). */
+export const beatsTolerated = 3;
+/** How many lease renewals in a row may time out without the lease expiring (timing rule I3). */
+export const renewalsTolerated = 3;
+/**
+ * A safety margin that is added to the wait before a takeover (timing rule I5). It covers rounding
+ * and delays on the waiting node.
+ */
+export const waitMarginMs = 1_000;
+
+/** The parts of a configuration that the timing rules use. */
+export interface TimedConfig {
+  readonly timing: Timing;
+  readonly links: readonly LinkConfig[];
+  readonly disks: readonly DiskConfig[];
+  readonly services: readonly ServiceConfig[];
+  readonly watchdogs: ClusterConfig['watchdogs'];
+  readonly fences: ClusterConfig['fences'];
+  readonly arbiter: ClusterConfig['arbiter'];
+  readonly quorum: ClusterConfig['quorum'];
+  readonly place: Place;
+}
+
+/**
+ * How many ms to wait before a takeover from a node without a watchdog. This is the lease time plus
+ * a safety margin, extended for the clock error of both nodes (timing rule I5).
+ */
+export function leaseWaitMs(leaseMs: number, clockErrorRatio: number): number {
+  const rightMs = leaseMs * (1 + clockErrorRatio) + waitMarginMs;
+  return Math.ceil(rightMs / (1 - clockErrorRatio));
+}
+
+/**
+ * How many ms to wait before a takeover from a node that has a watchdog (timing rule I5). The wait
+ * covers the lease plus two watchdog timeouts: the failed node may keep feeding its watchdog for
+ * one timeout after its lease has expired, and is reset one timeout after the last feed.
+ */
+export function watchedWaitMs(
+  leaseMs: number,
+  watchdogMs: number,
+  clockErrorRatio: number,
+): number {
+  return leaseWaitMs(leaseMs + 2 * watchdogMs, clockErrorRatio);
+}
+
+/** How many times the watchdog is fed per timeout. This allows for one lost and one late feed. */
+export const feedsPerTimeout = 4;
+
+/**
+ * How long the daemon can safely stall without a watchdog reset, in ms (timing rule I6). The
+ * watchdog is fed every quarter of its timeout, so a stall that begins just before a feed has only
+ * three quarters left. Two thirds stays below that.
+ */
+export function feedSlackMs(watchdogMs: number): number {
+  return Math.floor((watchdogMs * 2) / 3);
+}
+
+/**
+ * The minimum dead time of a disk heartbeat in ms (timing rule I2). It is the sum of:
+ * - two renewal intervals and one disk write, for the sender to write a new heartbeat
+ * - one renewal interval and one disk read, for the receiver to see that heartbeat, because the
+ *   receiver reads the disk only once per interval
+ */
+export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: number}): number {
+  return 3 * disk.renewMs + 2 * disk.ioMs;
+}
+
+/**
+ * Returns the leases that allow a node to run its services. Normally there is one for each
+ * heartbeat disk and one for the arbiter. With `no_quorum = stop` or `self-fence`, there is a
+ * single lease instead, which the node holds while a majority of the nodes answers it.
+ */
+export function leasesOf({
+  disks,
+  arbiter,
+  quorum = null,
+}: Pick<ClusterConfig, 'disks' | 'arbiter'> & {
+  readonly quorum?: ClusterConfig['quorum'];
+}): readonly {readonly leaseMs: number}[] {
+  if (quorum?.leaseMs != null) return [{leaseMs: quorum.leaseMs}];
+  return arbiter === null ? disks : [...disks, {leaseMs: arbiter.ttlMs}];
+}
+
+/** The interval at which a node that wants to take over polls the arbiter, ms. */
+export function markEveryMs(ttlMs: number): number {
+  return Math.min(1_000, Math.floor(ttlMs / 8));
+}
+
+/**
+ * For how many ms after sending a renewal a node treats its etcd lease as valid. This is slightly
+ * less than the TTL, to allow for clock error.
+ */
+export function heldMs(ttlMs: number, clockErrorRatio: number): number {
+  return Math.floor(ttlMs * (1 - 2 * clockErrorRatio));
+}
+
+/**
+ * A node must begin to stop a service this many ms before its lease expires. This is the longest
+ * time that the stop may take, but at most half of the shortest lease.
+ */
+export function stopReserveMs(
+  service: Pick<ServiceConfig, 'resources'>,
+  leases: readonly {readonly leaseMs: number}[],
+): number {
+  const leaseMs = leases.reduce((shortest, disk) => Math.min(shortest, disk.leaseMs), Infinity);
+  return Math.min(stopBudgetMs(service), leaseMs / 2);
+}
+
+/**
+ * The longest time to stop a service. Its resources stop one after the other. The hand-over of
+ * copied folders does not count, because a stop that can not wait leaves it out.
+ */
+export function stopBudgetMs(service: Pick<ServiceConfig, 'resources'>): number {
+  return service.resources
+    .filter(({disabled, type}) => !disabled && type !== 'fs.handover')
+    .reduce((sumMs, one) => sumMs + one.stopMs, 0);
+}
+
+/**
+ * How long the acknowledgement of a heartbeat is valid, ms. By acknowledging, a node promises not
+ * to take over from the sender for this time. It is the shortest configured dead time.
+ */
+export function promiseMs(config: Pick<TimedConfig, 'timing' | 'links'>): number {
+  let shortestMs = config.timing.deadMs;
+  for (const link of config.links) shortestMs = Math.min(shortestMs, link.deadMs);
+  return shortestMs;
+}
+
+/**
+ * Returns the time reserved for stopping a service, in ms. A peer that acknowledges a heartbeat
+ * promises not to take over for `promisedMs`, and the stop should be over before that promise
+ * expires. A node must therefore begin the stop when only the reserved time is left of its peers'
+ * last promises. The result is `stopMs`, the time that the stop needs, but at most a fifth of
+ * `promisedMs`.
+ */
+export function promiseReserveMs(stopMs: number, promisedMs: number): number {
+  return Math.min(stopMs, promisedMs / 5);
+}
+
+/**
+ * The lease time and watchdog timeout of a service's active node (its "owner"), as that node has
+ * announced them to its peers. A value is 0 if it was not announced.
+ */
+export interface OwnersNumbers {
+  readonly leaseMs: number;
+  readonly watchdogMs: number;
+  readonly clockErrorRatio: number;
+}
+
+/**
+ * How many ms a peer waits before it takes a service over from the active node (timing rule I5).
+ * Normally this is `configuredMs`, which follows from the peer's own configuration. The wait is
+ * longer if the active node has announced a longer lease or watchdog timeout (`owner`).
+ */
+export function contenderWaitMs(owner: OwnersNumbers, configuredMs: number): number {
+  if (owner.leaseMs <= 0) return configuredMs;
+  const ownersMs = watchedWaitMs(owner.leaseMs, owner.watchdogMs, owner.clockErrorRatio);
+  return Math.max(configuredMs, ownersMs);
+}
+
+/**
+ * Returns how many ms a service can keep running after its active node has lost the right to run
+ * it. This is the longer of two times: the time allowed for stopping the service, which is half a
+ * lease time, and the time until the watchdog resets the node. `owner` holds the lease time and
+ * watchdog timeout that the node announced.
+ */
+export function ownerEndsMs(owner: OwnersNumbers, configuredLeaseMs: number): number {
+  const {leaseMs, watchdogMs, clockErrorRatio} = owner;
+  const resetMs = watchdogMs === 0 ? 0 : watchedWaitMs(0, watchdogMs, clockErrorRatio);
+  return Math.max(leaseMs / 2, configuredLeaseMs / 2, resetMs);
+}
+
+/** The data that decides whether a node must stop a service when its lease ends. */
+export interface BoundQuestion {
+  readonly serviceClass: ServiceClass;
+  readonly nodeCount: number;
+  readonly leaseCount: number;
+  /**
+   * True if this node has a hardware watchdog that its peers may accept as proof: they then assume
+   * that the node was reset after its lease expired.
+   */
+  readonly mayAttest: boolean;
+  /** True with `no_quorum = stop` or `self-fence`: see `isLeasedByMajority`. */
+  readonly byMajority: boolean;
+}
+
+/**
+ * True if the majority acts as a lease (`no_quorum = stop` or `self-fence`). A node then may run
+ * services of class `exclusive` and `data` only while more than half of the nodes, counting itself,
+ * answer it. Otherwise it must stop them, and a takeover relies on that.
+ *
+ * This applies even to a service that lists only this node, because the other nodes may have a
+ * newer configuration that lets them run the service.
+ */
+export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boolean {
+  return quorum?.leaseMs != null;
+}
+
+/**
+ * True if a node must stop the service before its lease expires, because the peers would accept the
+ * expired lease as proof for a takeover. With a lease and at least two nodes, this applies to:
+ * - class `exclusive`
+ * - class `data`, if the node has a watchdog or the lease comes from the majority. A disk or etcd
+ *   lease alone is too weak a proof for this class.
+ *
+ * It never applies to class `address` or `none`, whose takeover does not wait for a lease.
+ */
+export function isBoundByLease(question: BoundQuestion): boolean {
+  const {serviceClass, nodeCount, leaseCount, mayAttest, byMajority} = question;
+  const need = proofNeeded[serviceClass];
+  if (byMajority) return need === 'P2' || need === 'P3';
+  if (leaseCount === 0 || nodeCount < 2) return false;
+  return need === 'P2' || (need === 'P3' && mayAttest);
+}

@@ -1,0 +1,63 @@
+/**
+ * When the right to run a service ends on a node that has stopped renewing it: because the node is
+ * cut off, or because its daemon hangs or is dead. All times count from that fault.
+ */
+
+import {arbiterLeadMs, promiseSlackMs} from '../check/guard.ts';
+import {leasesOf, promiseMs, promiseReserveMs, stopReserveMs} from './inequalities.ts';
+import type {ArbiterConfig, ClusterConfig, ServiceConfig} from '../types.ts';
+
+/** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
+export type Range = readonly [number, number];
+
+export interface LeaseEnds {
+  /** When the stop of the service begins. */
+  readonly beginMs: Range;
+  /** When the service must have stopped. */
+  readonly endMs: Range;
+  /** When the guard ends the service. */
+  readonly deadlineMs: Range;
+}
+
+/**
+ * When the promise of the other nodes not to take over ends. It counts from the sending of the last
+ * acknowledged heartbeat, at worst two intervals and three network delays before the fault.
+ */
+export function promiseEndsMs(config: ClusterConfig): Range {
+  const {beatMs, delayMs} = config.timing;
+  const promisedMs = promiseMs(config);
+  return [promisedMs - 2 * beatMs - 3 * delayMs, promisedMs];
+}
+
+/** The cluster must have a lease. */
+export function leaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds {
+  const {arbiter, disks, quorum, timing} = config;
+  const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [
+    leaseMs - renewMs - ioMs,
+    leaseMs,
+  ]);
+  if (quorum?.leaseMs != null) {
+    leases.push([quorum.leaseMs - 2 * timing.beatMs - 3 * timing.delayMs, quorum.leaseMs]);
+  }
+  const reserveMs = stopReserveMs(service, leasesOf(config));
+  const leaseRange = (leadMs: number): Range => {
+    const all = arbiter === null ? leases : [...leases, arbiterEndsMs(arbiter, leadMs)];
+    return [Math.min(...all.map(([ms]) => ms)), Math.max(...all.map(([, ms]) => ms))];
+  };
+  const promise = promiseEndsMs(config);
+  const later = (lease: Range, leaseMs: number, holdMs: number): Range => [
+    Math.max(lease[0] + leaseMs, promise[0] + holdMs),
+    Math.max(lease[1] + leaseMs, promise[1] + holdMs),
+  ];
+  const shortestMs = Math.min(...leasesOf(config).map(({leaseMs}) => leaseMs));
+  const slackMs = quorum?.leaseMs == null ? promiseSlackMs(shortestMs, promiseMs(config)) : 0;
+  return {
+    beginMs: later(leaseRange(0), -reserveMs, -promiseReserveMs(reserveMs, promiseMs(config))),
+    endMs: later(leaseRange(0), 0, 0),
+    deadlineMs: later(leaseRange(arbiterLeadMs(reserveMs)), 0, slackMs),
+  };
+}
+
+function arbiterEndsMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, leadMs: number): Range {
+  return [ttlMs - renewMs - timeoutMs - leadMs, ttlMs - leadMs];
+}

@@ -1,0 +1,318 @@
+/**
+ * Evaluates the timing rules of docs/safety.md. A rule gives one result (a `Row`) for each link,
+ * disk, node or service that it applies to. The formulas use these letters:
+ * - h: heartbeat interval; d: network delay; S: longest stall of the daemon; G: grace period
+ * - D: longest disk access; R: lease renewal interval; L: lease duration
+ * - W: how long a peer waits before a takeover; T: watchdog timeout; r: clock rate error
+ */
+
+import {biasMs, firstShotMs} from './fence-time.ts';
+import {formatDuration as time} from '../../base/common/duration.ts';
+import {
+  beatsTolerated,
+  diskDeadMsMin,
+  feedSlackMs,
+  heldMs,
+  leasesOf,
+  renewalsTolerated,
+  stopReserveMs,
+  waitMarginMs,
+  watchedWaitMs,
+} from './inequalities.ts';
+import type {TimedConfig} from './inequalities.ts';
+import type {Place} from '../findings/place.ts';
+import type {DiskConfig, ServiceConfig} from '../types.ts';
+
+/**
+ * The result of a rule for one link, disk, node or service. rules.ts adds the id, the formula and
+ * the severity of the rule.
+ */
+export interface Row {
+  readonly subject: string;
+  /** The formula with the numbers of this configuration. */
+  readonly numbers: string;
+  readonly leftMs: number;
+  readonly rightMs: number;
+  readonly remedy: string;
+  readonly place: Place;
+}
+
+/**
+ * Rule I1: the dead time of a link must outlast three lost heartbeats and a stall of the daemon.
+ */
+export function deadRows({links, timing}: TimedConfig): readonly Row[] {
+  const {beatMs, delayMs, stallMs} = timing;
+  return links.map(({id: subject, deadMs: leftMs, place}) => ({
+    subject,
+    numbers: `${time(leftMs)} >= 3 x ${time(beatMs)} + ${time(delayMs)} + ${time(stallMs)}`,
+    leftMs,
+    rightMs: beatsTolerated * beatMs + delayMs + stallMs,
+    remedy: deadRemedy(leftMs, timing),
+    place,
+  }));
+}
+
+/**
+ * Rule I13: a peer that acknowledges a heartbeat promises not to take over for one dead time. The
+ * next acknowledgement must arrive before that promise expires. An acknowledgement takes a round
+ * trip, so the network delay counts twice.
+ */
+export function promiseRows({links, timing}: TimedConfig): readonly Row[] {
+  const {beatMs, delayMs, stallMs} = timing;
+  return links.map(({id: subject, deadMs: leftMs, place}) => ({
+    subject,
+    numbers: `${time(leftMs)} >= 3 x ${time(beatMs)} + 2 x ${time(delayMs)} + ${time(stallMs)}`,
+    leftMs,
+    rightMs: promiseMsMin(timing),
+    remedy: deadRemedy(leftMs, timing),
+    place,
+  }));
+}
+
+function promiseMsMin({beatMs, delayMs, stallMs}: TimedConfig['timing']): number {
+  return beatsTolerated * beatMs + 2 * delayMs + stallMs;
+}
+
+/**
+ * Returns the hint for a dead time that is too short for timing rule I1 or I13. The hint suggests a
+ * longer `dead` and, if possible, a shorter `beat` as an alternative. Either value satisfies both
+ * rules.
+ */
+function deadRemedy(deadMs: number, timing: TimedConfig['timing']): string {
+  const {delayMs, stallMs} = timing;
+  const longestBeatMs = Math.floor((deadMs - 2 * delayMs - stallMs) / beatsTolerated);
+  const lower = longestBeatMs >= 50 ? ` or beat = ${time(longestBeatMs)}` : '';
+  return `Write dead = ${time(promiseMsMin(timing))}${lower}.`;
+}
+
+/**
+ * Rule I2: the dead time of a heartbeat disk must be long enough that a healthy node never looks
+ * dead. So the dead time must cover two slow writes by that node, plus the time until a peer
+ * notices the write. A peer reads the disk only once per renewal interval.
+ */
+export function diskDeadRows({disks}: TimedConfig): readonly Row[] {
+  return disks.map((disk) => {
+    const rightMs = diskDeadMsMin(disk);
+    return {
+      subject: disk.id,
+      numbers: `${time(disk.deadMs)} >= 3 x ${time(disk.renewMs)} + 2 x ${time(disk.ioMs)}`,
+      leftMs: disk.deadMs,
+      rightMs,
+      remedy: `Write dead = ${time(rightMs)}, or reduce "io".`,
+      place: disk.place,
+    };
+  });
+}
+
+/** I3: a lease must stay valid even if three renewals in a row time out. */
+export function leaseRows({disks}: TimedConfig): readonly Row[] {
+  return disks.map(({id: subject, renewMs, ioMs, leaseMs: leftMs, place}) => {
+    const rightMs = renewMs + renewalsTolerated * 2 * ioMs;
+    return {
+      subject,
+      numbers: `${time(leftMs)} >= ${time(renewMs)} + ${2 * renewalsTolerated} x ${time(ioMs)}`,
+      leftMs,
+      rightMs,
+      remedy: `Write lease = ${time(rightMs)}, or reduce "io".`,
+      place,
+    };
+  });
+}
+
+/**
+ * Rule I4: one slow lease renewal must not stop a healthy service. A node has to begin stopping a
+ * service early enough to finish before the lease expires. So the lease, minus the stop time, must
+ * leave room for a slow renewal. Of the services that need a lease, only the slowest to stop is
+ * checked.
+ */
+export function stopRows(config: TimedConfig): readonly Row[] {
+  const slowest = slowestToStop(config);
+  if (slowest === null) return [];
+  const {service, stopMs} = slowest;
+  return stoppedBy(config).map(({id, ioMs, renewMs, leaseMs}) => ({
+    subject: `${id} and ${service.name}`,
+    numbers: `${time(leaseMs)} - ${time(stopMs)} >= ${time(renewMs)} + 2 x ${time(ioMs)}`,
+    leftMs: leaseMs - stopMs,
+    rightMs: renewMs + 2 * ioMs,
+    remedy:
+      'The lease is too short for the stop time of the service. ' +
+      'If no peer is reachable, one slow lease renewal would make ha stop the service. Write ' +
+      `lease = ${time(2 * (renewMs + 2 * ioMs))}.`,
+    place: service.place,
+  }));
+}
+
+/**
+ * Returns the timing settings of each disk lease and of the arbiter lease. For the arbiter, `ioMs`
+ * is the timeout of a request to etcd.
+ */
+function stoppedBy({disks, arbiter}: TimedConfig): readonly {
+  readonly id: string;
+  readonly ioMs: number;
+  readonly renewMs: number;
+  readonly leaseMs: number;
+}[] {
+  if (arbiter === null) return disks;
+  const {id, timeoutMs: ioMs, renewMs, ttlMs: leaseMs} = arbiter;
+  return [...disks, {id, ioMs, renewMs, leaseMs}];
+}
+
+function slowestToStop({
+  disks,
+  arbiter,
+  services,
+  watchdogs,
+}: TimedConfig): {readonly service: ServiceConfig; readonly stopMs: number} | null {
+  const leased = services.filter(({serviceClass, nodes}) => {
+    const isBound = serviceClass === 'data' && watchdogs.size > 0;
+    return nodes.length > 1 && (serviceClass === 'exclusive' || isBound);
+  });
+  return (
+    leased
+      .map((service) => ({service, stopMs: stopReserveMs(service, leasesOf({disks, arbiter}))}))
+      .sort((left, right) => right.stopMs - left.stopMs)[0] ?? null
+  );
+}
+
+/**
+ * Rule I8: a node that has lost its lease in the arbiter, or its majority, must have stopped its
+ * services before another node starts them. Returns a row for each of these two cases that is
+ * configured. The row checks that the other nodes wait at least as long as the lease lasts, despite
+ * clock errors. Rule I5 covers leases on disks.
+ */
+export function turnedDownRows({arbiter, quorum, timing, place}: TimedConfig): readonly Row[] {
+  const ratio = timing.clockErrorRatio;
+  const rowOf = (own: {subject: string; waitMs: number; leaseMs: number; place: Place}): Row => ({
+    subject: own.subject,
+    numbers: `${time(own.waitMs)} x ${1 - ratio} >= ${time(own.leaseMs)} x ${1 + ratio}`,
+    leftMs: own.waitMs * (1 - ratio),
+    rightMs: own.leaseMs * (1 + ratio),
+    remedy: 'ha computes both values. No action is needed.',
+    place: own.place,
+  });
+  const rows: Row[] = [];
+  if (arbiter !== null) {
+    const {id: subject, ttlMs: waitMs} = arbiter;
+    rows.push(rowOf({subject, waitMs, leaseMs: heldMs(waitMs, ratio), place: arbiter.place}));
+  }
+  if (quorum?.leaseMs != null) {
+    const {waitMs, leaseMs} = quorum;
+    rows.push(rowOf({subject: 'no_quorum', waitMs, leaseMs, place}));
+  }
+  return rows;
+}
+
+/** I12: a lease in the arbiter must stay valid even if two requests in a row time out. */
+export function arbiterRows({arbiter}: TimedConfig): readonly Row[] {
+  if (arbiter === null) return [];
+  const {id: subject, ttlMs: leftMs, renewMs, timeoutMs, place} = arbiter;
+  const rightMs = renewMs + 2 * timeoutMs;
+  return [
+    {
+      subject,
+      numbers: `${time(leftMs)} >= ${time(renewMs)} + 2 x ${time(timeoutMs)}`,
+      leftMs,
+      rightMs,
+      remedy: `Write timeout = ${time(Math.floor((leftMs - renewMs) / 2))} or less.`,
+      place,
+    },
+  ];
+}
+
+/**
+ * Rule I5: before a takeover, a node must wait until the holder of the disk lease has stopped its
+ * services or has been reset. Returns one row per disk. A node with a watchdog needs a longer wait,
+ * so there is an additional row per disk for each such node.
+ */
+export function waitRows(config: TimedConfig): readonly Row[] {
+  const {disks, watchdogs, timing} = config;
+  const ratio = timing.clockErrorRatio;
+  return [
+    ...disks.map((disk) => waitRow({disk, ratio, watchdogMs: 0, waitMs: disk.waitMs})),
+    ...[...watchdogs].flatMap(([node, {timeoutMs: watchdogMs}]) =>
+      disks.map((disk) => {
+        const waitMs = watchedWaitMs(disk.leaseMs, watchdogMs, ratio);
+        return waitRow({disk, ratio, watchdogMs, waitMs, node});
+      }),
+    ),
+  ];
+}
+
+function waitRow(terms: {
+  readonly disk: DiskConfig;
+  readonly ratio: number;
+  readonly watchdogMs: number;
+  readonly waitMs: number;
+  readonly node?: string;
+}): Row {
+  const {disk, ratio, watchdogMs, waitMs, node} = terms;
+  const {leaseMs, place} = disk;
+  const lease = watchdogMs === 0 ? time(leaseMs) : `(${time(leaseMs)} + 2 x ${time(watchdogMs)})`;
+  return {
+    subject: node === undefined ? disk.id : `${disk.id} and the watchdog of ${node}`,
+    numbers: `${time(waitMs)} x ${1 - ratio} >= ${lease} x ${1 + ratio} + ${time(waitMarginMs)}`,
+    leftMs: waitMs * (1 - ratio),
+    rightMs: (leaseMs + 2 * watchdogMs) * (1 + ratio) + waitMarginMs,
+    remedy: 'ha computes the wait before a takeover (W) from the keys "lease" and "timeout".',
+    place,
+  };
+}
+
+/**
+ * Rule I6: a short stall of the daemon must not make the watchdog reset the node. The daemon feeds
+ * the watchdog every 1/4 of its timeout, so a stall of up to 3/4 of the timeout would be harmless.
+ * The rule allows only 2/3, in case the last feed was late.
+ */
+export function watchdogRows({watchdogs, timing}: TimedConfig): readonly Row[] {
+  const {stallMs} = timing;
+  return [...watchdogs].map(([subject, {timeoutMs, place}]) => ({
+    subject,
+    numbers: `${time(timeoutMs)} - ${time(timeoutMs)} / 3 >= ${time(stallMs)}`,
+    leftMs: feedSlackMs(timeoutMs),
+    rightMs: stallMs,
+    remedy: `Write timeout = ${time(Math.ceil(stallMs * 1.5))} or more.`,
+    place,
+  }));
+}
+
+/**
+ * Rule I11: two nodes must not fence each other at the same time. The node that runs more services
+ * fences its peer immediately. The peer waits for the fence delay before it tries to fence back.
+ * This delay must be long enough for one attempt to switch the peer off.
+ */
+export function fenceRows(config: TimedConfig): readonly Row[] {
+  const nodes = [...new Set(config.fences.map(({node}) => node))];
+  return nodes.map((node) => {
+    const leftMs = biasMs(config, node);
+    const rightMs = firstShotMs(config, node);
+    return {
+      subject: `fence#${node}`,
+      numbers: `${time(leftMs)} >= ${time(rightMs)}`,
+      leftMs,
+      rightMs,
+      remedy:
+        `Two nodes could switch each other off. Write delay = ${time(rightMs)} in ` +
+        `[fence#${node}].`,
+      place: config.fences.find((fence) => fence.node === node)!.place,
+    };
+  });
+}
+
+/**
+ * Rule I7: before a node starts a service, it must wait long enough to receive two heartbeats from
+ * any other node that is about to start the same service.
+ */
+export function graceRows({timing, place}: TimedConfig): readonly Row[] {
+  const {beatMs, delayMs, stallMs, graceMs: leftMs} = timing;
+  const rightMs = 2 * beatMs + delayMs + stallMs;
+  return [
+    {
+      subject: 'cluster',
+      numbers: `${time(leftMs)} >= 2 x ${time(beatMs)} + ${time(delayMs)} + ${time(stallMs)}`,
+      leftMs,
+      rightMs,
+      remedy: `Write grace = ${time(rightMs)}, or remove the key.`,
+      place,
+    },
+  ];
+}
