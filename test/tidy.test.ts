@@ -58,7 +58,7 @@ describe('the project', () => {
 
 describe('imports', () => {
   test.each([
-    ['kernel nothing', 'src/kernel/a.ts', "import {x} from '../config/b.ts';"],
+    ['kernel nothing', 'src/base/common/a.ts', "import {x} from '../config/b.ts';"],
     ['a room no other room', 'src/fsm/a.ts', "import {x} from '../heartbeat/b.ts';"],
     ['a room config only as types', 'src/fsm/a.ts', "import {x} from '../config/b.ts';"],
     ['status only types of engine', 'src/status/a.ts', "import {x} from '../engine/b.ts';"],
@@ -72,15 +72,15 @@ describe('imports', () => {
     ['the client no daemon', 'src/cli/a.ts', "import {x} from '../daemon/b.ts';"],
     ['the daemon no client', 'src/daemon/a.ts', "import {x} from '../cli/b.ts';"],
     ['dgram only in heartbeat/io', 'src/daemon/a.ts', "import {x} from 'node:dgram';"],
-    ['children only in drivers/host', 'src/cli/a.ts', "import {x} from 'node:child_process';"],
-    ['koffi only in drivers/host', 'src/daemon/a.ts', "await import('koffi');"],
+    ['children only in host', 'src/cli/a.ts', "import {x} from 'node:child_process';"],
+    ['koffi only in host', 'src/daemon/a.ts', "await import('koffi');"],
     ['xstate only in fsm and engine', 'src/sim/a.ts', "import {x} from 'xstate';"],
     ['pino only in daemon and io', 'src/cli/a.ts', "import {x} from 'pino';"],
     ['no package that is not listed', 'src/cli/a.ts', "import {x} from 'left-pad';"],
     ['the ending is written', 'src/cli/a.ts', "import {x} from './b.js';"],
-    ['re-exports count', 'src/kernel/a.ts', "export * from '../config/b.ts';"],
-    ['bare imports count', 'src/kernel/a.ts', "import '../config/b.ts';"],
-    ['over several lines', 'src/kernel/a.ts', "import {\n  x,\n} from '../config/b.ts';"],
+    ['re-exports count', 'src/base/common/a.ts', "export * from '../config/b.ts';"],
+    ['bare imports count', 'src/base/common/a.ts', "import '../../config/b.ts';"],
+    ['over several lines', 'src/base/common/a.ts', "import {\n  x,\n} from '../config/b.ts';"],
   ])('%s', (_title, path, line) => {
     expect(checkImports([sample(path, line)])).toHaveLength(1);
   });
@@ -107,23 +107,23 @@ describe('a circle of imports', () => {
     ['of what is passed on', "export * from './b.ts';"],
   ])('%s is named, each file once, in order', (_title, line) => {
     const files = [
-      sample('src/kernel/above.ts', "import './c.ts';"),
-      sample('src/kernel/c.ts', "import './a.ts';", "import './end.ts';"),
-      sample('src/kernel/a.ts', line),
-      sample('src/kernel/b.ts', "import type {C} from './c.ts';"),
-      sample('src/kernel/end.ts', ''),
+      sample('src/base/common/above.ts', "import './c.ts';"),
+      sample('src/base/common/c.ts', "import './a.ts';", "import './end.ts';"),
+      sample('src/base/common/a.ts', line),
+      sample('src/base/common/b.ts', "import type {C} from './c.ts';"),
+      sample('src/base/common/end.ts', ''),
     ];
     expect(checkCircles(files)).toEqual([
-      'src/kernel/a.ts:1: in a circle of imports, give what they share a file of its own: ' +
+      'src/base/common/a.ts:1: in a circle of imports, give what they share a file of its own: ' +
         ['a', 'b', 'c', 'a'].map((name) => `src/base/common/${name}.ts`).join(' -> '),
     ]);
   });
 
   test('is none where two files import a third', () => {
     const files = [
-      sample('src/kernel/a.ts', "import './b.ts';", "import './c.ts';"),
-      sample('src/kernel/b.ts', "import './c.ts';"),
-      sample('src/kernel/c.ts', ''),
+      sample('src/base/common/a.ts', "import './b.ts';", "import './c.ts';"),
+      sample('src/base/common/b.ts', "import './c.ts';"),
+      sample('src/base/common/c.ts', ''),
     ];
     expect(checkCircles(files)).toEqual([]);
   });
@@ -217,7 +217,7 @@ describe('what only one system has', () => {
   ])('%j is refused outside of the port', (line) => {
     const found = checkPort([sample('src/daemon/a.ts', '', line)]);
     expect(found).toEqual([expect.stringMatching(/^src\/daemon\/a.ts:2: /)]);
-    expect(checkPort([sample('src/os/linux/a.ts', line)])).toEqual([]);
+    expect(checkPort([sample('src/base/os/linux/a.ts', line)])).toEqual([]);
   });
 
   test.each([
@@ -306,11 +306,11 @@ test('a dead file is found, a started and a lazily loaded one are not', () => {
     sample('src/cli/main.ts', "await import('./lazy.ts');", "import '../kernel/used.ts';"),
     sample('src/cli/lazy.ts', "const child = new URL('./child.js', import.meta.url);"),
     sample('src/cli/child.ts', ''),
-    sample('src/kernel/used.ts', ''),
-    sample('src/kernel/dead.ts', "import './used.ts';"),
+    sample('src/base/common/used.ts', ''),
+    sample('src/base/common/dead.ts', "import './used.ts';"),
   ];
   expect(checkReach(files, ['src/cli/main.ts'])).toEqual([
-    'src/kernel/dead.ts:1: reached from no entry (src/cli/main.ts)',
+    'src/base/common/dead.ts:1: reached from no entry (src/cli/main.ts)',
   ]);
 });
 

@@ -1,5 +1,5 @@
 /**
- * The simulated fence agent, which follows the same rules as src/drivers/fence/fence. It tries the
+ * The simulated fence agent, which follows the same rules as src/drivers/fence. It tries the
  * fencing levels in order. An attempt succeeds only if the fence device has reported the node as
  * "on" at some earlier time, accepts the power-off request, and then reports "off". The agent is a
  * separate process, so it keeps running while the daemon is paused.

@@ -77,7 +77,7 @@ describe('what status, explain and the alarms tell to type', () => {
     ['commands: [`ha explain ${name}`, `ha config print --node ${node}`],', 1],
     ["const a = ['ha check', `ha unfreeze ${name}${target}`];", 0],
   ])('%s', (text, count) => {
-    expect(checkRemedies([{path: 'src/status/a.ts', text}])).toHaveLength(count);
+    expect(checkRemedies([{path: 'src/operator/status/a.ts', text}])).toHaveLength(count);
   });
 });
 

@@ -23,7 +23,7 @@ const answerMsMax = 15_000;
 const endMsMax = 60_000;
 const folders = [
   'daemon/',
-  'control/io/',
+  'operator/control/io/',
   'failover/io/',
   'failover/run/',
   'heartbeat/io/',

@@ -14,7 +14,7 @@ function leftAfter(setup: string): string {
     setup,
     `
     import {spawnSync} from 'node:child_process';
-    import {removalOf} from '${module}removal.ts';
+    import {removalOf} from '${module}address/removal.ts';
     import {findAddress} from '${module}interfaces.ts';
     import {readInterfaces} from '${module}read-interfaces.ts';
     import {parseAddress} from '${module}../../kernel/ip-address.ts';
@@ -53,7 +53,7 @@ describe.runIf(canUnshare)('the removal of the first address of a network', () =
       inNetwork(
         '',
         `import {glimpse} from '${module}read-interfaces.ts';
-        import {removalByHand} from '${module}removal.ts';
+        import {removalByHand} from '${module}address/removal.ts';
         import {parseAddress} from '${module}../../kernel/ip-address.ts';
         const address = parseAddress('${address}');
         console.log(removalByHand(address, glimpse(address)).removal);`,
