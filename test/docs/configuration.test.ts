@@ -64,7 +64,7 @@ function fateOf(heading: string, key: string, spec: KeySpec): Fate {
   if (key === 'type' && 'choices' in spec && isNamed) return 'heading';
   if (reserves(heading) && reserving.includes(key)) return 'reserving';
   if (same[heading]?.keys.includes(key) === true) return 'same';
-  return spec.fallback.includes('`[DEFAULT]`') ? 'default' : 'shown';
+  return (spec.fallback ?? '').includes('`[DEFAULT]`') ? 'default' : 'shown';
 }
 
 /** Tables of one section: `[disk#N]`, and `[disk#N]` with each `type`. */

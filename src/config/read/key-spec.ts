@@ -6,12 +6,31 @@
 import {formatDuration} from '../../base/common/duration.ts';
 import type {Schedule} from '../../base/common/schedule/types.ts';
 
+/** Why a value is refused, and what to write instead. */
+export interface Fault {
+  readonly message: string;
+  readonly hint?: string;
+}
+
 interface KeyBase {
   /**
-   * The text for the default value in docs/configuration.md. `-` means that the key has no default
-   * value.
+   * What the key means, for its row in the manual. Links are relative to docs/. A link such as
+   * `#timeouts` leads to the reference page that has this heading.
    */
-  readonly fallback: string;
+  readonly doc?: string;
+  /** The value if the key is missing or invalid. */
+  readonly default?: unknown;
+  /** For the manual: what applies if the key is missing, where that is no fixed value. */
+  readonly otherwise?: string;
+  readonly fallback?: string;
+  /** Set if the key must be written. It is an example of a value, for the error message. */
+  readonly required?: string;
+  /** A further check of a value that has the right type. */
+  readonly check?: (value: never) => Fault | null;
+  /** True if the value must be the same on all nodes. It is then part of the digest. */
+  readonly agree?: true;
+  /** Its name in `Settings`. By default `key_file` is `keyFile`, and a duration ends with `Ms`. */
+  readonly field?: string;
   /** True if `key@node` is allowed. */
   readonly scoped?: true;
   /**
@@ -198,7 +217,7 @@ export interface Condition {
 }
 
 /** Maps a key's type to the TypeScript type of its parsed value. */
-export type KeyValue<Spec extends KeySpec> = Spec extends {
+export type KeyValue<Spec> = Spec extends {
   readonly type: 'duration' | 'integer' | 'period';
 }
   ? number
@@ -220,6 +239,10 @@ export type KeyValue<Spec extends KeySpec> = Spec extends {
               : Spec extends {readonly type: 'choices'; readonly choices: readonly (infer Word)[]}
                 ? readonly Word[]
                 : string;
+
+/** The value of a key, or its default. It can be null only if the key has no default. */
+export type ValueOrDefault<Spec> =
+  KeyValue<Spec> | (Spec extends {readonly default: unknown} ? never : null);
 
 /** Returns the text for the column "value" of docs/configuration.md, for a key without a range. */
 export function unitOf(spec: KeySpec): string {

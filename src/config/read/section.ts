@@ -11,7 +11,7 @@
 
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from './ini.ts';
-import type {KeySpec, KeyTable, KeyValue} from './key-spec.ts';
+import type {KeySpec, KeyTable, KeyValue, ValueOrDefault} from './key-spec.ts';
 import {adviceOn, typeHint} from './key-advice.ts';
 import {isActionKey} from '../resources/action-keys.ts';
 import type {KeyFate} from './known-keys.ts';
@@ -47,12 +47,16 @@ export interface SectionContext {
 }
 
 /**
- * The validated values of one section. `get` returns null for an invalid value, whose error has
- * already been reported.
+ * The validated values of one section. An invalid value has already been reported, and counts as
+ * missing.
  */
 export interface Section<Keys extends KeyTable> {
+  /** The name of the section, such as `ip#0`. Empty if the file lacks the section. */
+  readonly name: string;
   readonly place: Place;
-  get<Key extends keyof Keys & string>(key: Key, node?: string): KeyValue<Keys[Key]> | null;
+  get<Key extends keyof Keys & string>(key: Key, node?: string): ValueOrDefault<Keys[Key]>;
+  /** Like `get`, but returns null instead of the default. */
+  written<Key extends keyof Keys & string>(key: Key, node?: string): KeyValue<Keys[Key]> | null;
   /** True if the key was written, even if its value was invalid. */
   has(key: keyof Keys & string, node?: string): boolean;
   /** The position of the key, or of the section if the key was not written. */
@@ -104,10 +108,14 @@ export function readSection<Keys extends KeyTable>(
         : context.language.scopesOn(node ?? null);
     return inForce(own ?? [], scopes) ?? inForce(inherited ?? [], scopes);
   };
+  const written = (key: string, node: string | undefined): unknown =>
+    find(key, node)?.valueOn(node ?? null) ?? null;
   return {
+    name,
     place: {file: section.file, line: section.line},
     get: (key, node) =>
-      (find(key, node)?.valueOn(node ?? null) ?? null) as KeyValue<Keys[typeof key]> | null,
+      (written(key, node) ?? keys[key]?.default ?? null) as ValueOrDefault<Keys[typeof key]>,
+    written: (key, node) => written(key, node) as KeyValue<Keys[typeof key]> | null,
     has: (key, node) => find(key, node) !== undefined,
     placeOf: (key, node) => placeOf(find(key, node)?.entry ?? section),
   };
