@@ -42,8 +42,8 @@ function duration<const Given extends DurationOptions>(
 function msOf(time: Time): number {
   if (typeof time === 'number') return time;
   const parsed = parseDuration(time);
-  if (!parsed.ok) throw new RangeError(`"${time}" is not a duration`);
-  return parsed.value;
+  if (parsed === null) throw new RangeError(`"${time}" is not a duration`);
+  return parsed;
 }
 
 type IntegerOptions = Options<'integer'> & {readonly range: readonly [number, number]};
