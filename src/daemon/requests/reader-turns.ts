@@ -59,7 +59,8 @@ export class ReaderTurns {
       setImmediate(() => this.#slice());
       return;
     }
-    setTimeout(() => this.#slice(), Math.min(this.#usedMs, restMsMax));
+    // After a stall the timer is due before the loop has read its sockets.
+    setTimeout(() => setImmediate(() => this.#slice()), Math.min(this.#usedMs, restMsMax));
     this.#usedMs = 0;
   }
 }

@@ -13,6 +13,20 @@ describe('the turns of readers', () => {
     expect(seen).toEqual(['read', 'other', 'read', 'other', 'read']);
   });
 
+  test('leave the loop to others also if a stall has used up the rest', async () => {
+    const stall = (ms: number): unknown =>
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    const turns = new ReaderTurns();
+    const seen: string[] = [];
+    const first = turns.take('slow', () => {
+      stall(10);
+      setImmediate(() => seen.push('other'));
+      queueMicrotask(() => stall(60));
+    });
+    await Promise.all([first, turns.take('slow', () => seen.push('read'))]);
+    expect(seen).toEqual(['other', 'read']);
+  });
+
   test('put a quick one before the slow ones that wait', async () => {
     const turns = new ReaderTurns();
     const seen: string[] = [];
