@@ -119,6 +119,17 @@ describe('ha history', () => {
     expect(stdout.match(/22:11:\d\d/g)).toEqual(['22:11:03', '22:11:04']);
   });
 
+  test('leaves the probes that hooks ask for to the JSON', async () => {
+    const place = new Place();
+    const order = (seq: number, verb: string): object =>
+      record(seq, {kind: 'command', data: {actor: 'hook ip', command: {verb}}});
+    await serve(place, healthy(), sends([order(1, 'stop'), order(2, 'probe')], true));
+    const seconds = async (...more: string[]): Promise<unknown> =>
+      (await place.ha(['history', 'web', ...more])).stdout.match(/(?<=T22:11:)\d\d/g);
+    expect(await seconds()).toEqual(['01']);
+    expect(await seconds('--json')).toEqual(['01', '02']);
+  });
+
   test('ends with the incidents of all journals, but not as JSON', async () => {
     const place = new Place();
     await serve(place, healthy(), (request, exchange) => {

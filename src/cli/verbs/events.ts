@@ -53,12 +53,19 @@ function isHistory({kind, cause, data}: EventRecord): boolean {
   return ['transition', 'verdict', 'judged', 'command', 'failback', 'alarm'].includes(kind);
 }
 
+/** Hooks ask for a probe after each event of the system. It changes nothing. */
+function isProbe({kind, data}: EventRecord): boolean {
+  const {verb} = (data['command'] ?? {}) as EventRecord['data'];
+  return kind === 'command' && verb === 'probe';
+}
+
 export async function history(invocation: Invocation): Promise<number> {
   const limit = limitOf(invocation);
   if (limit === null) return badLimit(invocation);
   const service = invocation.operands[0]! as ServiceName;
-  const exit = await show(invocation, {service, limit, follow: false, wanted: isHistory});
   const {json, node} = invocation.flags;
+  const wanted = (one: EventRecord): boolean => isHistory(one) && (json === true || !isProbe(one));
+  const exit = await show(invocation, {service, limit, follow: false, wanted});
   if (exit === exitCodes.done && json !== true && node === undefined) {
     await tellStory(invocation, service, limit);
   }
