@@ -32,7 +32,8 @@ function untilRuns(machine: Machine, service = 'storage'): Promise<boolean> {
 /** Types the command until its output has these words. Returns that output. */
 function untilShows(machine: Machine, command: string, words: string): Promise<string> {
   const look = async (): Promise<string> => {
-    const screen = (await machine.type(`${command} 2>&1 || :`)).replaceAll(/\s+/g, ' ');
+    // The tree of a service wraps a message, and begins each of its lines with `|` and `#`.
+    const screen = (await machine.type(`${command} 2>&1 || :`)).replaceAll(/\n[| ]+# |\s+/g, ' ');
     if (screen.includes(words)) return screen;
     throw new Error(screen);
   };
