@@ -58,7 +58,7 @@ describe('the project', () => {
 
 describe('imports', () => {
   test.each([
-    ['kernel nothing', 'src/base/common/a.ts', "import {x} from '../config/b.ts';"],
+    ['common nothing', 'src/base/common/a.ts', "import {x} from '../../config/b.ts';"],
     ['a room no other room', 'src/fsm/a.ts', "import {x} from '../heartbeat/b.ts';"],
     ['a room config only as types', 'src/fsm/a.ts', "import {x} from '../config/b.ts';"],
     ['status only types of engine', 'src/status/a.ts', "import {x} from '../engine/b.ts';"],
@@ -303,7 +303,7 @@ describe('a sentence of the product', () => {
 
 test('a dead file is found, a started and a lazily loaded one are not', () => {
   const files = [
-    sample('src/cli/main.ts', "await import('./lazy.ts');", "import '../kernel/used.ts';"),
+    sample('src/cli/main.ts', "await import('./lazy.ts');", "import '../base/common/used.ts';"),
     sample('src/cli/lazy.ts', "const child = new URL('./child.js', import.meta.url);"),
     sample('src/cli/child.ts', ''),
     sample('src/base/common/used.ts', ''),

@@ -1,4 +1,4 @@
-/** The text of a terminal as an SVG picture: its colours are those of `src/operator/status/lines.ts`. */
+/** The text of a terminal as an SVG picture, in the colours of the status. */
 
 /** Colours on the dark ground of the picture, by the parameters of an escape sequence. */
 const colours: Readonly<Record<string, string>> = {

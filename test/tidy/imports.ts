@@ -37,7 +37,7 @@ export function importsOf(text: string): readonly Import[] {
 const partsOf = (path: string): readonly string[] =>
   path.replace(/^src\/(?:base\/|operator\/)?/, '').split('/');
 
-/** The folder of a type also has its declaration and its rules. They are pure, unlike its driver. */
+/** The folder of a type also has its declaration and its rules. They are pure. */
 const inDrivers: readonly (readonly [RegExp, string])[] = [
   [/^src\/drivers\/(?:types\.ts$|.*\/type\.ts$|.*\/config\/)/, 'config'],
   [/^src\/drivers\/array\/rules\//, 'arrays'],
