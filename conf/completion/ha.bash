@@ -7,6 +7,15 @@ _ha() {
       *) verb=${COMP_WORDS[i]}; break ;;
     esac
   done
+  local keyed=' config +(get|set|unset) +[^ ]+ +([^ -][^ ]* +)*([^ -][^ ]*)?$'
+  if [[ ${COMP_LINE:0:COMP_POINT} =~ $keyed ]]; then
+    mapfile -t COMPREPLY < <(ha completion "key:${BASH_REMATCH[3]}" 2>/dev/null)
+    # bash replaces only what follows "=". After a key of "set" comes no blank.
+    COMPREPLY=("${COMPREPLY[@]#*=}")
+    COMPREPLY=("${COMPREPLY[@]// /\\ }")
+    [[ ${BASH_REMATCH[1]} != set || ${BASH_REMATCH[3]} == *=* ]] || compopt -o nospace
+    return
+  fi
   case $before in
     --node|--to|--impersonate|-n) verb=NODE ;;
     --service) verb=SVC ;;

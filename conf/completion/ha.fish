@@ -593,3 +593,4 @@ complete -c ha -n '__fish_seen_subcommand_from version' -l run -r -d 'directory 
 complete -c ha -n '__fish_seen_subcommand_from version' -l nodename -r -d 'name of this node (HA_NODE); default: uname -n'
 complete -c ha -n '__fish_seen_subcommand_from version' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from version' -l json -d 'print JSON, for scripts'
+complete -c ha -f -n '__fish_seen_subcommand_from config; and __fish_seen_subcommand_from get set unset; and test (count (commandline -opc)) -gt 3' -a '(ha completion key:(commandline -ct) 2>/dev/null)'

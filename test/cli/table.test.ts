@@ -208,6 +208,27 @@ describe('completion', () => {
     expect(stdout).toBe(expected);
   });
 
+  test.each([
+    ['orch', 'orchestrate'],
+    ['DEFAULT.failback=', 'auto never'],
+    ['placement=n', 'nodes\\ order'],
+    ['fs#1.mn', 'fs#1.mnt fs#1.mnt_opt'],
+    ['fs#1.optional@node1=', 'no yes'],
+    ['disk#1.type=l', 'loop lv lvm'],
+    ['track#1.fail', 'track#1.failures'],
+    ['fs#1.pg_', ''],
+    ['constructor.', ''],
+  ])('in bash of the key "%s" offers "%s"', async (word, expected) => {
+    const answer = await new Place().ha(['completion', `key:${word}`]);
+    const path = fileURLToPath(new URL('../../conf/completion/ha.bash', import.meta.url));
+    const script = `source ${path}
+      ha() { [ "$2" = 'key:${word}' ] && printf %s '${answer.stdout}'; }
+      COMP_LINE='ha config set web ${word}'
+      COMP_WORDS=($COMP_LINE) COMP_CWORD=4 COMP_POINT=\${#COMP_LINE}
+      _ha; printf '%s' "\${COMPREPLY[*]}"`;
+    expect(spawnSync('bash', ['--norc', '-c', script], {encoding: 'utf8'}).stdout).toBe(expected);
+  });
+
   test('asks for names quietly', async () => {
     const place = new Place();
     expect(await place.ha(['completion', 'services'])).toEqual({exit: 0, stdout: '', stderr: ''});

@@ -116,6 +116,15 @@ _ha() {
       *) verb=\${COMP_WORDS[i]}; break ;;
     esac
   done
+  local keyed=' config +(get|set|unset) +[^ ]+ +([^ -][^ ]* +)*([^ -][^ ]*)?$'
+  if [[ \${COMP_LINE:0:COMP_POINT} =~ $keyed ]]; then
+    mapfile -t COMPREPLY < <(ha completion "key:\${BASH_REMATCH[3]}" 2>/dev/null)
+    # bash replaces only what follows "=". After a key of "set" comes no blank.
+    COMPREPLY=("\${COMPREPLY[@]#*=}")
+    COMPREPLY=("\${COMPREPLY[@]// /\\\\ }")
+    [[ \${BASH_REMATCH[1]} != set || \${BASH_REMATCH[3]} == *=* ]] || compopt -o nospace
+    return
+  fi
   case $before in
     --node|--to|--impersonate|-n) verb=NODE ;;
     --service) verb=SVC ;;
@@ -151,6 +160,7 @@ export function zshScript(commands: Commands): string {
 _ha_names() { local -a list; list=(\${(f)"$(ha completion $1 2>/dev/null)"}); compadd -a list }
 _ha_services() { _ha_names services }
 _ha_nodes() { _ha_names nodes }
+_ha_keys() { compadd -S '' -- \${(f)"$(ha completion "key:\${(Q)PREFIX}" 2>/dev/null)"} }
 _ha() {
   local -a verbs
   verbs=(
@@ -189,6 +199,7 @@ function zshValue(value: string): string {
 function zshOperands(commands: Commands, command: CommandSpec): readonly string[] {
   if (command.operands.length === 0) return ['*: :'];
   return command.operands.map((operand, index) => {
+    if (operand === 'KEY') return `${index + 1}:KEY:_ha_keys`;
     const words = wordsOf(commands, command, operand);
     const how =
       words === null ? (operand === 'SVC' ? '_ha_services' : '_ha_nodes') : `(${words.join(' ')})`;
@@ -209,6 +220,10 @@ export function fishScript(commands: Commands): string {
     const operand = words === '' ? [] : [`complete -c ha -f -n ${when} -a ${quoted(words)}`];
     return [...operand, ...command.options.map((name) => fishOption(name, when))];
   });
+  const keyed = '__fish_seen_subcommand_from config; and __fish_seen_subcommand_from get set unset';
+  const offer = '(ha completion key:(commandline -ct) 2>/dev/null)';
+  const afterService = 'test (count (commandline -opc)) -gt 3';
+  details.push(`complete -c ha -f -n '${keyed}; and ${afterService}' -a '${offer}'`);
   const lines = ['# fish completion for ha; made by: ha completion fish', ...verbs, ...details];
   return `${lines.join('\n')}\n`;
 }

@@ -1,6 +1,6 @@
 /**
  * `ha completion SHELL` prints a completion script. The script calls `ha completion services` and
- * `ha completion nodes` to get the names.
+ * `ha completion nodes` to get the names, and `ha completion key:WORD` for keys and values.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -28,6 +28,11 @@ async function completion(
   const {world, operands, command} = invocation;
   const what = operands[0]!;
   if (what === 'services' || what === 'nodes') return names(invocation, what);
+  if (what.startsWith('key:')) {
+    const {completeKey} = await import('../../config/edit/complete-key.ts');
+    for (const word of completeKey(what.slice('key:'.length))) world.stdout.write(`${word}\n`);
+    return exitCodes.done;
+  }
   const script = Object.hasOwn(scripts, what) ? scripts[what] : undefined;
   if (script === undefined) {
     return misuse(world, command, `expected bash, zsh or fish, found "${what}"`);
