@@ -2,7 +2,8 @@
  * Checksums of the settings that must be the same on all nodes. As long as the checksums differ, no
  * node acts automatically. Only the parsed values of these settings count, not the text of the
  * files. Comments, the order of sections, paths of commands and names of interfaces are not
- * compared. docs/configuration.md lists the compared settings.
+ * compared. Their keys are declared with `agree`. The text that is hashed is written out here,
+ * because it contains computed values, and must stay the same between releases.
  */
 
 import {digestText} from '../base/common/hash.ts';

@@ -1,10 +1,10 @@
 /** The keys of cluster.conf and of a service file, except those of resources. */
 
 import {failbackKeys} from './service/failback.ts';
-import type {KeyTable} from './read/key-spec.ts';
+import {key} from './read/key.ts';
 import {slotBlockMax, slotBlocksMax} from './read/limits.ts';
-import {dayMs, hourMs, minuteMs, secondMs} from './read/spans.ts';
-import {placementPolicies} from './service/placement.ts';
+import {retryDefaults, settleMsDefault} from './service/deadlines.ts';
+import {placementPolicies, plainPlacement, priorityDefault} from './service/placement.ts';
 import {quorumPolicies} from './cluster/quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
 import {roleKeys} from './service/role-commands.ts';
@@ -14,158 +14,374 @@ import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
 
 /** `[cluster]` of cluster.conf. */
 export const clusterKeys = {
-  name: {type: 'name', fallback: '`ha`'},
-  nodes: {type: 'names', fallback: 'the `nodes` file'},
-  takeover: {type: 'choice', choices: ['proven', 'manual'], fallback: '`proven`'},
-  stop_failed: {type: 'choice', choices: ['fence', 'latch'], fallback: '`fence`'},
-  guard_reset: {type: 'boolean', fallback: 'yes', scoped: true},
-  no_quorum: {type: 'choice', choices: quorumPolicies, fallback: '`ignore`'},
-  profile: {type: 'choice', choices: ['default', 'fast'], fallback: '`default`'},
-  beat: {type: 'duration', minMs: 50, maxMs: minuteMs, fallback: '1s, fast 200ms'},
-  dead: {type: 'duration', minMs: 200, maxMs: hourMs, fallback: '5s, fast 1s'},
-  stall: {type: 'duration', minMs: 20, maxMs: minuteMs, fallback: 'one beat'},
-  delay: {type: 'duration', minMs: 1, maxMs: 10 * secondMs, fallback: '50ms'},
-  grace: {type: 'duration', minMs: 50, maxMs: hourMs, fallback: '2 x beat + delay + stall'},
-  damping: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '5m'},
-  startup_fencing: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '15m'},
-  hold_down: {type: 'duration', minMs: 0, maxMs: hourMs, fallback: '1m'},
+  name: key.name('Name of the cluster. Nodes with another name are ignored.', {
+    default: 'ha',
+    agree: true,
+  }),
+  nodes: key.names(
+    'The nodes, as `uname -n` prints them. Their order decides if nothing else does.',
+    {otherwise: 'the `nodes` file', agree: true},
+  ),
+  takeover: key.choice(
+    '`proven`: automatic takeover with the proof that the class needs. `manual`: only after ' +
+      '`ha confirm-dead NODE`.',
+    {choices: ['proven', 'manual'], default: 'proven', agree: true},
+  ),
+  stop_failed: key.choice(
+    'What happens to a living node that can not stop a service of class `exclusive` or `data`. ' +
+      '`fence`: another node fences it, with everything that runs there. `latch`: the service ' +
+      'stays down until `ha clear SVC --confirm-stopped`.',
+    {choices: ['fence', 'latch'], default: 'fence', agree: true},
+  ),
+  guard_reset: key.boolean(
+    'Whether the [guard](safety.md#the-guard) may reset the node if a service has not ended ' +
+      'with its lease. With `no`, an expired lease proves nothing for a service that the guard ' +
+      'can not end.',
+    {default: true, scoped: true},
+  ),
+  no_quorum: key.choice(
+    'For three nodes or more: what a node does [without a ' +
+      'majority](safety.md#three-nodes-and-more). `stop` and `self-fence` are refused together ' +
+      'with a disk heartbeat or an arbiter.',
+    {choices: quorumPolicies, default: 'ignore', agree: true},
+  ),
+  profile: key.choice(
+    '`fast` shortens `beat`, `dead` and the `io` of disks. Do not use it on machines that ' +
+      'stall, or with slow storage.',
+    {choices: ['default', 'fast'], default: 'default', agree: true},
+  ),
+  beat: key.duration(
+    'Interval between two heartbeats (h). If a link has a dead time below 5s, the default is a ' +
+      'fifth of the shortest dead time.',
+    {range: ['50ms', '1m'], otherwise: '1s, fast 200ms', agree: true},
+  ),
+  dead: key.duration(
+    'Silence after which a link is down. At least 3 beats + 2 delays + stall (I1, I13). ' +
+      'Shorter values detect a failure earlier, but may treat a busy node as silent.',
+    {range: ['200ms', '1h'], otherwise: '5s, fast 1s', agree: true},
+  ),
+  stall: key.duration(
+    'If the daemon did not run for longer than this, it checks everything before it acts (S).',
+    {range: ['20ms', '1m'], otherwise: 'one beat', agree: true},
+  ),
+  delay: key.duration('Longest delay of the network that the rules assume (d).', {
+    range: ['1ms', '10s'],
+    default: '50ms',
+    agree: true,
+  }),
+  grace: key.duration(
+    'How long a node starts nothing after a stall (G). Write it only to wait longer (I7).',
+    {range: ['50ms', '1h'], otherwise: '2 x beat + delay + stall', agree: true},
+  ),
+  damping: key.duration(
+    'A node that has taken a service over waits this long before it takes it over again, if ' +
+      'another node ran it in between. `ha clear` ends the wait, and retries of a failed start ' +
+      'skip it. A node is also fenced automatically only once in this time; `ha fence` does not ' +
+      'wait. 0: no wait.',
+    {range: [0, '1d'], default: '5m', agree: true},
+  ),
+  startup_fencing: key.duration(
+    'For three nodes or more with fencing: how long a node may take to boot after a power cut, ' +
+      'before the majority fences it. 0: never. Set it longer than the slowest machine needs.',
+    {range: [0, '1d'], default: '15m'},
+  ),
+  hold_down: key.duration(
+    'A link that flaps counts again after three stable beats. Each loss doubles this time, up ' +
+      'to `hold_down`.',
+    {range: [0, '1h'], default: '1m'},
+  ),
   ...clusterTrackKeys,
-  announce_interval: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '1m'},
-  peer_port: {type: 'integer', min: 0, max: 65_535, fallback: '7717', scoped: true},
-  freeze_secondary_on_start: {type: 'boolean', fallback: 'no'},
-} as const satisfies KeyTable;
+  announce_interval: key.duration(
+    'Time between two regular [announcements](#announcements) of an address, at least 1s. 0: ' +
+      'none. Like `garp_master_refresh` of keepalived.',
+    {range: [0, '1d'], default: '1m'},
+  ),
+  peer_port: key.integer('TCP port for orders between the nodes. 0: none.', {
+    range: [0, 65_535],
+    default: 7717,
+    scoped: true,
+  }),
+  freeze_secondary_on_start: key.boolean(
+    'A node that is not first in `nodes` of a service freezes it when its daemon starts. As in ' +
+      'OpenHA.',
+    {default: false},
+  ),
+} as const;
 
 /** `[hb#N]` with `type = multicast`. */
 export const multicastKeys = {
-  type: {type: 'choice', choices: ['multicast', 'unicast', 'disk'], fallback: '-'},
-  iface: {type: 'word', fallback: 'as the routing table says', scoped: true},
-  address: {type: 'ip', fallback: 'address of the interface', scoped: true},
-  group: {type: 'group', fallback: '239.192.71.N; ff12::71:N if `address` is IPv6'},
-  port: {type: 'integer', min: 1, max: 65_535, fallback: '10000 + N - 1'},
-  ttl: {type: 'integer', min: 1, max: 255, fallback: '1'},
-  loopback: {type: 'boolean', fallback: 'yes on `lo`, else no'},
-  dead: {type: 'duration', minMs: 200, maxMs: hourMs, fallback: '`dead` of `[cluster]`'},
-} as const satisfies KeyTable;
+  type: {type: 'choice', choices: ['multicast', 'unicast', 'disk'], agree: true},
+  iface: key.word(
+    'Interface. Without it the routing table decides, and two links may use one cable.',
+    {otherwise: 'as the routing table says', scoped: true},
+  ),
+  address: key.ip('Own address, if the interface has several.', {
+    otherwise: 'address of the interface',
+    scoped: true,
+  }),
+  group: key.group('Multicast group. N is the number of the section.', {
+    otherwise: '239.192.71.N; ff12::71:N if `address` is IPv6',
+    agree: true,
+  }),
+  port: key.integer('UDP port.', {range: [1, 65_535], otherwise: '10000 + N - 1', agree: true}),
+  ttl: key.integer('Routers that a frame may pass. 1 stays in the local network.', {
+    range: [1, 255],
+    default: 1,
+  }),
+  loopback: key.boolean('Yes only for two daemons on one machine.', {
+    otherwise: 'yes on `lo`, else no',
+  }),
+  dead: key.duration('Silence after which this link is down.', {
+    range: ['200ms', '1h'],
+    otherwise: '`dead` of `[cluster]`',
+    agree: true,
+  }),
+} as const;
 
 /** `[hb#N]` with `type = unicast`. */
 export const unicastKeys = {
   type: multicastKeys.type,
   iface: multicastKeys.iface,
-  address: {type: 'ip', fallback: '-', scoped: true},
-  port: {type: 'integer', min: 1, max: 65_535, fallback: '10000 + N - 1', scoped: true},
+  address: key.ip('Address on this link, one for each node: `address@node1`, `address@node2`.', {
+    scoped: true,
+    agree: true,
+  }),
+  port: {...multicastKeys.port, scoped: true},
   dead: multicastKeys.dead,
-} as const satisfies KeyTable;
+} as const;
 
 /** `[hb#N]` with `type = disk`. */
 export const diskKeys = {
   type: multicastKeys.type,
-  device: {type: 'path', fallback: '-', scoped: true},
-  slot: {
-    type: 'integer',
-    min: 0,
-    max: slotBlockMax,
-    fallback: 'position in `nodes` x `slot_blocks`',
+  device: key.path('Block device that all nodes share, best by `/dev/disk/by-id`.', {
     scoped: true,
-  },
-  slot_blocks: {
-    type: 'integer',
-    min: 1,
-    max: slotBlocksMax,
-    fallback: 'distance between the slots, at most 64',
-  },
-  io: {type: 'duration', minMs: 50, maxMs: minuteMs, fallback: '1s, fast 250ms'},
-  renew: {type: 'duration', minMs: 50, maxMs: 5 * minuteMs, fallback: '2 x io'},
-  lease: {type: 'duration', minMs: 200, maxMs: hourMs, fallback: 'renew + 6 x io'},
-  dead: {type: 'duration', minMs: 200, maxMs: hourMs, fallback: '3 x renew + 2 x io'},
-} as const satisfies KeyTable;
+    agree: true,
+  }),
+  slot: key.integer(
+    'First block of the slot of a node, in blocks of 512 bytes. Write it for every node or for ' +
+      'none.',
+    {
+      range: [0, slotBlockMax],
+      otherwise: 'position in `nodes` x `slot_blocks`',
+      scoped: true,
+      agree: true,
+    },
+  ),
+  slot_blocks: key.integer('Size of a slot. Small slots need several writes for many services.', {
+    range: [1, slotBlocksMax],
+    otherwise: 'distance between the slots, at most 64',
+    agree: true,
+  }),
+  io: key.duration(
+    'Longest time for one read or write (D). Set it longer than a path failover of the storage ' +
+      'takes. Dead time, lease and takeover grow with it.',
+    {range: ['50ms', '1m'], otherwise: '1s, fast 250ms', agree: true},
+  ),
+  renew: key.duration('Interval between two writes (R).', {
+    range: ['50ms', '5m'],
+    otherwise: '2 x io',
+    agree: true,
+  }),
+  lease: key.duration(
+    'How long a node may run its services after its last write, if no other node acknowledges ' +
+      'it (L). At least renew + 6 x io (I3).',
+    {range: ['200ms', '1h'], otherwise: 'renew + 6 x io', agree: true},
+  ),
+  dead: key.duration(
+    'A slot that does not change for this long is silent. At least 3 x renew + 2 x io (I2).',
+    {range: ['200ms', '1h'], otherwise: '3 x renew + 2 x io', agree: true},
+  ),
+} as const;
 
 /**
  * The keys that control retries of a failed start. If `failure_memory` is set, it is the delay
  * before a retry, and the other three keys are ignored.
  */
 export const retryKeys = {
-  start_retries: {type: 'integer', min: 0, max: 100, fallback: '1'},
-  retry_delay: {type: 'duration', minMs: secondMs, maxMs: dayMs, fallback: '10s'},
-  retry_delay_max: {type: 'duration', minMs: secondMs, maxMs: 7 * dayMs, fallback: '5m'},
-  failure_memory: {type: 'duration', minMs: 0, maxMs: 7 * dayMs, fallback: '-'},
-} as const satisfies KeyTable;
-
-/** `[service#NAME]` of cluster.conf: settings that the services file of OpenHA can not express. */
-export const serviceOverrideKeys = {
-  probe: {type: 'choice', choices: ['none', 'status'], fallback: '`none`'},
-  class: {type: 'choice', choices: serviceClasses, fallback: '`exclusive`'},
-  orchestrate: {type: 'choice', choices: ['ha', 'start', 'no'], fallback: '`ha`'},
-  monitor: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '10s; 0 with probe = none'},
-  ...readyKeys,
-  ...readyIntervalKeys,
-  start_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '5m'},
-  stop_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '5m'},
-  check_timeout: {type: 'duration', minMs: 100, maxMs: hourMs, fallback: '10s'},
-  settle_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '1m'},
-  restarts: {type: 'integer', min: 0, max: 100, fallback: '1'},
-  ...retryKeys,
-  ...trackKeys,
-  ...failbackKeys,
-  ...leftoverKeys,
-} as const satisfies KeyTable;
+  start_retries: key.integer(
+    'Immediate [retries](states.md#retries-after-a-failed-start) of a failed start, before ' +
+      'other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
+      'Pacemaker.',
+    {range: [0, 100], default: retryDefaults.startRetries},
+  ),
+  retry_delay: key.duration(
+    'Delay before the next retry. Each further one is twice as long. Like `RestartSec` of systemd.',
+    {range: ['1s', '1d'], default: retryDefaults.retryDelayMs},
+  ),
+  retry_delay_max: key.duration(
+    'The longest delay. After this time without a failure it starts again from `retry_delay`.',
+    {range: ['1s', '7d'], default: retryDefaults.retryDelayMaxMs},
+  ),
+  failure_memory: key.duration(
+    'Replaces these three: a failed start is retried after this time. 0: only after `ha clear ' +
+      'SVC`.',
+    {range: [0, '7d']},
+  ),
+} as const;
 
 /** `[DEFAULT]` of a service file. */
 export const defaultKeys = {
-  nodes: {type: 'names', fallback: '-'},
-  class: {type: 'choice', choices: serviceClasses, fallback: '`data` or `exclusive`'},
-  stonith: {type: 'boolean', fallback: 'no', emptyIsMissing: true},
-  orchestrate: {
-    type: 'choice',
-    choices: ['ha', 'start', 'no'],
-    fallback: '`ha`; `no` if the service has only sync resources',
-  },
-  monitor: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '10s'},
-  monitor_schedule: {type: 'period', fallback: '-'},
+  nodes: key.names('Nodes that may run the service, the preferred one first.', {agree: true}),
+  class: key.choice(
+    'The [proof](safety.md#proofs-and-classes) that a takeover needs. `data` if the file has a ' +
+      'disk, fs, pool or sync section. A weaker class may run the service twice.',
+    {choices: serviceClasses, otherwise: '`data` or `exclusive`', agree: true},
+  ),
+  stonith: key.boolean('Yes: the same as `class = data`.', {
+    default: false,
+    emptyIsMissing: true,
+    agree: true,
+  }),
+  orchestrate: key.choice(
+    '`ha`: automatic. `start`: started once when the daemon starts, never moved. `no`: only by ' +
+      'command.',
+    {
+      choices: ['ha', 'start', 'no'],
+      otherwise: '`ha`; `no` if the service has only sync resources',
+      agree: true,
+    },
+  ),
+  monitor: key.duration('Interval between two probes of a running service. 0: none.', {
+    range: [0, '1d'],
+    default: '10s',
+  }),
+  monitor_schedule: key.period("The same in OpenSVC's form: `@10` is ten minutes."),
   ...readyIntervalKeys,
-  timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '-'},
-  start_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '`timeout`, else 5m'},
-  stop_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '`timeout`, else 5m'},
-  check_timeout: {type: 'duration', minMs: 100, maxMs: hourMs, fallback: '10s'},
-  settle_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '1m'},
-  restarts: {type: 'integer', min: 0, max: 100, fallback: '1'},
-  restart: {type: 'integer', min: 0, max: 100, fallback: '`restarts`'},
+  timeout: key.duration('Default of `start_timeout` and `stop_timeout`.', {
+    range: ['100ms', '1d'],
+    default: '5m',
+    agree: true,
+  }),
+  start_timeout: key.duration('[Timeout](#timeouts) of the start of each resource.', {
+    range: ['100ms', '1d'],
+    otherwise: '`timeout`',
+    agree: true,
+  }),
+  stop_timeout: key.duration(
+    'Timeout of the stop of each resource. At the end of a lease a stop gets at most half the ' +
+      '`lease` (I4). Then the [guard](safety.md#the-guard) ends the service by force.',
+    {range: ['100ms', '1d'], otherwise: '`timeout`', agree: true},
+  ),
+  check_timeout: key.duration('Timeout of a probe. Its result is then unknown.', {
+    range: ['100ms', '1h'],
+    default: '10s',
+  }),
+  settle_timeout: key.duration(
+    'How long a resource may need to come up or go down after its command has exited.',
+    {range: ['100ms', '1d'], default: settleMsDefault},
+  ),
+  restarts: key.integer('Restarts of a failed resource on its node, before the service moves.', {
+    range: [0, 100],
+    default: 1,
+  }),
+  restart: key.integer("OpenSVC's name of `restarts`.", {range: [0, 100], otherwise: '`restarts`'}),
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,
   ...roleKeys,
-  monitor_action: {type: 'choices', choices: monitorActionWords, fallback: '`switch`'},
-  disable: {type: 'boolean', fallback: 'no', scoped: true},
-  priority: {type: 'integer', min: 0, max: 1000, fallback: '50'},
-  constraints: {type: 'boolean', fallback: 'yes', scoped: true},
-  rollback: {type: 'boolean', fallback: 'yes'},
-  topology: {
-    type: 'choice',
+  monitor_action: key.choices(
+    'What happens [when a resource dies](#when-a-resource-dies) and its restarts are used up. ' +
+      'If a resource has `monitor = yes`, only such resources trigger it.',
+    {choices: monitorActionWords, otherwise: '`switch`'},
+  ),
+  disable: key.boolean(
+    'Yes: the service is shown, but each start fails. Also write `orchestrate = no`.',
+    {default: false, scoped: true, agree: true},
+  ),
+  priority: key.integer('If several services can start at once, lower numbers start first.', {
+    range: [0, 1000],
+    default: priorityDefault,
+  }),
+  constraints: key.boolean(
+    'On which nodes the service may start: `$("{nodename}" in ("node1", "node2"))`.',
+    {default: true, scoped: true, agree: true},
+  ),
+  rollback: key.boolean('A failed start is always undone. `no` has no effect.', {default: true}),
+  topology: key.choice('`flex` is refused.', {
     choices: ['failover'],
+    default: 'failover',
     instead: {
       flex:
         'A service runs on one node at a time. To run it on several nodes, define a separate ' +
         'service for each node, such as web1.conf with nodes = node1.',
     },
-    fallback: '`failover`',
-  },
-  placement: {
-    type: 'choice',
+  }),
+  placement: key.choice('[The order](#placement) in which nodes may start the service.', {
     choices: placementPolicies,
+    default: plainPlacement.policy,
     instead: {none: 'If only an operator should start the service, add orchestrate = no.'},
-    fallback: '`last start`',
-  },
-  parents: {type: 'instances', fallback: '-'},
-  children: {type: 'names', fallback: '-'},
-  hard_affinity: {type: 'names', fallback: '-'},
-  hard_anti_affinity: {type: 'names', fallback: '-'},
-  soft_affinity: {type: 'names', fallback: '-'},
-  soft_anti_affinity: {type: 'names', fallback: '-'},
-  drpnode: {type: 'names', fallback: '-', emptyIsMissing: true},
-  drpnodes: {type: 'names', fallback: '-', emptyIsMissing: true},
-  encapnodes: {type: 'names', fallback: '-', emptyIsMissing: true},
-  flex_primary: {type: 'name', fallback: 'the first of `nodes`', fate: 'unused'},
-  drp_flex_primary: {type: 'name', fallback: 'the first of `drpnodes`', fate: 'unused'},
-  scsireserv: {type: 'boolean', fallback: 'no'},
-  prkey: {type: 'word', fallback: 'computed', scoped: true},
-  no_preempt_abort: {type: 'boolean', fallback: 'no'},
-} as const satisfies KeyTable;
+    agree: true,
+  }),
+  parents: key.instances(
+    'Services that must be up first: `db` on any node, `db@node1` on that node.',
+    {agree: true},
+  ),
+  children: key.names('Services that have this one as a parent.', {agree: true}),
+  hard_affinity: key.names(
+    'The service runs only on a node where all of these are up. They move together. If one of ' +
+      'them stops or fails, the service stops too, and starts again beside it. A restart or a ' +
+      'repair does not count. Write it in only one of two services: if both name each other, ' +
+      'neither starts.',
+    {agree: true},
+  ),
+  hard_anti_affinity: key.names(
+    'The service runs only on a node where none of these may run. If one of them comes to its ' +
+      'node, the service stops first, unless it is frozen or fails to stop. Of two that name ' +
+      'each other, the later one leaves.',
+    {agree: true},
+  ),
+  soft_affinity: key.names('Prefers nodes where these are up, before `placement`.', {agree: true}),
+  soft_anti_affinity: key.names('Prefers nodes where these do not run.', {agree: true}),
+  drpnode: key.names(
+    'The preferred node of the [disaster site](disaster-recovery.md#a-disaster-site). It ' +
+      'starts the service only by order.',
+    {emptyIsMissing: true, agree: true},
+  ),
+  drpnodes: key.names('Further nodes of that site.', {emptyIsMissing: true, agree: true}),
+  encapnodes: key.names('Containers for which `key@encapnodes` applies.', {emptyIsMissing: true}),
+  flex_primary: {type: 'name', fate: 'unused'},
+  drp_flex_primary: {type: 'name', fate: 'unused'},
+  scsireserv: key.boolean('Yes: `scsireserv = yes` for every section that supports it.', {
+    default: false,
+  }),
+  prkey: key.word(
+    'Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' +
+      'another one for each node. The computed key also contains the epoch.',
+    {otherwise: 'computed', scoped: true},
+  ),
+  no_preempt_abort: key.boolean(
+    'Yes: a takeover does not abort running writes of the other node. They may arrive later.',
+    {default: false},
+  ),
+} as const;
+
+/** `[service#NAME]` of cluster.conf: settings that the services file of OpenHA can not express. */
+export const serviceOverrideKeys = {
+  probe: key.choice(
+    '`status`: the script understands `status` (exit code 0 up, 1 or 3 down). `none`: it has ' +
+      'no probe, and the last action counts.',
+    {choices: ['none', 'status'], default: 'none'},
+  ),
+  class: key.choice('The [proof](safety.md#proofs-and-classes) that a takeover needs.', {
+    choices: serviceClasses,
+    default: 'exclusive',
+    agree: true,
+  }),
+  orchestrate: key.choice(defaultKeys.orchestrate.doc, {
+    choices: defaultKeys.orchestrate.choices,
+    default: 'ha',
+    agree: true,
+  }),
+  monitor: {...defaultKeys.monitor, doc: 'Interval between two probes, with `probe = status`.'},
+  ...readyKeys,
+  ...readyIntervalKeys,
+  start_timeout: {...defaultKeys.timeout, doc: defaultKeys.start_timeout.doc},
+  stop_timeout: {...defaultKeys.timeout, doc: defaultKeys.stop_timeout.doc},
+  check_timeout: defaultKeys.check_timeout,
+  settle_timeout: defaultKeys.settle_timeout,
+  restarts: defaultKeys.restarts,
+  ...retryKeys,
+  ...trackKeys,
+  ...failbackKeys,
+  ...leftoverKeys,
+} as const;

@@ -15,9 +15,10 @@ import type {RoleCommands} from './service/role-commands.ts';
 import type {TrackCheck} from './service/track-checks.ts';
 import type {TrackConfig} from './service/track.ts';
 import type {AlertConfig} from './cluster/alert.ts';
+import type {WatchdogConfig} from './cluster/watchdog.ts';
 import type {WebConfig} from './cluster/web.ts';
 
-export type {ResourceConfig};
+export type {ResourceConfig, WatchdogConfig};
 
 /**
  * The classes of services. The class of a service says which proof a takeover needs
@@ -28,14 +29,11 @@ export type ServiceClass = (typeof serviceClasses)[number];
 
 /** The cluster-wide timing settings. They are checked against the timing rules I1-I16. */
 export interface Timing {
-  /** The interval at which each link sends a heartbeat. Default 1,000; fast profile 200. */
+  /** The interval at which each link sends a heartbeat. */
   readonly beatMs: number;
-  /**
-   * A link is down if it has not received a valid heartbeat for this long. Default 5,000; fast
-   * profile 1,000.
-   */
+  /** A link is down if it has not received a valid heartbeat for this long. */
   readonly deadMs: number;
-  /** The longest delay in the network that the timing rules assume. Default 50. */
+  /** The longest delay in the network that the timing rules assume. */
   readonly delayMs: number;
   /** If the event loop is blocked for longer than this, it counts as a stall. Default: one beat. */
   readonly stallMs: number;
@@ -48,7 +46,7 @@ export interface Timing {
   /**
    * The minimum time between two automatic takeovers of the same service by one node. This keeps a
    * service from moving back and forth. It is also the minimum time between two automatic fencings
-   * of the same node. Default 300,000.
+   * of the same node.
    */
   readonly dampingMs: number;
   /**
@@ -59,7 +57,7 @@ export interface Timing {
   readonly startupFencingMs: number;
   /**
    * The longest hold-down time of a flapping link. After each failure, such a link is treated as
-   * down for a while: 3 beats at first, doubling each time up to this limit. Default 60,000.
+   * down for a while: 3 beats at first, doubling each time up to this limit.
    */
   readonly holdDownMsMax: number;
   /** The largest error of a node's clock rate, as a fraction. Default 0.0005. */
@@ -138,31 +136,6 @@ export interface DiskConfig {
    * in timing rule I5).
    */
   readonly waitMs: number;
-  readonly place: Place;
-}
-
-/** How a node resets itself if it can not stop its services in time. */
-export interface WatchdogConfig {
-  /**
-   * `automatic`: the watchdog is used if it works. `required`: services of class `data` do not
-   * start without it.
-   */
-  readonly mode: 'automatic' | 'required';
-  readonly device: string;
-  /**
-   * The watchdog resets the node if the daemon has not fed it for this long. docs/safety.md calls
-   * this time T. The daemon requests this timeout, but the watchdog's driver can choose a different
-   * one.
-   */
-  readonly timeoutMs: number;
-  /**
-   * A guarantee from the operator that ha can not verify:
-   * - `no-vm-pause`: this virtual machine is never paused.
-   * - `external-watchdog`: `device` is a FIFO, and the program that reads it resets the node in
-   *   time.
-   */
-  readonly assume: 'nothing' | 'no-vm-pause' | 'external-watchdog';
-  readonly selfFence: 'watchdog' | 'sysrq' | 'reboot' | 'exit';
   readonly place: Place;
 }
 

@@ -3,6 +3,10 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {clusterKeys} from '../../src/config/keys.ts';
+import type {KeySpec} from '../../src/config/read/key-spec.ts';
+import {checkValue} from '../../src/config/read/value.ts';
+import {silent} from '../../src/config/findings/findings.ts';
+import {defaultText} from '../docs/key-rows.ts';
 import {keyTables as tables} from './key-tables.ts';
 import {parse, render, twoLinks} from './support.ts';
 
@@ -36,6 +40,15 @@ describe('the keys', () => {
     expect(problems).toEqual([]);
   });
 
+  it('accept their own default as a value', () => {
+    for (const [key, spec] of Object.values(tables).flatMap((keys) => Object.entries(keys))) {
+      const raw = defaultText(spec);
+      if (raw === null) continue;
+      const entry = {file: '', line: 1, key, scope: null, raw};
+      expect([key, checkValue(entry, spec, silent)]).toEqual([key, spec.default]);
+    }
+  });
+
   it('that have a plain default may be written with it, and change nothing', () => {
     const base = parse({'cluster.conf': twoLinks}).config!;
     const plain = {
@@ -50,8 +63,9 @@ describe('the keys', () => {
     const text = twoLinks.replace('name = blue', ['name = blue', ...lines].join('\n'));
     expect(parse({'cluster.conf': text}).config!.timing).toEqual(base.timing);
     for (const [key, value] of Object.entries(plain)) {
-      const {fallback} = clusterKeys[key as keyof typeof clusterKeys];
-      expect(fallback.startsWith(value) || fallback === 'one beat').toBe(true);
+      const spec: KeySpec = clusterKeys[key as keyof typeof clusterKeys];
+      const shown = spec.otherwise ?? defaultText(spec)!;
+      expect(shown.startsWith(value) || shown === 'one beat').toBe(true);
     }
   });
 });

@@ -1,4 +1,4 @@
-/** Every table of keys, by the heading that it has in docs/configuration.md. */
+/** Every table of keys, by the heading of its section. */
 
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
@@ -32,7 +32,8 @@ function kindTable({keys, sections}: (typeof kindList)[number]): readonly [strin
   return [word === undefined ? heading : `${heading} with \`type = ${word}\``, keys];
 }
 
-export const keyTables: Readonly<Record<string, KeyTable>> = {
+/** The sections that are no resource. */
+export const sectionTables: Readonly<Record<string, KeyTable>> = {
   '`[cluster]`': clusterKeys,
   '`[hb#N]` with `type = multicast`': multicastKeys,
   '`[hb#N]` with `type = unicast`': unicastKeys,
@@ -52,5 +53,9 @@ export const keyTables: Readonly<Record<string, KeyTable>> = {
   '`[sync#i0]`': filesCopyKeys,
   '`[track#N]`': trackCheckKeys,
   '`[subset#FAMILY:NAME]`': subsetKeys,
+};
+
+export const keyTables: Readonly<Record<string, KeyTable>> = {
+  ...sectionTables,
   ...Object.fromEntries(kindList.filter(({sections}) => sections.length > 0).map(kindTable)),
 };

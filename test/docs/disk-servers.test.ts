@@ -1,11 +1,11 @@
-/** docs/resources.md against what the servers of disks can do. */
+/** The manual against what the servers of disks can do. */
 
 import {describe, expect, test} from 'vitest';
 import {iscsiServers, type IscsiShare} from '../../src/drivers/share/iscsi/type.ts';
 import {servers} from '../../src/drivers/share/iscsi/servers.ts';
 import {page} from './pages.ts';
 
-describe('the page of the resources', () => {
+describe('the page of iSCSI', () => {
   test('has each server of disks, and how it knows its clients and addresses', () => {
     const plain = {
       device: '/dev/zvol/tank/lun0',
@@ -18,7 +18,7 @@ describe('the page of the resources', () => {
     const seen = {targets: [], groups: new Map()};
     const can = (name: (typeof iscsiServers)[number], changes: Partial<IscsiShare>): boolean =>
       servers[name].lacks({...plain, ...changes}, seen) === null;
-    const {text} = page('docs/resources.md');
+    const {text} = page('docs/reference/types/share.iscsi.md');
     for (const name of iscsiServers) {
       const [, clients = '', portals = '', secret = ''] =
         text.split(`\n| \`${name}\` |`)[1]?.split('|') ?? [];

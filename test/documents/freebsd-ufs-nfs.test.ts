@@ -42,7 +42,7 @@ const exportsOf = (machine: Machine): Promise<string> =>
   machine.type('(mount; showmount -e) | grep /srv/files || true');
 
 freebsdTest('UFS and its NFS share survive a switch and a crash', {}, async (machines, cluster) => {
-  const manual = pageBlocks('docs/resources.md').filter(({section}) => section === 'share nfs');
+  const manual = pageBlocks('docs/reference/types/share.nfs.md');
   await typeBlocks(machines, manual);
   const {active, standby} = await setUpRecipe(machines, withUfs);
   expect(await exportsOf(active)).toMatch(/\(ufs, NFS exported.*\n\/srv\/files +10\.50\.0\.0/);

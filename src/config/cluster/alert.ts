@@ -5,40 +5,60 @@ import {nodeName, serviceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../read/section.ts';
-
-const secondMs = 1_000;
-const hourMs = 3_600 * secondMs;
-
-const forms = ['json', 'slack', 'teams', 'pagerduty'] as const;
-const tlsChoices = ['offered', 'required', 'unverified', 'never'] as const;
-const severities = ['critical', 'warning', 'note'] as const;
+import type {Settings} from '../read/settings.ts';
 
 export const alertKeys = {
-  mail: {type: 'text', fallback: '-'},
-  from: {type: 'word', fallback: '`understudy@` and the name of the node'},
-  smtp: {type: 'word', fallback: '`sendmail` of the node'},
-  starttls: {type: 'choice', choices: tlsChoices, fallback: '`offered`'},
-  webhook: {type: 'word', fallback: '-'},
-  webhook_file: {type: 'path', fallback: '-'},
-  form: {type: 'choice', choices: forms, fallback: '`json`'},
-  template: {type: 'path', fallback: '-'},
-  proxy: {type: 'word', fallback: '-'},
-  proxy_password_file: {type: 'path', fallback: '-'},
-  command: {type: 'command', fallback: '-', pathOnly: true},
-  recipient: {type: 'text', fallback: '-'},
-  user: {type: 'name', fallback: 'as the daemon'},
-  password_file: {type: 'path', fallback: '-'},
-  ca_file: {type: 'path', fallback: 'the CA certificates of the system and of Node.js'},
-  severity: {type: 'choice', choices: severities, fallback: '`warning`'},
-  services: {type: 'names', fallback: 'all'},
-  nodes: {type: 'names', fallback: 'all'},
-  after: {type: 'duration', minMs: 0, maxMs: hourMs, fallback: '20s'},
-  remind: {type: 'duration', minMs: 0, maxMs: 30 * 24 * hourMs, fallback: '4h'},
-  timeout: {type: 'duration', minMs: secondMs, maxMs: 300 * secondMs, fallback: '30s'},
-} as const satisfies KeyTable;
+  mail: key.text('Addresses that get a mail.'),
+  from: key.word('The sender of the mail.', {otherwise: '`understudy@` and the name of the node'}),
+  smtp: key.word(
+    'The mail server: `smtp://USER@HOST:587`, or `smtps://USER@HOST`. With a user it must ' +
+      'offer TLS.',
+    {otherwise: '`sendmail` of the node'},
+  ),
+  starttls: key.choice('[Encryption](alerts.md#mail) on the way to `smtp`.', {
+    choices: ['offered', 'required', 'unverified', 'never'],
+    default: 'offered',
+  }),
+  webhook: key.word('An HTTP address that gets JSON.'),
+  webhook_file: key.path(
+    'A file with that address, mode 0600. Use it where the address is a secret, as with Slack ' +
+      'and Teams.',
+  ),
+  form: key.choice('The JSON that the receiver expects.', {
+    choices: ['json', 'slack', 'teams', 'pagerduty'],
+    default: 'json',
+  }),
+  template: key.path('A file with [other JSON](alerts.md#webhooks).'),
+  proxy: key.word('The proxy for the webhook: `http://HOST:3128`, or `https://USER@HOST`.'),
+  proxy_password_file: key.path('The password of that user, mode 0600.'),
+  command: key.command(
+    'A program. It gets [the variables](alerts.md#programs) that alert agents of Pacemaker get.',
+    {pathOnly: true},
+  ),
+  recipient: key.text('`CRM_alert_recipient` for the program.'),
+  user: key.name('The user who runs the program.', {otherwise: 'as the daemon'}),
+  password_file: key.path('The password for `smtp`, or the routing key of PagerDuty, mode 0600.'),
+  ca_file: key.path('Certificates that signed the one of the server.', {
+    otherwise: 'the CA certificates of the system and of Node.js',
+  }),
+  severity: key.choice('The lowest severity that is reported.', {
+    choices: ['critical', 'warning', 'note'],
+    default: 'warning',
+  }),
+  services: key.names('Only faults of these are reported.', {otherwise: 'all'}),
+  nodes: key.names('Only faults of these are reported.', {otherwise: 'all'}),
+  after: key.duration('A shorter fault is not reported.', {range: [0, '1h'], default: '20s'}),
+  remind: key.duration('Interval between reminders of a lasting fault. 0: none.', {
+    range: [0, '30d'],
+    default: '4h',
+  }),
+  timeout: key.duration('Time for one try.', {range: ['1s', '5m'], default: '30s'}),
+} as const;
+
+type AlertSettings = Settings<typeof alertKeys>;
 
 export interface MailWay {
   readonly kind: 'mail';
@@ -46,14 +66,14 @@ export interface MailWay {
   readonly from: string | null;
   /** `smtp://USER@HOST:PORT` or `smtps://...`. Null: mails are sent with the program `sendmail`. */
   readonly smtp: string | null;
-  readonly starttls?: (typeof tlsChoices)[number];
+  readonly starttls?: AlertSettings['starttls'];
 }
 
 export interface WebhookWay {
   readonly kind: 'webhook';
   /** The webhook URL, or a file whose first line is the URL. */
   readonly webhook: string | {readonly file: string};
-  readonly form: (typeof forms)[number];
+  readonly form: AlertSettings['form'];
   /** A file with a template for the JSON to send. */
   readonly template: string | null;
   /** `http://USER@HOST:PORT` or `https://...`. */
@@ -68,23 +88,16 @@ export interface CommandWay {
   readonly user?: string;
 }
 
-export interface AlertConfig {
+export interface AlertConfig extends Pick<
+  AlertSettings,
+  'passwordFile' | 'caFile' | 'severity' | 'afterMs' | 'remindMs' | 'timeoutMs'
+> {
   /** The name of the section, such as `alert#1`. */
   readonly name: string;
   readonly way: MailWay | WebhookWay | CommandWay;
-  /** The file with the password for `smtp`, or with the routing key of PagerDuty. */
-  readonly passwordFile: string | null;
-  readonly caFile: string | null;
-  /** Alerts are only sent for faults with at least this severity. */
-  readonly severity: (typeof severities)[number];
   /** Only faults of these services cause an alert. Null means all services. */
   readonly services: readonly ServiceName[] | null;
   readonly nodes: readonly NodeName[] | null;
-  /** How long a fault must last before an alert is sent. */
-  readonly afterMs: number;
-  /** The time between two reminders while a fault lasts. 0 means no reminders. */
-  readonly remindMs: number;
-  readonly timeoutMs: number;
   readonly place: Place;
 }
 
@@ -141,12 +154,12 @@ function readAlert(
       way,
       passwordFile: values.get('password_file'),
       caFile: values.get('ca_file'),
-      severity: values.get('severity') ?? 'warning',
+      severity: values.get('severity'),
       services: values.get('services')?.map(serviceName) ?? null,
       nodes: named?.map(nodeName) ?? null,
-      afterMs: values.get('after') ?? 20 * secondMs,
-      remindMs: values.get('remind') ?? 4 * hourMs,
-      timeoutMs: values.get('timeout') ?? 30 * secondMs,
+      afterMs: values.get('after'),
+      remindMs: values.get('remind'),
+      timeoutMs: values.get('timeout'),
       place: values.place,
     },
   ];
@@ -220,7 +233,7 @@ function mailOf(values: Values, report: Report): MailWay | null {
 }
 
 function tlsOf(values: Values, smtp: string, report: Report): Pick<MailWay, 'starttls'> {
-  const starttls = values.get('starttls');
+  const starttls = values.written('starttls');
   if (starttls === null) return {};
   const {protocol, username} = new URL(smtp);
   const isWeak = starttls === 'unverified' || starttls === 'never';
@@ -255,7 +268,7 @@ function webhookOf(values: Values, report: Report): WebhookWay | null {
   const webhook = values.get('webhook');
   const file = values.get('webhook_file');
   if (webhook === null && file === null) return null;
-  const form = values.get('form') ?? 'json';
+  const form = values.get('form');
   if (webhook !== null && !isHook(webhook)) {
     const message = 'the key "webhook" must be an http or https URL';
     report('HA_CONF_BAD_VALUE', values.placeOf('webhook'), message, 'Write https://HOST/PATH.');

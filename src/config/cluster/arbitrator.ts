@@ -8,32 +8,45 @@ import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {HostFacts} from '../check/host-facts.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../read/section.ts';
 import type {ArbiterConfig, ArbiterFiles} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 
-const secondMs = 1_000;
-const minuteMs = 60_000;
-
 export const arbitratorKeys = {
-  type: {type: 'choice', choices: ['etcd'], fallback: '-'},
-  endpoints: {type: 'urls', fallback: '-'},
-  prefix: {type: 'path', fallback: '/understudy'},
-  ttl: {
-    type: 'duration',
-    minMs: 2 * secondMs,
-    maxMs: 10 * minuteMs,
-    fallback: '10s, fast 5s',
-  },
-  timeout: {type: 'duration', minMs: 100, maxMs: minuteMs, fallback: '`ttl` / 8'},
-  ca_file: {type: 'path', fallback: 'the CA certificates of the system', scoped: true},
-  cert_file: {type: 'path', fallback: '-', scoped: true},
-  key_file: {type: 'path', fallback: '-', scoped: true},
-  user: {type: 'word', fallback: '-', scoped: true},
-  password_file: {type: 'path', fallback: '-', scoped: true},
-} as const satisfies KeyTable;
+  type: {type: 'choice', choices: ['etcd']},
+  endpoints: key.urls(
+    'Client addresses of the members: `https://192.0.2.1:2379`. Name three members on three ' +
+      'machines, or a single [witness](witness.md).',
+    {agree: true},
+  ),
+  prefix: key.path('Prefix of all keys. The role in etcd must permit reads and writes below it.', {
+    default: '/understudy',
+    agree: true,
+  }),
+  ttl: key.duration(
+    'How long a node may run its services after its last renewal, if no other node ' +
+      'acknowledges it (TTL). etcd uses whole seconds, at least 1.5 election timeouts.',
+    {range: ['2s', '10m'], otherwise: '10s, fast 5s', agree: true},
+  ),
+  timeout: key.duration(
+    'Longest time for one request, over all endpoints. At most (ttl - ttl / 4) / 2 (I12).',
+    {range: ['100ms', '1m'], otherwise: '`ttl` / 8'},
+  ),
+  ca_file: key.path('Certificates that signed those of the members.', {
+    otherwise: 'the CA certificates of the system',
+    scoped: true,
+  }),
+  cert_file: key.path(
+    'Certificate of this node, if etcd demands one (`--client-cert-auth`). It must have no ' +
+      'common name (CN) if etcd has users.',
+    {scoped: true},
+  ),
+  key_file: key.path('Its key, mode 0600.', {scoped: true}),
+  user: key.word('User of etcd, if it has users.', {scoped: true}),
+  password_file: key.path('Its password on one line, mode 0600.', {scoped: true}),
+} as const;
 
 /**
  * How many times a node renews its lease per TTL. A node whose renewals fail may have to begin
@@ -42,7 +55,6 @@ export const arbitratorKeys = {
  */
 const renewalsPerLease = 4;
 const endpointsMax = limits.cluster.endpoints.most;
-const prefixDefault = '/understudy';
 
 export interface ArbitratorScope {
   readonly nodes: readonly string[];
@@ -88,7 +100,7 @@ export function readArbitrator(
     id: first.name,
     kind: 'etcd',
     endpoints,
-    prefix: (values.get('prefix') ?? prefixDefault).replace(/\/+$/, ''),
+    prefix: values.get('prefix').replace(/\/+$/, ''),
     ttlMs,
     renewMs: Math.floor(ttlMs / renewalsPerLease),
     timeoutMs: values.get('timeout') ?? Math.floor(ttlMs / (2 * renewalsPerLease)),

@@ -8,7 +8,7 @@ import {offMsMax, whyUnfit} from '../../base/common/fence-agent.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {fenceLevelsMax} from '../read/limits.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
@@ -16,40 +16,55 @@ import {readSection, type Section} from '../read/section.ts';
 import type {FenceConfig, FenceMethod} from '../types.ts';
 import {isPath} from '../read/value.ts';
 
-const secondMs = 1_000;
-const minuteMs = 60 * secondMs;
-
 export const fenceKeys = {
-  agent: {type: 'word', fallback: '-'},
-  password_file: {type: 'path', fallback: '-'},
-  command: {type: 'command', fallback: '-', pathOnly: true},
-  status: {type: 'command', fallback: '-', pathOnly: true},
-  verify: {type: 'choice', choices: ['status', 'exit'], fallback: '`status`'},
-  action: {type: 'choice', choices: ['off', 'reboot'], fallback: '`off`'},
-  timeout: {
-    type: 'duration',
-    minMs: secondMs,
-    maxMs: 10 * minuteMs,
-    fallback: '20s, or what `agent` needs',
-  },
-  retries: {type: 'integer', min: 0, max: 5, fallback: '1'},
-  delay: {
-    type: 'duration',
-    minMs: 0,
-    maxMs: 10 * minuteMs,
-    fallback:
-      '`beat` + `delay` + `stall` from `[cluster]`, plus the longest `timeout` of the other nodes',
-  },
-  test_interval: {
-    type: 'duration',
-    minMs: secondMs,
-    maxMs: 24 * 60 * minuteMs,
-    fallback: '5m; after a failure 1m, then longer',
-  },
-} as const satisfies KeyTable;
+  agent: key.word('Name or path of a fence agent.', {agree: true}),
+  password_file: key.path('File with the password of the device, mode 0600.'),
+  command: key.command(
+    'Program that switches the node off, called without a shell. `HA_FENCE_NODE` has its name.',
+    {pathOnly: true},
+  ),
+  status: key.command('Program that exits with 2 if the node is off, and with 0 if it is on.', {
+    pathOnly: true,
+  }),
+  verify: key.choice(
+    '`exit`: there is no `status`, and exit code 0 of `command` counts as proof. You guarantee ' +
+      'that.',
+    {choices: ['status', 'exit'], default: 'status', agree: true},
+  ),
+  action: key.choice('`reboot`: off, verified, then on again. Only for agents.', {
+    choices: ['off', 'reboot'],
+    default: 'off',
+    agree: true,
+  }),
+  timeout: key.duration(
+    'Time for one try. An agent needs the sum of its `delay`, `login_timeout`, ' +
+      '`shell_timeout`, `power_wait` and `power_timeout`: 30 s for fence_ipmilan, 68 s for ' +
+      'fence_aws.',
+    {range: ['1s', '10m'], otherwise: '20s, or what `agent` needs', default: '20s', agree: true},
+  ),
+  retries: key.integer('Further tries before the next level.', {
+    range: [0, 5],
+    default: 1,
+    agree: true,
+  }),
+  delay: key.duration(
+    'How long another node with fewer services waits before it fences NODE, so that two nodes ' +
+      'do not fence each other (I11). See [fencing](safety.md#fencing).',
+    {
+      range: [0, '10m'],
+      otherwise:
+        '`beat` + `delay` + `stall` from `[cluster]`, plus the longest `timeout` of the other nodes',
+      agree: true,
+    },
+  ),
+  test_interval: key.duration(
+    'Time between two [tests](readiness.md#proofs) of the device by each other node, also ' +
+      'after a failure. A start of the daemon tests it at once, and so does a reload if it has ' +
+      'failed or changed. Write it only when no node runs release 0.2.',
+    {range: ['1s', '1d'], otherwise: '5m; after a failure 1m, then longer'},
+  ),
+} as const;
 
-const timeoutMsDefault = 20 * secondMs;
-const retriesDefault = 1;
 /**
  * Parameters of a fence agent that `[fence#NODE]` must not contain, because the daemon sets them
  * itself.
@@ -117,9 +132,9 @@ function readOne(section: IniSection, target: Target, report: Report): FenceConf
   return {
     ...target,
     method,
-    action: values.get('action') ?? 'off',
+    action: values.get('action'),
     ...timeoutOf(method, values, report),
-    retries: values.get('retries') ?? retriesDefault,
+    retries: values.get('retries'),
     delayMs: values.get('delay'),
     ...(testIntervalMs !== null && {testIntervalMs}),
     place: {file: section.file, line: section.line},
@@ -144,9 +159,9 @@ function timeoutOf(
   report: Report,
 ): Pick<FenceConfig, 'timeoutMs' | 'hasDefaultTimeout'> {
   const neededMs = method.kind === 'agent' ? offMsMax(method.agent, method.parameters) : 0;
-  const timeoutMs = values.get('timeout');
+  const timeoutMs = values.written('timeout');
   if (timeoutMs === null) {
-    const ownMs = Math.min(Math.max(timeoutMsDefault, neededMs), fenceKeys.timeout.maxMs);
+    const ownMs = Math.min(Math.max(fenceKeys.timeout.default, neededMs), fenceKeys.timeout.maxMs);
     return {timeoutMs: ownMs, hasDefaultTimeout: true};
   }
   if (method.kind === 'agent' && timeoutMs < neededMs) {

@@ -126,7 +126,7 @@ function multicastLink(section: IniSection, number: number, options: HbOptions):
       id: linkId(section.name),
       kind: 'multicast',
       deadMs: values.get('dead') ?? options.deadMs,
-      ttl: values.get('ttl') ?? 1,
+      ttl: values.get('ttl'),
       loopback: values.get('loopback') ?? (onLoopback && ends.size > 0),
       ends,
       place: values.place,

@@ -7,7 +7,7 @@ import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {readSection, type Section} from '../read/section.ts';
 import type {PingConfig, Timing} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
@@ -21,22 +21,21 @@ const intervalMsMin = 50;
 export const pingIntervalsKept = 3;
 
 export const pingKeys = {
-  targets: {type: 'addresses', fallback: '-', scoped: true},
-  needed: {
-    type: 'integer',
-    min: 1,
-    max: targetsMax,
-    fallback: 'more than half of the targets',
+  targets: key.addresses(
+    'One to eight addresses that answer pings, a link-local one as `fe80::1%eth0`. Do not use ' +
+      'cluster nodes.',
+    {scoped: true},
+  ),
+  needed: key.integer('This many targets must answer.', {
+    range: [1, targetsMax],
+    otherwise: 'more than half of the targets',
     scoped: true,
-  },
-  interval: {
-    type: 'duration',
-    minMs: intervalMsMin,
-    maxMs: 60_000,
-    fallback: '`beat`; shorter if `dead` is short',
-    scoped: true,
-  },
-} as const satisfies KeyTable;
+  }),
+  interval: key.duration(
+    'Time between two pings of a target. 3 x interval + beat + delay must not exceed `dead`.',
+    {range: [intervalMsMin, '1m'], otherwise: '`beat`; shorter if `dead` is short', scoped: true},
+  ),
+} as const;
 
 export interface PingSource {
   readonly section: IniSection | null;

@@ -22,7 +22,7 @@ export const quorumPolicies = ['ignore', 'freeze', 'stop', 'self-fence'] as cons
 const deadTimesPerLease = 2;
 
 export interface QuorumSource {
-  readonly policy: (typeof quorumPolicies)[number] | null;
+  readonly policy: (typeof quorumPolicies)[number];
   readonly config: Pick<ClusterConfig, 'nodes' | 'links' | 'disks' | 'arbiter' | 'timing'>;
   readonly place: Place;
 }
@@ -32,7 +32,7 @@ export function readQuorum(
   {policy, config, place}: QuorumSource,
   report: Report,
 ): QuorumConfig | null {
-  if (policy === null || policy === 'ignore') return null;
+  if (policy === 'ignore') return null;
   const {nodes, disks, arbiter} = config;
   if (nodes.length < 3) {
     const rule = 'needs at least three nodes';

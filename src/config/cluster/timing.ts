@@ -3,7 +3,7 @@
  * individual keys override.
  */
 
-import type {clusterKeys} from '../keys.ts';
+import {clusterKeys} from '../keys.ts';
 import type {Section} from '../read/section.ts';
 import type {Timing} from '../types.ts';
 
@@ -21,15 +21,6 @@ const profiles: Readonly<Record<'default' | 'fast', Profile>> = {
   fast: {beatMs: 200, deadMs: 1_000, ioMs: 250, ttlMs: 5_000},
 };
 
-const delayMsDefault = 50;
-const dampingMsDefault = 300_000;
-/**
- * The default of `startup_fencing`: how long to wait for a node that might still be booting before
- * it is fenced, ms. The time is long because large servers test their memory for minutes before
- * they boot.
- */
-const startupFencingMsDefault = 900_000;
-const holdDownMsDefault = 60_000;
 /** The assumed maximum clock drift: 500 ppm, five times the tolerance of a quartz clock. */
 const clockErrorRatio = 0.0005;
 /**
@@ -37,12 +28,11 @@ const clockErrorRatio = 0.0005;
  * shortest dead time. This satisfies the timing rules I1 and I13.
  */
 const beatsPerDead = 5;
-const beatMsMin = 50;
 
 type ClusterSection = Section<typeof clusterKeys>;
 
 function profileOf(cluster: ClusterSection): Profile {
-  return profiles[cluster.get('profile') ?? 'default'];
+  return profiles[cluster.get('profile')];
 }
 
 /** Returns the default dead time, for links that do not set their own. */
@@ -74,9 +64,9 @@ export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[
   const profile = profileOf(cluster);
   const deadMs = defaultDeadMs(cluster);
   const shortestMs = Math.min(deadMs, ...linkDeadMs);
-  const fittingMs = Math.max(beatMsMin, Math.floor(shortestMs / beatsPerDead));
+  const fittingMs = Math.max(clusterKeys.beat.minMs, Math.floor(shortestMs / beatsPerDead));
   const beatMs = cluster.get('beat') ?? Math.min(profile.beatMs, fittingMs);
-  const delayMs = cluster.get('delay') ?? delayMsDefault;
+  const delayMs = cluster.get('delay');
   const stallMs = cluster.get('stall') ?? beatMs;
   return {
     beatMs,
@@ -84,9 +74,9 @@ export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[
     delayMs,
     stallMs,
     graceMs: cluster.get('grace') ?? 2 * beatMs + delayMs + stallMs,
-    dampingMs: cluster.get('damping') ?? dampingMsDefault,
-    startupFencingMs: cluster.get('startup_fencing') ?? startupFencingMsDefault,
-    holdDownMsMax: cluster.get('hold_down') ?? holdDownMsDefault,
+    dampingMs: cluster.get('damping'),
+    startupFencingMs: cluster.get('startup_fencing'),
+    holdDownMsMax: cluster.get('hold_down'),
     clockErrorRatio,
   };
 }

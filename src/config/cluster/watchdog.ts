@@ -7,43 +7,49 @@ import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import type {Report} from '../findings/findings.ts';
 import type {HostFacts} from '../check/host-facts.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {readSection} from '../read/section.ts';
-import type {WatchdogConfig} from '../types.ts';
-
-const secondMs = 1_000;
+import {settingsOf, type Settings} from '../read/settings.ts';
+import type {Place} from '../findings/place.ts';
 
 export const watchdogKeys = {
-  mode: {
-    type: 'choice',
-    choices: ['off', 'automatic', 'required'],
-    fallback: '`automatic`, but `off` without the section',
+  mode: key.choice(
+    '`required`: services of class `data` start only with an armed watchdog. `automatic`: they ' +
+      'start anyway, but then do not move automatically.',
+    {
+      choices: ['off', 'automatic', 'required'],
+      otherwise: '`automatic`, but `off` without the section',
+      default: 'automatic',
+      scoped: true,
+    },
+  ),
+  device: key.path('Device of the driver, or a FIFO with `assume = external-watchdog`.', {
+    default: '/dev/watchdog',
     scoped: true,
-  },
-  device: {type: 'path', fallback: '/dev/watchdog', scoped: true},
-  timeout: {
-    type: 'duration',
-    minMs: secondMs,
-    maxMs: 600 * secondMs,
-    fallback: '5s',
-    scoped: true,
-  },
-  assume: {
-    type: 'choice',
-    choices: ['nothing', 'no-vm-pause', 'external-watchdog'],
-    fallback: '`nothing`',
-    scoped: true,
-  },
-  self_fence: {
-    type: 'choice',
-    choices: ['watchdog', 'sysrq', 'reboot', 'exit'],
-    fallback: '`watchdog`',
-    scoped: true,
-  },
-} as const satisfies KeyTable;
+  }),
+  timeout: key.duration(
+    'The node is reset if the watchdog was not fed for this long (T). Drivers may round it up. ' +
+      'Short values can reset a stalling machine (I6). Long values delay takeovers by twice the ' +
+      'time (I5).',
+    {range: ['1s', '10m'], default: '5s', scoped: true},
+  ),
+  assume: key.choice(
+    'What you guarantee. `no-vm-pause`: this virtual machine is never paused, saved or ' +
+      'migrated. `external-watchdog`: the reader of `device` resets the node after `timeout`. If ' +
+      'it is not true, both nodes may write to the data.',
+    {choices: ['nothing', 'no-vm-pause', 'external-watchdog'], default: 'nothing', scoped: true},
+  ),
+  self_fence: key.choice(
+    'How the node resets itself if it has lost its lease and a service is still running. If ' +
+      'one method fails, the next of this list follows. `exit` only ends the daemon.',
+    {choices: ['watchdog', 'sysrq', 'reboot', 'exit'], default: 'watchdog', scoped: true},
+  ),
+} as const;
 
-const deviceDefault = '/dev/watchdog';
-const timeoutMsDefault = 5 * secondMs;
+export interface WatchdogConfig extends Settings<typeof watchdogKeys> {
+  readonly mode: 'automatic' | 'required';
+  readonly place: Place;
+}
 
 /** Reads the watchdog settings of each node. Nodes with `mode = off` get no entry. */
 export function readWatchdogs(
@@ -55,16 +61,9 @@ export function readWatchdogs(
   if (section === null) return watchdogs;
   const values = readSection(section, watchdogKeys, {report, nodes});
   for (const node of nodes) {
-    const mode = values.get('mode', node) ?? 'automatic';
+    const {mode, ...settings} = settingsOf(watchdogKeys, values, node);
     if (mode === 'off') continue;
-    watchdogs.set(nodeName(node), {
-      mode,
-      device: values.get('device', node) ?? deviceDefault,
-      timeoutMs: values.get('timeout', node) ?? timeoutMsDefault,
-      assume: values.get('assume', node) ?? 'nothing',
-      selfFence: values.get('self_fence', node) ?? 'watchdog',
-      place: values.placeOf('timeout', node),
-    });
+    watchdogs.set(nodeName(node), {mode, ...settings, place: values.placeOf('timeout', node)});
   }
   return watchdogs;
 }

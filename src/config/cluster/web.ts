@@ -4,20 +4,43 @@ import {limits} from '../../base/common/limit-table.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../read/section.ts';
+import type {Settings} from '../read/settings.ts';
 
 export const webKeys = {
-  listen: {type: 'text', fallback: '127.0.0.1:7780', scoped: true},
-  user: {type: 'word', fallback: 'nobody', scoped: true},
-  look: {type: 'choice', choices: ['everyone', 'token'], fallback: '`everyone`', scoped: true},
-  orders: {type: 'boolean', fallback: 'no', scoped: true},
-  names: {type: 'text', fallback: '-', scoped: true},
-  tls: {type: 'boolean', fallback: 'yes with a `certificate`, else no', scoped: true},
-  certificate: {type: 'path', fallback: '-', scoped: true},
-  key: {type: 'path', fallback: '-', scoped: true},
-} as const satisfies KeyTable;
+  listen: key.text(
+    'Up to eight of `ADDRESS:PORT`, `[IPV6]:PORT`, `*:PORT` for all addresses, and `PORT` for ' +
+      '127.0.0.1.',
+    {default: '127.0.0.1:7780', scoped: true},
+  ),
+  user: key.word('The process becomes this user once its ports are open.', {
+    default: 'nobody',
+    scoped: true,
+  }),
+  look: key.choice(
+    'Who may read the state of the cluster. Load balancers never need a [token](web.md#tokens).',
+    {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
+  ),
+  orders: key.boolean('Accept [orders](web.md#orders) from holders of a token.', {
+    default: false,
+    scoped: true,
+  }),
+  names: key.text(
+    'Names that browsers use for this node, beside its addresses and the names of the nodes.',
+    {scoped: true},
+  ),
+  tls: key.boolean('Encrypt. Without `certificate` each node makes [its own](web.md#tls).', {
+    otherwise: 'yes with a `certificate`, else no',
+    scoped: true,
+  }),
+  certificate: key.path(
+    'Certificate of this node with its chain, PEM. A renewed file is used within seconds.',
+    {scoped: true},
+  ),
+  key: key.path('Its key, mode 0600.', {scoped: true}),
+} as const;
 
 export interface WebAddress {
   /** An IP address. Null for all addresses of the node. */
@@ -25,14 +48,8 @@ export interface WebAddress {
   readonly port: number;
 }
 
-export interface WebConfig {
+export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'look' | 'orders'> {
   readonly listen: readonly WebAddress[];
-  /** The user that the web process switches to after it has opened its ports. */
-  readonly user: string;
-  /** Who may see the status of the cluster. */
-  readonly look: 'everyone' | 'token';
-  /** True if token holders may send commands that change the cluster. */
-  readonly orders: boolean;
   /**
    * The host names that browsers may use for this node, in lower case. Its IP addresses are always
    * allowed.
@@ -50,20 +67,20 @@ export interface WebFiles {
   readonly key: string;
 }
 
-const listenDefault: readonly WebAddress[] = [{host: '127.0.0.1', port: 7_780}];
-
-const webDefault = {
-  listen: listenDefault,
-  user: 'nobody',
-  look: 'everyone',
-  orders: false,
-  ownNames: [],
-  tls: null,
-} as const;
+const listenDefault: readonly WebAddress[] = [readAddress(webKeys.listen.default)!];
 
 /** Returns the settings that `ha web` uses if there is no `[web]` section. */
 export function defaultWeb(nodes: readonly string[]): WebConfig {
-  return {...webDefault, names: namesOf(nodes), place: {file: 'cluster.conf', line: 0}};
+  return {
+    listen: listenDefault,
+    user: webKeys.user.default,
+    look: webKeys.look.default,
+    orders: webKeys.orders.default,
+    ownNames: [],
+    tls: null,
+    names: namesOf(nodes),
+    place: {file: 'cluster.conf', line: 0},
+  };
 }
 
 export function readWeb(
@@ -74,10 +91,9 @@ export function readWeb(
   const values = readSection(section, webKeys, {report, nodes});
   const read = (node: string): WebConfig => {
     const place = values.placeOf('listen', node);
-    const text = values.get('listen', node);
-    const listen = text === null ? listenDefault : addressesIn(text, place, report);
+    const listen = addressesIn(values.get('listen', node), place, report);
     const tls = tlsOf(values, node, report);
-    const needsToken = values.get('orders', node) === true || values.get('look', node) === 'token';
+    const needsToken = values.get('orders', node) || values.get('look', node) === 'token';
     if (needsToken && tls === null && listen.some(({host}) => !isLoopback(host))) {
       const message =
         '[web] listens on the network without TLS, so others can read and use the access tokens';
@@ -86,9 +102,9 @@ export function readWeb(
     const more = wordsIn(values.get('names', node) ?? '');
     return {
       listen,
-      user: values.get('user', node) ?? webDefault.user,
-      look: values.get('look', node) ?? webDefault.look,
-      orders: values.get('orders', node) ?? webDefault.orders,
+      user: values.get('user', node),
+      look: values.get('look', node),
+      orders: values.get('orders', node),
       names: namesOf([...nodes, ...more]),
       ownNames: namesOf([node, ...more]),
       tls,
@@ -106,9 +122,9 @@ function tlsOf(
   report: Report,
 ): WebFiles | 'own' | null {
   const certificate = values.get('certificate', node);
-  const key = values.get('key', node);
-  if ((certificate === null) !== (key === null)) {
-    const [there, missing] = key === null ? ['certificate', 'key'] : ['key', 'certificate'];
+  const keyFile = values.get('key', node);
+  if ((certificate === null) !== (keyFile === null)) {
+    const [there, missing] = keyFile === null ? ['certificate', 'key'] : ['key', 'certificate'];
     const place = values.placeOf(there as 'key', node);
     report(
       'HA_CONF_MISSING_KEY',
@@ -118,7 +134,7 @@ function tlsOf(
   }
   const isOn = values.get('tls', node) ?? certificate !== null;
   if (!isOn) return null;
-  return certificate === null || key === null ? 'own' : {certificate, key};
+  return certificate === null || keyFile === null ? 'own' : {certificate, key: keyFile};
 }
 
 const namesOf = (names: readonly string[]): readonly string[] =>

@@ -5,13 +5,6 @@
 
 import {plainPlacement} from '../service/placement.ts';
 import {nodeName, resourceId, serviceName} from '../../base/common/ids.ts';
-import {
-  actionMsDefault,
-  monitorMsDefault,
-  probeMsDefault,
-  restartsDefault,
-  settleMsDefault,
-} from '../service/deadlines.ts';
 import {serviceDigest} from '../digest.ts';
 import {readFailback} from '../service/failback.ts';
 import type {Report} from '../findings/findings.ts';
@@ -52,17 +45,17 @@ export function openhaService(
     ...scriptResource(line, values),
     ...readyCommandOf(values.get('ready', options.ownNode), line.script),
   };
-  const monitorMs = values.get('monitor') ?? monitorMsDefault;
-  const orchestrate = values.get('orchestrate') ?? 'ha';
+  const monitorMs = values.get('monitor');
+  const orchestrate = values.get('orchestrate');
   const service: Omit<ServiceConfig, 'digest'> = {
     name: serviceName(line.name),
     nodes,
-    serviceClass: values.get('class') ?? 'exclusive',
+    serviceClass: values.get('class'),
     orchestrate,
     resources: [resource],
     monitorMs: resource.probe === 'none' ? 0 : monitorMs,
     ...readyIntervalOf(values.get('ready_interval')),
-    restarts: values.get('restarts') ?? restartsDefault,
+    restarts: values.get('restarts'),
     monitorActions: [],
     ...readRetries(values, report),
     origin: 'openha',
@@ -88,11 +81,11 @@ function scriptResource(
     type: 'script',
     script: line.script,
     checkScript: line.check,
-    probe: values.get('probe') ?? 'none',
-    startMs: values.get('start_timeout') ?? actionMsDefault,
-    stopMs: values.get('stop_timeout') ?? actionMsDefault,
-    probeMs: values.get('check_timeout') ?? probeMsDefault,
-    settleMs: values.get('settle_timeout') ?? settleMsDefault,
+    probe: values.get('probe'),
+    startMs: values.get('start_timeout'),
+    stopMs: values.get('stop_timeout'),
+    probeMs: values.get('check_timeout'),
+    settleMs: values.get('settle_timeout'),
     place: {file: line.file, line: line.line},
   };
 }

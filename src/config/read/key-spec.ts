@@ -1,6 +1,6 @@
 /**
- * The types for the tables of keys. The parser, the suggestions for misspelt keys and
- * docs/configuration.md use these tables.
+ * What the declaration of a key (key.ts) consists of. The parser, the suggestions for misspelt
+ * keys, the completion and docs/reference/ use the tables of these declarations.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
@@ -244,43 +244,7 @@ export type KeyValue<Spec> = Spec extends {
 export type ValueOrDefault<Spec> =
   KeyValue<Spec> | (Spec extends {readonly default: unknown} ? never : null);
 
-/** Returns the text for the column "value" of docs/configuration.md, for a key without a range. */
-export function unitOf(spec: KeySpec): string {
-  const units: Readonly<Record<KeySpec['type'], string>> = {
-    duration: 'duration',
-    integer: 'number',
-    choice: 'word',
-    choices: 'one or two words',
-    boolean: 'yes or no',
-    name: 'name',
-    inside: 'yes, no or a container',
-    names: 'names',
-    instances: 'names, or `NAME@NODE`',
-    address: 'IPv4 address',
-    ip: 'IP address',
-    addresses: 'IP addresses',
-    group: 'multicast group',
-    path: 'path',
-    paths: 'paths',
-    file: 'path or file name',
-    word: 'word',
-    text: 'text',
-    command: 'command',
-    urls: 'URLs',
-    verb: 'yes, no, order or command',
-    size: 'size',
-    requires: 'conditions',
-    tags: 'words',
-    period: 'duration or `@minutes`',
-    schedule: 'schedule',
-  };
-  return units[spec.type];
-}
-
-/**
- * Returns the range of a key for the column "value" of docs/configuration.md. `-` if the key has no
- * range.
- */
+/** Returns the valid values, for messages and the manual. `-` if the key has no range. */
 export function rangeOf(spec: KeySpec): string {
   switch (spec.type) {
     case 'duration': {

@@ -5,10 +5,9 @@
 
 import type {Schedule} from '../../base/common/schedule/types.ts';
 import type {Report} from '../findings/findings.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import type {PlacementPolicy} from './placement.ts';
 import type {Section} from '../read/section.ts';
-import {dayMs, minuteMs} from '../read/spans.ts';
 
 export interface FailbackConfig {
   /** How long the preferred node must have been up and ready. */
@@ -18,10 +17,21 @@ export interface FailbackConfig {
 }
 
 export const failbackKeys = {
-  failback: {type: 'choice', choices: ['never', 'auto'], fallback: '`never`'},
-  failback_delay: {type: 'duration', minMs: 0, maxMs: dayMs, fallback: '1m'},
-  failback_window: {type: 'schedule', fallback: 'any time'},
-} as const satisfies KeyTable;
+  failback: key.choice(
+    '`auto`: the running service [returns](#failback) to a node that it prefers.',
+    {choices: ['never', 'auto'], default: 'never'},
+  ),
+  failback_delay: key.duration(
+    'How long that node must have been up and ready. At least `dead`. Like `preempt_delay` of ' +
+      'keepalived.',
+    {range: [0, '1d'], default: '1m'},
+  ),
+  failback_window: key.schedule(
+    "When a failback may begin, in the node's local time: `02:00-04:00 sat,sun`. A " +
+      '[schedule](schedules.md) without `@` and `~`.',
+    {otherwise: 'any time'},
+  ),
+} as const;
 
 /** What else the file says about the service. */
 interface Around {
@@ -38,10 +48,10 @@ export function readFailback(
   {orchestrate, policy}: Around,
   report: Report,
 ): {readonly failback?: FailbackConfig} {
-  const mode = values.get('failback');
+  const mode = values.written('failback');
   if (mode !== 'auto') {
     for (const key of ['failback_delay', 'failback_window'] as const) {
-      if (mode !== null || values.get(key) === null) continue;
+      if (mode !== null || values.written(key) === null) continue;
       const message = `${key} has no effect without failback = auto`;
       report('HA_CONF_NOT_USED', values.placeOf(key), message);
     }
@@ -65,7 +75,7 @@ export function readFailback(
     report('HA_CONF_BAD_VALUE', values.placeOf('failback_window'), message, hint);
     return {};
   }
-  const delayMs = values.get('failback_delay') ?? minuteMs;
+  const delayMs = values.get('failback_delay');
   return {failback: {delayMs, ...(window !== null && {window})}};
 }
 

@@ -4,38 +4,36 @@
  * copies these files even without this section.
  */
 
-import type {Schedule} from '../../base/common/schedule/types.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {resourceKeyFate} from '../read/known-keys.ts';
 import {triggerKeysOf} from '../resources/action-keys.ts';
 import {triggersOf, type Trigger} from '../resources/base.ts';
 import {valuesOn} from '../resources/values.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
+import {settingsOf, type Settings} from '../read/settings.ts';
 
-export interface FilesCopy {
-  readonly disabled: boolean;
-  readonly optional: boolean;
-  /**
-   * The times of the automatic copies. At these times, the node that runs the service offers its
-   * configuration files to the other nodes.
-   */
-  readonly schedule: Schedule;
+export interface FilesCopy extends Settings<typeof filesCopyKeys> {
   /** Commands that run on the sending node before and after `ha sync nodes` and `ha sync drp`. */
   readonly triggers: readonly Trigger[];
-  /**
-   * The command that runs on this node after it has received files. It runs without a shell. Null
-   * if there is none.
-   */
-  readonly postsync: readonly string[] | null;
 }
 
 export const filesCopyKeys = {
-  schedule: {type: 'schedule', fallback: 'never', scoped: true},
-  postsync: {type: 'command', fallback: '-', scoped: true},
-  optional: {type: 'boolean', fallback: 'no', scoped: true},
-  disable: {type: 'boolean', fallback: 'no', scoped: true},
-} as const satisfies KeyTable;
+  schedule: key.schedule('When the active node sends its files automatically.', {
+    otherwise: 'never',
+    default: {entries: []},
+    scoped: true,
+  }),
+  postsync: key.command('Command on the receiver after it accepted files, at most a minute.', {
+    scoped: true,
+  }),
+  optional: key.boolean('Only shown in the status.', {default: false, scoped: true}),
+  disable: key.boolean('Yes: the files are neither compared nor sent.', {
+    default: false,
+    field: 'disabled',
+    scoped: true,
+  }),
+} as const;
 
 const actions = ['sync_nodes', 'sync_drp'] as const;
 
@@ -48,11 +46,7 @@ export function readFilesCopy(
   const empty = {file: '', line: 0, name: 'sync#i0', entries: []};
   const keys = {...filesCopyKeys, ...triggerKeysOf(actions)};
   const values = readSection(section ?? empty, keys, {...context, fate: resourceKeyFate});
-  return {
-    disabled: values.get('disable', node) ?? false,
-    optional: values.get('optional', node) ?? false,
-    schedule: values.get('schedule', node) ?? {entries: []},
-    triggers: triggersOf(valuesOn(empty.name, values, node), actions),
-    postsync: values.get('postsync', node),
-  };
+  const {disabled, optional, schedule, postsync} = settingsOf(filesCopyKeys, values, node);
+  const triggers = triggersOf(valuesOn(empty.name, values, node), actions);
+  return {disabled, optional, schedule, triggers, postsync};
 }

@@ -35,7 +35,7 @@ export type RelationKey = keyof typeof relationKeys;
 
 /** A service's placement settings as written in its file. The service names are not checked yet. */
 export interface WrittenPlacement {
-  readonly policy: PlacementPolicy | null;
+  readonly policy: PlacementPolicy;
   readonly relations: Readonly<
     Record<RelationKey, {readonly names: readonly string[]; readonly place: Place}>
   >;

@@ -3,10 +3,9 @@
  * which role a node has while the service does not run there.
  */
 
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import type {Trigger} from '../resources/base.ts';
 import type {Section} from '../read/section.ts';
-import {hourMs, minuteMs} from '../read/spans.ts';
 
 export type Role = 'passive' | 'fault' | 'shutdown';
 
@@ -14,14 +13,25 @@ export interface RoleCommands extends Readonly<Record<Role, readonly string[] | 
   readonly timeoutMs: number;
 }
 
-const command = {type: 'command', fallback: '-', scoped: true} as const;
-
 export const roleKeys = {
-  on_passive: command,
-  on_fault: command,
-  on_shutdown: command,
-  on_timeout: {type: 'duration', minMs: 100, maxMs: hourMs, fallback: '1m'},
-} as const satisfies KeyTable;
+  on_passive: key.command(
+    'Runs when this node [becomes passive](#commands-for-the-role-of-a-node): at the start of ' +
+      'the daemon, at the end of a stop, and after a fault.',
+    {scoped: true},
+  ),
+  on_fault: key.command(
+    'Runs when this node can not have the service: a required check fails, a tracked interface ' +
+      'is down, or the start has failed.',
+    {scoped: true},
+  ),
+  on_shutdown: key.command('Runs before the daemon exits, after the service has stopped.', {
+    scoped: true,
+  }),
+  on_timeout: key.duration(
+    'Time limit of these three. In a stop `on_passive` shares `stop_timeout` instead.',
+    {range: ['100ms', '1h'], default: '1m'},
+  ),
+} as const;
 
 export function readRoleCommands(
   values: Section<typeof roleKeys>,
@@ -31,7 +41,7 @@ export function readRoleCommands(
   const fault = values.get('on_fault', node);
   const shutdown = values.get('on_shutdown', node);
   if ((passive ?? fault ?? shutdown) === null) return {};
-  return {on: {passive, fault, shutdown, timeoutMs: values.get('on_timeout') ?? minuteMs}};
+  return {on: {passive, fault, shutdown, timeoutMs: values.get('on_timeout')}};
 }
 
 /** `on_passive` is also the end of each stop, so that it has run before another node starts. */

@@ -6,13 +6,6 @@
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {withModeContainer} from './container-mode.ts';
 import {startsByOrder, withOwnFlag} from './copies-only.ts';
-import {
-  actionMsDefault,
-  monitorMsDefault,
-  probeMsDefault,
-  restartsDefault,
-  settleMsDefault,
-} from './deadlines.ts';
 import {serviceDigest, type ServiceVariant} from '../digest.ts';
 import {readFailback} from './failback.ts';
 import {readFilesCopy} from './files-copy.ts';
@@ -104,7 +97,7 @@ export function readServiceFile(
     const own = readOptions(source, defaults, node);
     const reading = {...own, encapNode, cluster, nodes, drpnodes, report};
     const all = draftsOf({file: source.file, opened, parallel, refused: sections.refused}, reading);
-    const isDisabled = defaults.get('disable', node) ?? false;
+    const isDisabled = defaults.get('disable', node);
     return isDisabled ? all.map((resource) => ({...resource, disabled: true})) : all;
   };
   const reports = watchOtherNodes(options.report);
@@ -189,7 +182,7 @@ function classOf(
   report: Report,
 ): ServiceConfig['serviceClass'] {
   const written = defaults.get('class');
-  if (defaults.get('stonith') !== true) return written ?? (hasData ? 'data' : 'exclusive');
+  if (!defaults.get('stonith')) return written ?? (hasData ? 'data' : 'exclusive');
   if (written !== null && written !== 'data') {
     const message = `stonith = yes needs class = data, but the service has class = ${written}`;
     report(
@@ -203,7 +196,7 @@ function classOf(
 }
 
 function priorityOf(defaults: Defaults): Pick<ServiceConfig, 'priority'> {
-  const priority = defaults.get('priority');
+  const priority = defaults.written('priority');
   return priority === null ? {} : {priority};
 }
 
@@ -220,7 +213,7 @@ function trackOf(
  * partly started service would block a start on every other node.
  */
 function reportLeftHalfUp(defaults: Defaults, report: Report): void {
-  if (defaults.get('rollback') !== false) return;
+  if (defaults.get('rollback')) return;
   const message = 'rollback = no has no effect: a start that fails is always undone';
   const hint =
     'To investigate a failed start, start only the resources up to the one that fails: ' +
@@ -255,7 +248,7 @@ function reportUnreserved(
   resources: readonly ResourceConfig[],
   report: Report,
 ): void {
-  const isAsked = defaults.get('scsireserv') ?? false;
+  const isAsked = defaults.get('scsireserv');
   if (!isAsked || resources.some(({type}) => type === 'disk.scsireserv')) return;
   const message = 'scsireserv is set, but no resource names a disk to reserve';
   const hint = 'Add a [disk#1] section with type = scsireserv and devs = /dev/disk/by-id/NAME.';
@@ -311,7 +304,7 @@ function constrained(
   defaults: Defaults,
   report: Report,
 ): readonly NodeName[] {
-  const able = members.filter((node) => defaults.get('constraints', node) !== false);
+  const able = members.filter((node) => defaults.get('constraints', node));
   if (able.length === members.length) return members;
   const out = members.filter((node) => !able.includes(node));
   const place = defaults.placeOf('constraints', out[0]);
@@ -395,7 +388,7 @@ function readOptions(
   defaults: Defaults,
   node: string,
 ): Omit<ReadOptions, 'report' | 'cluster' | 'nodes' | 'encapNode'> {
-  const timeoutMs = defaults.get('timeout') ?? actionMsDefault;
+  const timeoutMs = defaults.get('timeout');
   return {
     node,
     service: source.name,
@@ -404,8 +397,8 @@ function readOptions(
     deadlines: {
       startMs: defaults.get('start_timeout') ?? timeoutMs,
       stopMs: defaults.get('stop_timeout') ?? timeoutMs,
-      probeMs: defaults.get('check_timeout') ?? probeMsDefault,
-      settleMs: defaults.get('settle_timeout') ?? settleMsDefault,
+      probeMs: defaults.get('check_timeout'),
+      settleMs: defaults.get('settle_timeout'),
     },
   };
 }
@@ -428,9 +421,10 @@ function identity(
     nodes,
     orchestrate,
     ...readFailback(defaults, {orchestrate, policy: defaults.get('placement')}, report),
-    monitorMs: defaults.get('monitor') ?? defaults.get('monitor_schedule') ?? monitorMsDefault,
+    monitorMs:
+      defaults.written('monitor') ?? defaults.get('monitor_schedule') ?? defaults.get('monitor'),
     ...readyIntervalOf(defaults.get('ready_interval')),
-    restarts: defaults.get('restarts') ?? defaults.get('restart') ?? restartsDefault,
+    restarts: defaults.written('restarts') ?? defaults.get('restart') ?? defaults.get('restarts'),
     monitorActions: defaults.get('monitor_action') ?? [],
     ...readRetries(defaults, report),
     origin: 'service',

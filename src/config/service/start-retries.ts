@@ -4,7 +4,6 @@
  * `start_retries`, `retry_delay` and `retry_delay_max` are ignored.
  */
 
-import {failureMemoryMsDefault, retryDefaults} from './deadlines.ts';
 import type {Report} from '../findings/findings.ts';
 import type {retryKeys} from '../keys.ts';
 import type {Section} from '../read/section.ts';
@@ -23,11 +22,11 @@ export function readRetries(
     }
     return {failureMemoryMs: memoryMs};
   }
-  const retryDelayMs = section.get('retry_delay') ?? retryDefaults.retryDelayMs;
-  const retryDelayMaxMs = section.get('retry_delay_max') ?? retryDefaults.retryDelayMaxMs;
-  const startRetries = section.get('start_retries') ?? retryDefaults.startRetries;
+  const retryDelayMs = section.get('retry_delay');
+  const retryDelayMaxMs = section.get('retry_delay_max');
+  const startRetries = section.get('start_retries');
   return {
-    failureMemoryMs: failureMemoryMsDefault,
+    failureMemoryMs: 0,
     retry: {startRetries, retryDelayMs, retryDelayMaxMs: Math.max(retryDelayMs, retryDelayMaxMs)},
   };
 }

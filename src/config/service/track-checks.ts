@@ -5,37 +5,48 @@
 
 import type {RunAs} from '../../base/common/run-as.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {asDaemon, runAsKeys} from '../resources/run-as.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
-import {dayMs, hourMs, secondMs} from '../read/spans.ts';
+import {settingsOf, type Settings} from '../read/settings.ts';
 
-export interface TrackCheck {
+export interface TrackCheck extends Omit<Settings<typeof trackCheckKeys>, 'user' | 'group'> {
   /** The name of the section. */
   readonly id: string;
   readonly check: readonly string[];
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
-  /** How many results in a row change the verdict. */
-  readonly failures: number;
-  readonly successes: number;
-  /** True if the service must not run where the check fails, even if it then runs nowhere. */
-  readonly required: boolean;
   readonly runAs: RunAs;
 }
 
-const inRow = {type: 'integer', min: 1, max: 1_000, fallback: '1', scoped: true} as const;
-
 export const trackCheckKeys = {
-  check: {type: 'command', fallback: '-', scoped: true},
-  required: {type: 'boolean', fallback: 'no', scoped: true},
-  interval: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '2s', scoped: true},
-  timeout: {type: 'duration', minMs: 100, maxMs: hourMs, fallback: '10s', scoped: true},
-  failures: inRow,
-  successes: inRow,
+  check: key.command('The command. It runs without a shell.', {scoped: true}),
+  required: key.boolean(
+    'Yes: where the check fails, the service stops at once and does not start, even if it then ' +
+      'runs nowhere. A freeze keeps it running.',
+    {default: false, scoped: true},
+  ),
+  interval: key.duration('Time between the starts of two runs. Runs do not overlap.', {
+    range: ['100ms', '1d'],
+    default: '2s',
+    scoped: true,
+  }),
+  timeout: key.duration('Time limit of one run.', {
+    range: ['100ms', '1h'],
+    default: '10s',
+    scoped: true,
+  }),
+  failures: key.integer(
+    'Failures in a row before the check counts as failed. Where the service is stopped, the ' +
+      'first result of a daemon counts at once.',
+    {range: [1, 1_000], default: 1, scoped: true},
+  ),
+  successes: key.integer('Successes in a row before it counts as good again.', {
+    range: [1, 1_000],
+    default: 1,
+    scoped: true,
+  }),
   user: runAsKeys.user,
   group: runAsKeys.group,
-} as const satisfies KeyTable;
+} as const;
 
 export const trackChecksMax = 32;
 
@@ -55,20 +66,9 @@ export function readTrackChecks(
       const message = `[${section.name}] lacks the key "check"`;
       context.report('HA_CONF_MISSING_KEY', section, message, 'Write check = COMMAND.');
     }
-    const check = values.get('check', node);
+    const {check, required, user, group, ...rest} = settingsOf(trackCheckKeys, values, node);
     if (check === null) return [];
-    return [
-      {
-        id: section.name,
-        check,
-        intervalMs: values.get('interval', node) ?? 2 * secondMs,
-        timeoutMs: values.get('timeout', node) ?? 10 * secondMs,
-        failures: values.get('failures', node) ?? 1,
-        successes: values.get('successes', node) ?? 1,
-        required: values.get('required', node) ?? false,
-        runAs: {...asDaemon, user: values.get('user', node), group: values.get('group', node)},
-      },
-    ];
+    return [{id: section.name, check, ...rest, required, runAs: {...asDaemon, user, group}}];
   });
   return trackChecks.length === 0 ? {} : {trackChecks};
 }

@@ -5,11 +5,10 @@
  */
 
 import {quote, type Report} from '../findings/findings.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {key} from '../read/key.ts';
 import {isInterface} from '../../drivers/ip/address/type.ts';
 import type {ResourceConfig} from '../../drivers/types.ts';
 import type {Section} from '../read/section.ts';
-import {hourMs, secondMs} from '../read/spans.ts';
 
 /** The interfaces and ping targets that must work for clients to reach the service. */
 export interface TrackConfig {
@@ -23,20 +22,37 @@ export interface TrackConfig {
 
 /** What is checked. `interface`: only the carrier. `yes`: the carrier and the ping targets. */
 const trackModes = ['yes', 'interface', 'no'] as const;
-const delay = {type: 'duration', minMs: secondMs, maxMs: hourMs} as const;
 
 /** Keys of `[cluster]`, for all services. */
 export const clusterTrackKeys = {
-  track: {type: 'choice', choices: trackModes, fallback: '`yes`'},
-  track_delay: {...delay, fallback: '2 x `dead`'},
-} as const satisfies KeyTable;
+  track: key.choice(
+    'How to notice that [clients do not reach](safety.md#clients) a service. `yes`: carrier ' +
+      'and ping targets. `interface`: carrier only. Like `track_interface` of keepalived, and ' +
+      '`ethmonitor` and `ping` of Pacemaker.',
+    {choices: trackModes, default: 'yes'},
+  ),
+  track_delay: key.duration(
+    'How long clients must be cut off before the service moves. At least `dead`. Like `dampen` ' +
+      'of Pacemaker.',
+    {range: ['1s', '1h'], otherwise: '2 x `dead`'},
+  ),
+} as const;
 
 /** Keys of one service. */
 export const trackKeys = {
-  track: {type: 'choice', choices: trackModes, fallback: 'that of `[cluster]`'},
-  track_interface: {type: 'text', fallback: 'the interfaces of its addresses', scoped: true},
-  track_delay: {...delay, fallback: 'that of `[cluster]`'},
-} as const satisfies KeyTable;
+  track: key.choice('As in `[cluster]`, for this service.', {
+    choices: trackModes,
+    otherwise: 'that of `[cluster]`',
+  }),
+  track_interface: key.text('Interfaces that clients use. Needed if a script sets the address.', {
+    otherwise: 'the interfaces of its addresses',
+    scoped: true,
+  }),
+  track_delay: key.duration('As in `[cluster]`, for this service.', {
+    range: ['1s', '1h'],
+    otherwise: 'that of `[cluster]`',
+  }),
+} as const;
 
 export interface TrackDefaults {
   readonly mode: (typeof trackModes)[number];
@@ -50,7 +66,7 @@ export function readTrackDefaults(
   deadMs: number,
 ): TrackDefaults {
   return {
-    mode: cluster.get('track') ?? 'yes',
+    mode: cluster.get('track'),
     delayMs: cluster.get('track_delay') ?? delayDeads * deadMs,
   };
 }

@@ -65,8 +65,8 @@ export const resources: readonly Defect[] = [
   {
     name: 'the time-out of one node counts for the watchdogs of all',
     file: 'config/cluster/watchdog.ts',
-    find: "timeoutMs: values.get('timeout', node) ?? timeoutMsDefault,",
-    replace: "timeoutMs: values.get('timeout', nodes[0]!) ?? timeoutMsDefault,",
+    find: '...settings,',
+    replace: "...settings, timeoutMs: values.get('timeout', nodes[0]!),",
     by: {test: 'test/config/watchdog.test.ts'},
   },
   {
