@@ -14,7 +14,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {SyncVerb} from '../../base/common/sync-verbs.ts';
 import {copyActionOf, copyBetween, type WorkPorts} from './copy-work.ts';
 import type {End, SyncPorts} from './ports.ts';
-import type {TimedCopy} from './timetable.ts';
+import type {TimedCopy} from './timed-copies.ts';
 
 export interface ArrayPorts extends Pick<SyncPorts, 'mayRun' | 'isUp' | 'log' | 'node'>, WorkPorts {
   readonly run: (resource: ArrayCopy, context: DriverContext, how: CopyRun) => Promise<StepOutcome>;

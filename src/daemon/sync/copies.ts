@@ -45,7 +45,7 @@ import {receiveFiles} from './receive-files.ts';
 import {SyncRecords} from './records.ts';
 import {filesTargets, sendFiles, type FilesOrder} from './send-files.ts';
 import {runTrial} from './trials.ts';
-import {Timetable, type TimedCopy} from './timetable.ts';
+import {timeCopies, type TimedCopy} from './timed-copies.ts';
 
 export type CopyRequest = Extract<
   Request,
@@ -113,14 +113,10 @@ export class Copies {
   readonly #ports: CopiesPorts;
   readonly #records: SyncRecords;
   readonly #compare: Compare;
-  readonly #timetable: Timetable;
+  readonly #timed: ReturnType<typeof timeCopies>;
   readonly #data: DataCopies;
   /** For each service, the checksum of the configuration files that the daemon has loaded. */
   readonly #loaded = new Map<string, string>();
-  #timedCopies: {
-    readonly services: readonly ServiceConfig[];
-    readonly copies: readonly TimedCopy[];
-  } | null = null;
   readonly #turns = new CopyTurns();
   /**
    * A separate queue for incoming files. If they shared the queue for outgoing files, two nodes
@@ -138,20 +134,20 @@ export class Copies {
     // The files on disk are those of a proposal, if there is one.
     this.#compare = new Compare({...ports, config: () => ports.proposed?.() ?? ports.config()});
     this.#data = new DataCopies(ports);
-    this.#timetable = new Timetable(ports, () => this.#timed());
+    this.#timed = timeCopies(ports, (services) => this.#timedIn(services));
   }
 
   async load(): Promise<void> {
     await inTurn({
       'reading the checksums of the copied files': () => this.#records.load(),
-      'reading the history of scheduled transfers': () => this.#timetable.load(),
+      'reading the history of scheduled transfers': () => this.#timed.timetable.history.load(),
       'reading where services ran last': () => this.#ports.runs.load(),
       'reading the history of data transfers': () => this.#data.load(),
     });
   }
 
   rename(names: NewNames): void {
-    this.#timetable.rename(names);
+    this.#timed.timetable.history.rename(names);
     this.#data.rename(names);
     this.#ports.runs.rename(names);
   }
@@ -160,7 +156,7 @@ export class Copies {
   async apply(): Promise<void> {
     await this.noteLoaded();
     this.#ports.runs.heard();
-    this.#timetable.changed();
+    this.#timed.timetable.changed();
     await this.#data.noteUse();
   }
 
@@ -178,7 +174,7 @@ export class Copies {
   heard(): void {
     this.#ports.runs.heard();
     this.#compare.heard();
-    this.#timetable.changed();
+    this.#timed.timetable.changed();
     void this.#data.noteUse();
   }
 
@@ -221,7 +217,7 @@ export class Copies {
 
   /** Returns the status of the scheduled transfers. */
   schedules(): readonly TaskView[] {
-    return this.#timetable.views();
+    return this.#timed.schedules();
   }
 
   /** The part that moves copied data with its service. */
@@ -255,7 +251,7 @@ export class Copies {
   /** Cancels the running transfers, except those that a storage array performs itself. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await closeInTurn([this.#data, this.#timetable, this.#compare, this.#ports.runs]);
+    await closeInTurn([this.#data, this.#timed.timetable, this.#compare, this.#ports.runs]);
   }
 
   async #answer(
@@ -447,18 +443,6 @@ export class Copies {
         : await orderBetween({verb, context, whose}, this.#ports, work);
     this.#compare.look();
     return end;
-  }
-
-  /**
-   * Returns the scheduled transfers. The list is cached until the configuration changes, because it
-   * is needed whenever a service changes its state.
-   */
-  #timed(): readonly TimedCopy[] {
-    const {services} = this.#ports.config();
-    if (this.#timedCopies?.services !== services) {
-      this.#timedCopies = {services, copies: this.#timedIn(services)};
-    }
-    return this.#timedCopies.copies;
   }
 
   #timedIn(services: readonly ServiceConfig[]): readonly TimedCopy[] {

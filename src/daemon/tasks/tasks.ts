@@ -13,15 +13,15 @@ import type {Request} from '../../operator/control/types.ts';
 import {printable} from '../../base/host/output.ts';
 import {taskLabel, type TaskDriver} from '../../drivers/task/driver.ts';
 import {unmetOf} from '../../failover/conditions.ts';
-import {RunHistory} from '../../failover/io/run-history.ts';
-import {Scheduler, type Job, type RunEnd} from '../../failover/io/scheduler.ts';
-import {localClock} from '../../failover/io/wall-clock.ts';
+import {historyFileName} from '../../failover/io/run-history.ts';
+import type {RunEnd} from '../../failover/io/scheduler.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import type {JobRun, TaskView} from '../../base/common/schedule/types.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
+import {Timetable, type Entry} from './timetable.ts';
 
 /**
  * Maximum number of tasks that run at the same time, for all services together. The limit keeps
@@ -32,8 +32,6 @@ export const taskRunsParallelMax = limits.running.tasks.most;
  * After a takeover, tasks wait up to this many ms for the peers to report when each task last ran.
  */
 const askPeersMs = 2_000;
-/** Changes that occur within this many ms are handled together. */
-const gatherMs = 100;
 
 export interface TaskPorts {
   readonly node: NodeName;
@@ -55,15 +53,14 @@ export interface TaskPorts {
   peer(node: NodeName): PeerClient | null;
 }
 
-interface Task extends Job {
-  readonly service: ServiceConfig;
+interface Task extends Entry {
+  readonly rid: ResourceId;
   readonly resource: AnyTask;
 }
 
 export class Tasks {
   readonly #ports: TaskPorts;
-  readonly #history: RunHistory;
-  readonly #scheduler: Scheduler;
+  readonly #timetable: Timetable<Task>;
   readonly #closing = new AbortController();
   #tasks: readonly Task[] = [];
   /**
@@ -79,30 +76,26 @@ export class Tasks {
    * the command was accepted, so the run itself skips that check.
    */
   readonly #cleared = new Set<string>();
-  #timer: NodeJS.Timeout | null = null;
 
   constructor(ports: TaskPorts) {
     this.#ports = ports;
-    this.#history = new RunHistory(ports.state);
-    this.#scheduler = new Scheduler({
-      clock: localClock,
-      wallMs: ports.wallMs,
-      node: ports.node,
-      history: this.#history,
-      jobs: () => this.#eligible(),
-      begin: (job, begunMs) => this.#begin(job as Task, begunMs),
-      heldBack: (job) => this.#heldBack(job as Task),
-      missed: (job, dueMs) => this.#missed(job as Task, dueMs),
+    this.#timetable = new Timetable<Task>({
+      ...ports,
+      fileName: historyFileName,
+      entries: () => this.#eligible(),
+      begin: (task, begunMs) => this.#begin(task, begunMs),
+      heldBack: (task) => this.#heldBack(task),
+      log: ({service, rid}, text) => ports.log({service: service.name, rid}, text),
       parallelMax: taskRunsParallelMax,
     });
   }
 
   async load(): Promise<void> {
-    await this.#history.load();
+    await this.#timetable.history.load();
   }
 
   rename(names: NewNames): void {
-    this.#history.rename(names);
+    this.#timetable.history.rename(names);
   }
 
   apply(config: ClusterConfig): void {
@@ -112,6 +105,7 @@ export class Tasks {
         .filter(({disabled}) => !disabled)
         .map((resource) => ({
           id: jobOf(service.name, resource.rid),
+          rid: resource.rid,
           schedule: resource.schedule,
           service,
           resource,
@@ -122,11 +116,7 @@ export class Tasks {
 
   /** Call this when a service has started or stopped here. */
   changed(): void {
-    if (this.#tasks.length === 0 || this.#closing.signal.aborted) return;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = null;
-      this.#scheduler.refresh();
-    }, gatherMs);
+    if (this.#tasks.length > 0) this.#timetable.changed();
   }
 
   /** Runs a task for an operator, and returns the result of the run. */
@@ -154,7 +144,7 @@ export class Tasks {
     const late = this.#refusalOf(task);
     if (late !== null) return late;
     this.#cleared.add(task.id);
-    const {ok, detail} = await this.#scheduler.runNow(task);
+    const {ok, detail} = await this.#timetable.scheduler.runNow(task);
     return {exit: ok ? exitCodes.done : exitCodes.failed, text: detail};
   }
 
@@ -165,34 +155,24 @@ export class Tasks {
       const text = `${service.name} is not running on ${node}, or is being started or stopped`;
       return {exit: exitCodes.failed, text};
     }
-    if (!this.#scheduler.isRunning(id)) return null;
+    if (!this.#timetable.scheduler.isRunning(id)) return null;
     return {exit: exitCodes.busy, text: `${resource.rid} of ${service.name} is already running`};
   }
 
   /** Call this when another node has run the task. */
   note(job: string, run: JobRun): void {
-    this.#history.note(job, run);
+    this.#timetable.history.note(job, run);
     this.changed();
   }
 
   views(): readonly TaskView[] {
-    return this.#tasks.map((task) => ({
-      ...this.#heldView(task),
-      service: task.service.name,
-      rid: task.resource.rid,
-      schedule: task.schedule.entries.map(({text}) => text),
-      running: this.#scheduler.isRunning(task.id),
-      last: this.#history.lastOf(task.id),
-      nextMs: this.#ports.mayRun(task.service.name) ? this.#scheduler.nextOf(task) : null,
-    }));
+    return this.#tasks.map((task) => ({...this.#heldView(task), ...this.#timetable.viewOf(task)}));
   }
 
   /** Ends the running tasks. */
   async close(): Promise<void> {
     this.#closing.abort();
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    await this.#scheduler.close();
-    await this.#history.close();
+    await this.#timetable.close();
   }
 
   #heldView(task: Task): Pick<TaskView, 'held'> {
@@ -252,7 +232,8 @@ export class Tasks {
     const views = this.#othersOf(service).map((node) => this.#viewOf(node, service.name));
     for (const view of await Promise.all(views)) {
       for (const {service: name, rid, last} of view?.tasks ?? []) {
-        if (name === service.name && last !== null) this.#history.note(jobOf(name, rid), last);
+        if (name === service.name && last !== null)
+          this.#timetable.history.note(jobOf(name, rid), last);
       }
     }
     if (!this.#learned.has(service.name)) return;
@@ -312,14 +293,6 @@ export class Tasks {
 
   #envelope(): Pick<Request, 'v' | 'id' | 'node' | 'actor'> {
     return {v: protocolVersion, id: 0, node: null, actor: `daemon of ${this.#ports.node}`};
-  }
-
-  #missed({service, resource}: Task, dueMs: number): void {
-    const where = {service: service.name, rid: resource.rid};
-    this.#ports.log(
-      where,
-      `missed the scheduled run that was due at ${new Date(dueMs).toISOString()}`,
-    );
   }
 
   #othersOf(service: ServiceConfig): readonly NodeName[] {

@@ -21,7 +21,7 @@ export interface RunEnd {
   readonly detail: string;
 }
 
-export interface SchedulerPorts {
+export interface SchedulerPorts<One extends Job> {
   readonly clock: WallClock;
   /** Returns the current time, in ms since 1970. */
   readonly wallMs: () => number;
@@ -29,19 +29,19 @@ export interface SchedulerPorts {
   readonly node: string;
   readonly history: RunHistory;
   /** Returns the tasks that may run on this node now. */
-  readonly jobs: () => readonly Job[];
+  readonly jobs: () => readonly One[];
   /**
    * Runs the task. Resolves when the task has ended, and never rejects. `begunMs` identifies the
    * run in the history.
    */
-  readonly begin: (job: Job, begunMs: number) => Promise<RunEnd>;
+  readonly begin: (job: One, begunMs: number) => Promise<RunEnd>;
   /** Returns why the task must wait now, although it is due. Null if it may begin. */
-  readonly heldBack?: (job: Job) => string | null;
+  readonly heldBack?: (job: One) => string | null;
   /**
    * Called when a task could not begin within its time window. This run is skipped. `dueMs`: when
    * the run was due, ms since 1970.
    */
-  readonly missed: (job: Job, dueMs: number) => void;
+  readonly missed: (job: One, dueMs: number) => void;
   readonly parallelMax: number;
 }
 
@@ -57,8 +57,8 @@ const lateMsMax = 60_000;
  */
 const aheadMsMax = 3_600_000;
 
-export class Scheduler {
-  readonly #ports: SchedulerPorts;
+export class Scheduler<One extends Job = Job> {
+  readonly #ports: SchedulerPorts<One>;
   readonly #running = new Map<string, Promise<RunEnd>>();
   /**
    * For each task, the earliest time at which its next run can be due, ms since 1970. Runs that
@@ -68,7 +68,7 @@ export class Scheduler {
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
 
-  constructor(ports: SchedulerPorts) {
+  constructor(ports: SchedulerPorts<One>) {
     this.#ports = ports;
   }
 
@@ -110,14 +110,14 @@ export class Scheduler {
    * Runs the task at once, whatever its schedule says, and records the run. Do not call this while
    * the task is running.
    */
-  async runNow(job: Job): Promise<RunEnd> {
+  async runNow(job: One): Promise<RunEnd> {
     const end = this.#begin(job, this.#ports.wallMs());
     this.refresh();
     return end;
   }
 
   /** Returns when the task will run next, ms since 1970. Null if never. */
-  nextOf(job: Job): number | null {
+  nextOf(job: One): number | null {
     const nowMs = this.#ports.wallMs();
     return this.#nextMs(job, nowMs, nowMs);
   }
@@ -133,21 +133,21 @@ export class Scheduler {
     await Promise.all(this.#running.values());
   }
 
-  #dueMs(job: Job, nowMs: number): number | null {
+  #dueMs(job: One, nowMs: number): number | null {
     const sinceMs = Math.min(this.#sinceMs.get(job.id) ?? nowMs, nowMs);
     this.#sinceMs.set(job.id, sinceMs);
     return this.#nextMs(job, sinceMs, nowMs);
   }
 
-  #isHeld(job: Job): boolean {
+  #isHeld(job: One): boolean {
     return (this.#ports.heldBack?.(job) ?? null) !== null;
   }
 
-  #isOver(job: Job, dueMs: number, nowMs: number): boolean {
+  #isOver(job: One, dueMs: number, nowMs: number): boolean {
     return nowMs - dueMs > lateMsMax && this.#nextMs(job, nowMs, nowMs) !== nowMs;
   }
 
-  #miss(job: Job, dueMs: number, nowMs: number): void {
+  #miss(job: One, dueMs: number, nowMs: number): void {
     this.#sinceMs.set(job.id, nowMs);
     this.#ports.missed(job, dueMs);
   }
@@ -166,7 +166,7 @@ export class Scheduler {
     });
   }
 
-  #begin(job: Job, nowMs: number): Promise<RunEnd> {
+  #begin(job: One, nowMs: number): Promise<RunEnd> {
     const {history, wallMs, begin} = this.#ports;
     // Overwrite the previous record unconditionally. If the clock was set back, that record has a
     // later time, and `history.note` would keep it.
