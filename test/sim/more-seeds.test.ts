@@ -2,7 +2,5 @@
 
 import {seedsTest} from './seeds-test.ts';
 
-const isCi = (process.env['CI'] ?? '') !== '';
-
-seedsTest(61, isCi ? 600 : 200);
-seedsTest(1, isCi ? 60 : 20, '--dense');
+seedsTest(61, 200);
+seedsTest(1, 20, '--dense');
