@@ -92,7 +92,7 @@ export const serviceActions: readonly TriggerAction[] = [
  * `post_start`.
  */
 export function triggerKeysOf(actions: readonly TriggerAction[]): Pick<ActionKeys, TriggerName> {
-  const key = {type: 'command', fallback: '-', scoped: true};
+  const key = {type: 'command', scoped: true};
   const names = actions.flatMap((action) => moments.map((moment) => `${moment}_${action}`));
   return Object.fromEntries(names.map((name) => [name, key])) as Pick<ActionKeys, TriggerName>;
 }
@@ -108,7 +108,7 @@ export const serviceTriggerKeys = triggerKeysOf(serviceActions);
 export function actionKeysOf(actions: readonly ActionName[]): ActionKeys {
   const fateOf = (action: ActionName): Pick<KeySpec, 'fate'> =>
     actions.includes(action) ? {} : {fate: 'unused'};
-  const common = {fallback: '-', scoped: true, ownOnly: true} as const;
+  const common = {scoped: true, ownOnly: true} as const;
   const triggers = triggerActions.flatMap((action) =>
     moments.map((moment) => [
       `${moment}_${action}`,

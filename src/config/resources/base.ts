@@ -6,17 +6,7 @@ import {quote, type Report} from '../findings/findings.ts';
 import type {Condition} from '../read/key-spec.ts';
 import type {Place} from '../findings/place.ts';
 import {readBoolean} from '../read/value.ts';
-import {
-  conditionActions,
-  moments,
-  plainActions,
-  triggerActions,
-  type ActionKeys,
-  type ActionName,
-  type ConditionAction,
-  type serviceTriggerKeys,
-  type TriggerAction,
-} from './action-keys.ts';
+import {conditionActions, moments, plainActions, triggerActions, type ActionKeys, type ActionName, type ConditionAction, type serviceTriggerKeys, type TriggerAction} from './action-keys.ts';
 import {commonKeys} from './common-keys.ts';
 import type {Values} from './values.ts';
 
@@ -217,15 +207,15 @@ export function readBase(
     stopMs: values.get('stop_timeout') ?? timeoutMs ?? deadlines.stopMs,
     probeMs: values.get('check_timeout') ?? deadlines.probeMs,
     settleMs: values.get('settle_timeout') ?? deadlines.settleMs,
-    optional: values.get('optional') ?? false,
-    disabled: values.get('disable') ?? false,
-    monitor: values.get('monitor') ?? false,
+    optional: values.get('optional'),
+    disabled: values.get('disable'),
+    monitor: values.get('monitor'),
     tags,
     subset: values.get('subset'),
     standby,
     ...(shared !== null && {isShared: shared}),
     restart: values.get('restart'),
-    restartDelayMs: values.get('restart_delay') ?? 0,
+    restartDelayMs: values.get('restart_delay'),
     requires: conditions.filter(({action}) => action === 'start'),
     stopRequires: conditions.filter(({action}) => action === 'stop'),
     workRequires: conditions.filter(({action}) => action !== 'start' && action !== 'stop'),

@@ -1,16 +1,12 @@
-/**
- * The definition of one type of resource: its sections and keys, what it needs on a host, and which
- * settings must be the same on all nodes. A new type needs a file with such a definition, a row in
- * `table.ts`, and a driver with a row in `drivers/registry.ts`.
- */
+/** Declares a type of resource. docs/development.md shows a whole one. */
 
 import type {Launch} from './run-as.ts';
 import {resourceId} from '../../base/common/ids.ts';
 import type {ResourceTypeName} from '../../base/common/families.ts';
 import type {Deadlines} from '../service/deadlines.ts';
-import type {Report} from '../findings/findings.ts';
+import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import type {KeyTable, Fault} from '../read/key-spec.ts';
 import type {LauncherFolder} from '../service/launcher-folder.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
 import type {ConfigFiles} from '../config-files.ts';
@@ -18,6 +14,8 @@ import {actionKeysOf, plainActions, type ActionName} from './action-keys.ts';
 import {encapsulation, readBase, type ResourceBase} from './base.ts';
 import {commonKeys} from './common-keys.ts';
 import {valuesOn, type Values} from './values.ts';
+import {agreedOf, checkedSettings, type Settings} from '../read/settings.ts';
+import type {Traits} from './traits.ts';
 
 /** The properties that every resource has, without those of its type. */
 export interface AnyResource extends ResourceBase {
@@ -115,7 +113,7 @@ export interface SectionMatch {
   readonly types: readonly string[] | 'any';
 }
 
-export interface ResourceKind<Config extends AnyResource = AnyResource> {
+export interface ResourceKind<Config extends AnyResource = AnyResource> extends Traits<Config> {
   readonly type: Config['type'];
   /**
    * The sections that define resources of this type. Empty if such a resource does not come from a
@@ -124,7 +122,7 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   readonly sections: readonly SectionMatch[];
   /** If true, a service with this resource has class `data` unless configured otherwise. */
   readonly holdsData: boolean | ((section: IniSection) => boolean);
-  /** The keys that are specific to this type. They are listed in docs/configuration.md. */
+  /** The keys that are specific to this type. */
   readonly keys: KeyTable;
   /**
    * Parses the section, and returns a function that builds the resource for a given node. The two
@@ -137,11 +135,6 @@ export interface ResourceKind<Config extends AnyResource = AnyResource> {
   mayStandBy(resource: Config): boolean;
   /** Returns why the resource can not run in a container, for an error message. Null if it can. */
   faultInside(resource: Config): string | null;
-  /**
-   * Names what the resource is on the host, such as an address, whichever service it belongs to.
-   * Absent if the settings alone do not tell.
-   */
-  thing?(this: void, resource: Config): string;
   /** Returns the type-specific settings that must be the same on all nodes. */
   digest(resource: Config): readonly (string | number | boolean)[];
 }
@@ -219,6 +212,117 @@ export function defineKind<Config extends AnyResource, const Keys extends KeyTab
     ...(parts.thing === undefined ? {} : {thing: parts.thing}),
     digest: (resource) => parts.digest?.(resource) ?? [],
   };
+}
+
+/** A resource that has a field for each of the keys. */
+export type Resource<Type extends ResourceTypeName, Keys> = ResourceBase & {readonly type: Type} & Settings<Keys>;
+
+/** A section that is being read for one node. */
+export interface Reading<Keys extends KeyTable> extends ReadOptions {
+  readonly values: Values<Keys & typeof commonKeys>;
+  readonly base: ResourceBase;
+  /** Reports a bad value. */
+  readonly refuse: (key: keyof Keys & string, fault: Fault) => null;
+}
+
+/**
+ * The fields of a type, any common ones that it overrides, and its place in the order. Stored
+ * resources are compared as text, so the fields must keep their order from release to release.
+ */
+export type Fields<Config extends AnyResource> = Omit<Config, keyof AnyResource> &
+  Partial<AnyResource & Omit<ResourceDraft, 'resource'>>;
+
+/** Keys that several types have, with what they add to the resource. */
+export interface Addition {
+  readonly keys: KeyTable;
+  /** `reading` is a `Reading` of these keys. */
+  add(draft: ResourceDraft, reading: never, traits: Traits<AnyResource>): ResourceDraft;
+}
+
+type Optional = 'sections' | 'needs' | 'digest' | 'mayStandBy' | 'faultInside';
+
+/**
+ * By default `disk.lv` is a `[disk#N]` with `type = lv`. It needs nothing, its digest has the keys
+ * with `agree`, and it can neither stand by nor run in a container.
+ */
+interface Declaration<Config extends AnyResource, Keys extends KeyTable>
+  extends Traits<Config>, Pick<ResourceKind<Config>, 'type' | 'holdsData'>, Partial<Pick<ResourceKind<Config>, Optional>> {
+  /** Further names of its section, which need no `type`: `lv` for `[lv#N]`. */
+  readonly olderSections?: readonly string[];
+  /** The key `type` is added if it only selects this type. */
+  readonly keys: Keys;
+  readonly addition?: Addition;
+  /** The actions that resources of this type support. Default: start and stop. */
+  readonly actions?: readonly ActionName[];
+  /** Reports errors even if a key is missing or has failed its own check. False after one. */
+  check?(reading: Reading<Keys>): boolean;
+  /** Computes the fields, if they are not just the settings. Null after an error. */
+  read?(settings: Settings<Keys>, reading: Reading<Keys>): Fields<Config> | null;
+}
+
+export function defineType<Config extends AnyResource, Keys extends KeyTable>(
+  declared: Declaration<NoInfer<Config>, Keys>,
+): ResourceKind<Config> {
+  const {type, actions: ordered = plainActions} = declared;
+  const sections = declared.sections ?? sectionsOf(type, declared.olderSections ?? []);
+  const keys = {...withTypeKey(declared.keys, sections), ...declared.addition?.keys};
+  const actions = 'mayStandBy' in declared ? [...ordered, 'startstandby' as const] : ordered;
+  // The type's own keys come first, and override common keys of the same name.
+  const all = {...keys, ...commonKeys, ...actionKeysOf(actions), ...keys};
+  return {
+    needs: () => ({}),
+    mayStandBy: () => false,
+    faultInside: () => `resources of type ${type} work only on the host`,
+    digest: (resource) => agreedOf(keys, resource),
+    ...declared,
+    sections,
+    keys,
+    open(section, context) {
+      const read = readSection<typeof all>(section, all, context);
+      return (options) => {
+        const here = valuesOn<typeof all>(section.name, read, options.node);
+        const place = encapsulation(here);
+        const values = place.encap ? here.on(options.encapNode ?? options.node) : here;
+        const base = readBase(resourceId(section.name), values, {...options, actions});
+        const refuse: Reading<Keys>['refuse'] = (key, {message, hint}) => {
+          options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, hint);
+          return null;
+        };
+        return draftOf<Config, Keys>(declared, {...options, values, base: {...base, ...place}, refuse});
+      };
+    },
+  };
+}
+
+function sectionsOf(type: ResourceTypeName, older: readonly string[]): readonly SectionMatch[] {
+  const [family = '', word = ''] = type.split('.');
+  return [{section: family, types: [word]}, ...older.map((section) => ({section, types: ['', word]}))];
+}
+
+function withTypeKey<Keys extends KeyTable>(keys: Keys, sections: readonly SectionMatch[]): Keys {
+  const words = sections.flatMap(({types}) => (types === 'any' ? [] : types));
+  const choices = [...new Set(words)].filter((word) => word !== '');
+  return 'type' in keys || choices.length === 0 ? keys : {type: {type: 'choice', choices}, ...keys};
+}
+
+function draftOf<Config extends AnyResource, Keys extends KeyTable>(
+  declared: Declaration<Config, Keys>,
+  reading: Reading<Keys>,
+): ResourceDraft<Config> | null {
+  const settings = checkedSettings(declared.keys, reading.values, {report: reading.report});
+  if (declared.check?.(reading) === false || settings === null) return null;
+  const fields = declared.read === undefined ? settings : declared.read(settings, reading);
+  if (fields === null) return null;
+  const {startOrder = null, stopOrder = null, implied, ...own} = fields as Fields<AnyResource>;
+  const typed = own.type === undefined ? {type: declared.type, ...own} : own;
+  const resource = {...reading.base, ...typed} as Config;
+  const draft = {resource, startOrder, stopOrder, ...(implied !== undefined && {implied})};
+  return (declared.addition?.add(draft, reading as never, declared) ?? draft) as typeof draft;
+}
+
+/** The usual words for a bad value. */
+export function mustBe(key: string, expected: string, found: string): Fault {
+  return {message: `"${key}" must be ${expected}, but is ${quote(found)}`};
 }
 
 const inherited = new Map<KeyTable, readonly string[]>();

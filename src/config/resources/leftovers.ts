@@ -1,14 +1,14 @@
 /** The key that says what becomes of the processes that the stop of a resource leaves. */
 
-import type {KeyTable} from '../read/key-spec.ts';
 import type {ResourceBase} from './base.ts';
+import {key} from '../read/key.ts';
 
 export const leftoverKeys = {
-  leftovers: {type: 'choice', choices: ['end', 'keep'], fallback: '`end`'},
-} as const satisfies KeyTable;
+  leftovers: key.choice('`keep`: [processes that its stop leaves](#the-processes-of-a-service) are not ended.', {choices: ['end', 'keep'], default: 'end'}),
+};
 
 export function readLeftovers(values: {
-  get(key: 'leftovers'): string | null;
+  get(name: 'leftovers'): string | null;
 }): Pick<ResourceBase, 'leftovers'> {
   return values.get('leftovers') === 'keep' ? {leftovers: 'keep'} : {};
 }

@@ -1,21 +1,16 @@
 /** The keys that say how a node checks whether it could take a service. */
 
-import type {KeyTable, Verb} from '../read/key-spec.ts';
-import {dayMs, secondMs} from '../read/spans.ts';
+import type {Verb} from '../read/key-spec.ts';
 import type {ResourceBase} from './base.ts';
+import {key} from '../read/key.ts';
 
 export const readyKeys = {
-  ready: {type: 'verb', fallback: 'no', scoped: true},
-} as const satisfies KeyTable;
+  ready: key.verb('`yes` calls the script with `ready` on the nodes that do not run the service. Or a ' + 'command. Exit code 0 [ready](readiness.md), 1 not ready, 2 behind.', {otherwise: 'no', scoped: true}),
+};
 
 export const readyIntervalKeys = {
-  ready_interval: {
-    type: 'duration',
-    minMs: secondMs,
-    maxMs: dayMs,
-    fallback: '6 x `monitor`, else 1m',
-  },
-} as const satisfies KeyTable;
+  ready_interval: key.duration('Interval between two [checks of readiness](readiness.md) on a node that does not run the' + ' service.', {range: ['1s', '1d'], otherwise: '6 x `monitor`, else 1m'}),
+};
 
 /** Without the key the script is never called with `ready`: it may not know that action. */
 export function readyCommandOf(

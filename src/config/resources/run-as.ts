@@ -10,6 +10,7 @@ import type {KeyTable} from '../read/key-spec.ts';
 import {splitVariables} from '../language/variables.ts';
 import {splitWords} from '../read/words.ts';
 import type {Values} from './values.ts';
+import {key} from '../read/key.ts';
 
 /** The settings of a command that runs as the daemon's user, in `/`, without additional limits. */
 export const asDaemon: RunAs = {
@@ -21,21 +22,15 @@ export const asDaemon: RunAs = {
   limits: new Map(),
 };
 
-const size = {type: 'size', fallback: '-', scoped: true} as const;
-const count = {
-  type: 'integer',
-  min: 0,
-  max: 1_000_000_000,
-  fallback: '-',
-  scoped: true,
-} as const;
+const size = key.size('The limits of setrlimit(2); illumos has no `memlock`, `rss` and `nproc`. `limit_vmem` is' + ' `limit_as`. `limit_rss` has no effect on Linux.', {scoped: true});
+const count = key.integer('CPU seconds, open files, processes of the user.', {range: [0, 1_000_000_000], scoped: true});
 
 export const runAsKeys = {
-  user: {type: 'name', fallback: 'as the daemon', scoped: true},
-  group: {type: 'name', fallback: 'the primary group of `user`', scoped: true},
-  cwd: {type: 'path', fallback: '`/`', scoped: true},
-  environment: {type: 'text', fallback: '-', scoped: true},
-  umask: {type: 'word', fallback: 'as the daemon', scoped: true},
+  user: key.name('User that runs its commands.', {otherwise: 'as the daemon', scoped: true}),
+  group: key.name('Its group.', {otherwise: 'the primary group of `user`', scoped: true}),
+  cwd: key.path('Working directory.', {otherwise: '`/`', scoped: true}),
+  environment: key.text('`NAME=VALUE` words. `PATH`, `LD_*` and names of `ha` are refused.', {scoped: true}),
+  umask: key.word('Three octal digits: `027`.', {otherwise: 'as the daemon', scoped: true}),
   limit_as: size,
   limit_core: size,
   limit_cpu: {...count, unit: 'seconds'},
@@ -51,7 +46,7 @@ export const runAsKeys = {
 
 type LimitKey = Extract<keyof typeof runAsKeys, `limit_${string}`>;
 
-const limitKeys = Object.keys(runAsKeys).filter((key): key is LimitKey => key.startsWith('limit_'));
+const limitKeys = Object.keys(runAsKeys).filter((one): one is LimitKey => one.startsWith('limit_'));
 
 /**
  * Reads the user, working directory and limits from a section. Returns null if an error was
@@ -160,17 +155,17 @@ function limitsOf(
   report: Report,
 ): ReadonlyMap<string, number> | null {
   const limits = new Map<string, number>();
-  for (const key of limitKeys) {
-    const value = values.get(key);
+  for (const name of limitKeys) {
+    const value = values.get(name);
     if (value === null) continue;
     const number = Number(value);
     // `50%FREE` is a valid size for a volume, but not for a limit.
     if (!Number.isSafeInteger(number)) {
-      const message = `"${key}" must be a number of bytes, but is ${quote(String(value))}`;
-      report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = 1g.`);
+      const message = `"${name}" must be a number of bytes, but is ${quote(String(value))}`;
+      report('HA_CONF_BAD_VALUE', values.placeOf(name), message, `Write ${name} = 1g.`);
       return null;
     }
-    limits.set(key === 'limit_vmem' ? 'as' : key.slice('limit_'.length), number);
+    limits.set(name === 'limit_vmem' ? 'as' : name.slice('limit_'.length), number);
   }
   return limits;
 }

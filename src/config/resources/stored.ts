@@ -3,9 +3,7 @@
  * `configs_environment` and `secrets_environment`, or with `NAME from ...` in `environment`.
  */
 
-import {nameFault, readStoredWord} from '../../base/common/stored-values.ts';
-import type {Store, StoredValue, StoredWord} from '../../base/common/stored-values.ts';
-import type {KeyTable} from '../read/key-spec.ts';
+import {nameFault, readStoredWord, type Store, type StoredValue, type StoredWord} from '../../base/common/stored-values.ts';
 import {storedForms} from '../language/generations.ts';
 import {splitVariables} from '../language/variables.ts';
 import {readBoolean} from '../read/value.ts';
@@ -13,13 +11,14 @@ import {splitWords} from '../read/words.ts';
 import type {ReadOptions} from './kind.ts';
 import type {runAsKeys} from './run-as.ts';
 import type {Values} from './values.ts';
+import {key} from '../read/key.ts';
 
-const list = {type: 'text', fallback: '-', scoped: true, emptyIsValue: true} as const;
+const list = key.text('[Variables from files](#variables-from-files): `NAME=OBJECT/KEY ...`', {scoped: true, emptyIsValue: true});
 
 export const storedKeys = {
   configs_environment: list,
   secrets_environment: list,
-} as const satisfies KeyTable;
+};
 
 export interface WithStored {
   /**
@@ -135,13 +134,13 @@ function readStore(
   {store, reader}: {readonly store: Store; readonly reader: Reader},
   {folderPath, report}: Options,
 ): readonly StoredValue[] | null {
-  const key = `${store}_environment` as const;
-  const text = values.get(key);
-  if (text === null) return values.has(key) ? null : [];
+  const listKey = `${store}_environment` as const;
+  const text = values.get(listKey);
+  if (text === null) return values.has(listKey) ? null : [];
   // Version 0.1 accepted the key if it was empty or switched off.
   if (text === '' || readBoolean(text) === false) return [];
   const refuse = (message: string, hint: string): null => {
-    report('HA_CONF_BAD_VALUE', values.placeOf(key), message, hint);
+    report('HA_CONF_BAD_VALUE', values.placeOf(listKey), message, hint);
     return null;
   };
   const split = splitWords(text);
@@ -150,8 +149,8 @@ function readStore(
     // Give only the word's position in the error message, because the word may be a secret.
     const which = split.ok ? `word ${words.indexOf(null) + 1}` : 'its value';
     const forms = storedForms.map(({form}) => form).join(' or ');
-    const message = `the key "${key}" is invalid: ${which} does not have the form ${forms}`;
-    return refuse(message, `Example: "${key} = NAME=web/name" reads ${store}/web/name.`);
+    const message = `the key "${listKey}" is invalid: ${which} does not have the form ${forms}`;
+    return refuse(message, `Example: "${listKey} = NAME=web/name" reads ${store}/web/name.`);
   }
   const stored = words.map((word) => inFolder({...word, store}, reader, folderPath));
   // OpenSVC 2 converts variable names to upper case, but OpenSVC 3 does not. Set both spellings, so
@@ -160,6 +159,6 @@ function readStore(
     name === null || name === name.toUpperCase() ? [] : [{...rest, name: name.toUpperCase()}],
   );
   const fault = firstFault(stored, reader);
-  if (fault !== null) return refuse(`${key} can not be used: ${fault}`, hintFor(reader));
+  if (fault !== null) return refuse(`${listKey} can not be used: ${fault}`, hintFor(reader));
   return [...capitals.filter(({name}) => nameFault(name, reader) === null), ...stored];
 }

@@ -7,15 +7,15 @@
 
 import {familyOf} from '../../base/common/families.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {KeyTable} from '../read/key-spec.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
 import type {KnownSection} from '../service/service-sections.ts';
 import type {DraftSource} from './drafts.ts';
+import {key} from '../read/key.ts';
 
 /** Keys of `[subset#FAMILY:NAME]` in a service file. */
 export const subsetKeys = {
-  parallel: {type: 'boolean', fallback: 'no', scoped: true},
-} as const satisfies KeyTable;
+  parallel: key.boolean('Yes: its resources start and stop at the same time. Resources that need another one of ' + 'them still wait for it.', {default: false, scoped: true}),
+};
 
 /**
  * Matches the name of a subset section. It also accepts a resource type after the family, as
@@ -43,7 +43,7 @@ export function readSubsets(
   context: SectionContext,
 ): DraftSource['parallel'] {
   const used = resources.flatMap(({section}) =>
-    section.entries.filter(({key}) => key === 'subset').map(({raw}) => raw),
+    section.entries.filter((entry) => entry.key === 'subset').map(({raw}) => raw),
   );
   const known = subsets.flatMap((section): readonly Subset[] => {
     const values = readSection(section, subsetKeys, context);
@@ -60,7 +60,7 @@ export function readSubsets(
         `this section has no effect, because no resource has subset = ${name}`,
       );
     }
-    return [{family, name, isParallel: (node) => values.get('parallel', node) ?? false}];
+    return [{family, name, isParallel: (node) => values.get('parallel', node)}];
   });
   return ({subset, type}, node) =>
     known.some(

@@ -1,58 +1,30 @@
 /** `[disk#N]` with `type = lv` (`[lv#N]` in older files): an LVM logical volume. */
 
-import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {isVolumeName} from '../vg/type.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import {reservedKeys, withReservation} from '../scsireserv/type.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {defineType, mustBe, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {reservable} from '../scsireserv/type.ts';
+import {key} from '../../../config/read/key.ts';
+import {isVolume} from '../../../base/common/disk-source.ts';
 
-export interface LvResource extends ResourceBase {
-  readonly type: 'disk.lv';
-  readonly group: string;
-  /** Name of the volume within its group. */
-  readonly name: string;
-}
+const own = {scoped: true, ownOnly: true, agree: true} as const;
+const nameOf = (name: string, what: string) => (value: string) =>
+  isVolumeName(value) ? null : mustBe(name, `the name of ${what}`, value);
 
-const lvKeys = {
-  type: {type: 'choice', choices: ['lv'], fallback: '`lv` in `[lv#N]`'},
-  vg: {type: 'word', fallback: '-', scoped: true, ownOnly: true},
-  name: {type: 'word', fallback: '-', scoped: true, ownOnly: true},
-  ...reservedKeys,
-} as const satisfies KeyTable;
+const keys = {
+  vg: key.word('The volume group.', {...own, required: 'vg1', field: 'group', check: nameOf('vg', 'a volume group')}),
+  name: key.word('The volume, without its group.', {...own, required: 'data', check: nameOf('name', 'a logical volume, without its group')}),
+};
 
-export const lvKind = defineKind<LvResource, typeof lvKeys>({
+export type LvResource = Resource<'disk.lv', typeof keys>;
+
+export const lvKind: ResourceKind<LvResource> = defineType({
   type: 'disk.lv',
-  sections: [
-    {section: 'disk', types: ['lv']},
-    {section: 'lv', types: ['', 'lv']},
-  ],
+  olderSections: ['lv'],
   holdsData: true,
-  keys: lvKeys,
-  read: readLv,
+  keys,
+  addition: reservable,
   needs: () => ({programs: ['lvs', 'lvchange', 'pvscan']}),
-  digest: ({group, name}) => [group, name],
+  // The whole group, because a SCSI reservation can only cover whole disks.
+  storedOn: ({group}) => [{kind: 'group', name: group}],
+  makes: ({group}, path) => isVolume(path, group),
 });
-
-function readLv(
-  values: Values<typeof lvKeys & typeof commonKeys>,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<LvResource> | null {
-  const [group, name] = [values.get('vg'), values.get('name')];
-  if (group === null) reportMissing(values, 'vg', 'vg1', options);
-  if (name === null) reportMissing(values, 'name', 'data', options);
-  if (group === null || name === null) return null;
-  for (const key of ['vg', 'name'] as const) {
-    const value = values.get(key) ?? '';
-    if (isVolumeName(value)) continue;
-    const what = key === 'vg' ? 'a volume group' : 'a logical volume, without its group';
-    const message = `"${key}" must be the name of ${what}, but is ${quote(value)}`;
-    options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
-    return null;
-  }
-  const resource = {...base, type: 'disk.lv', group, name} as const;
-  return withReservation({resource, startOrder: null, stopOrder: null}, values, options);
-}

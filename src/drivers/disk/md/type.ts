@@ -1,17 +1,13 @@
 /** `[disk#N]` with `type = md` (`[md#N]` in older files): a Linux software RAID array. */
 
 import {limits} from '../../../base/common/limit-table.ts';
-import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {deviceName} from '../../../config/language/exposed.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {defineType, mustBe, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
-import {reservedKeys, withReservation} from '../scsireserv/type.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {reservable} from '../scsireserv/type.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface MdResource extends ResourceBase {
-  readonly type: 'disk.md';
+export interface MdResource extends Resource<'disk.md', Pick<typeof keys, 'degraded'>> {
   /**
    * The array's UUID as mdadm writes it: four groups of eight lower-case hexadecimal digits,
    * separated by colons. Null if none is configured; it is then read from the disks in `members`.
@@ -21,8 +17,6 @@ export interface MdResource extends ResourceBase {
   readonly members: readonly string[];
   /** The name that the array gets below /dev/md. */
   readonly device: string;
-  /** True if the array may start although some of its disks are missing. */
-  readonly degraded: boolean;
 }
 
 /**
@@ -31,80 +25,61 @@ export interface MdResource extends ResourceBase {
  */
 const disksMax = limits.service.arrayDisks.most;
 
-const note = {fallback: '-', fate: 'unused', scoped: true} as const;
+const note = {type: 'text', fate: 'unused', scoped: true} as const;
 
-const mdKeys = {
-  type: {type: 'choice', choices: ['md'], fallback: '`md` in `[md#N]`'},
-  uuid: {type: 'word', fallback: '-', scoped: true, ownOnly: true, emptyIsMissing: true},
-  degraded: {type: 'boolean', fallback: 'no', scoped: true},
-  name: {type: 'text', ...note, ownOnly: true},
-  devs: {type: 'text', fallback: '-', scoped: true},
-  level: {type: 'text', ...note},
-  chunk: {type: 'text', ...note},
-  layout: {type: 'text', ...note},
-  spares: {type: 'text', ...note},
-  ...reservedKeys,
-} as const satisfies KeyTable;
+const keys = {
+  uuid: key.word('UUID, as `mdadm --detail` prints it.', {scoped: true, ownOnly: true, emptyIsMissing: true}),
+  degraded: key.boolean('Yes: it starts also with missing members. Then an outdated half of a mirror may start.', {default: false, scoped: true}),
+  name: {...note, ownOnly: true},
+  devs: key.text('Without `uuid`: all disks of the array. The UUID is read from them.', {scoped: true}),
+  level: note,
+  chunk: note,
+  layout: note,
+  spares: note,
+} as const;
 
-export const mdKind = defineKind<MdResource, typeof mdKeys>({
+export const mdKind: ResourceKind<MdResource> = defineType({
   type: 'disk.md',
-  sections: [
-    {section: 'disk', types: ['md']},
-    {section: 'md', types: ['', 'md']},
-  ],
+  olderSections: ['md'],
   holdsData: true,
-  keys: mdKeys,
-  read: readMd,
+  keys,
+  addition: reservable,
+  read({degraded}, reading) {
+    const identity = readIdentity(reading);
+    const device = deviceName(reading.service, reading.values.name);
+    return identity && {...identity, device, degraded};
+  },
   needs: () => ({programs: ['mdadm']}),
   digest: ({uuid, members, degraded}) => [uuid ?? members.join(','), degraded],
+  storedOn: ({uuid, members}) => uuid === null ? members.map((path) => ({kind: 'device', path})) : [{kind: 'array', uuid}],
+  makes: ({device}, path) => path === `/dev/md/${device}`,
 });
-
-function readMd(
-  values: Values<typeof mdKeys & typeof commonKeys>,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<MdResource> | null {
-  const identity = readIdentity(values, options);
-  if (identity === null) return null;
-  const resource: MdResource = {
-    ...base,
-    type: 'disk.md',
-    ...identity,
-    device: deviceName(options.service, values.name),
-    degraded: values.get('degraded') ?? false,
-  };
-  return withReservation({resource, startOrder: null, stopOrder: null}, values, options);
-}
 
 /** Reads the array's UUID from the section. Without a UUID, reads the list of its disks. */
 function readIdentity(
-  values: Values<typeof mdKeys>,
-  options: ReadOptions,
-): Pick<MdResource, 'uuid' | 'members'> | null {
+{values, report, refuse}: Reading<typeof keys>): Pick<MdResource, 'uuid' | 'members'> | null {
   const [written, disks] = [values.get('uuid'), values.get('devs')];
   const members = (disks ?? '').split(/\s+/).filter((word) => word !== '');
   if (written === null) {
     if (members.length > disksMax) {
       const message = `the key "devs" lists ${members.length} disks, but the limit is ${disksMax}`;
       const hint = 'Write the UUID that mdadm --detail prints.';
-      options.report('HA_CONF_TOO_MANY', values.placeOf('devs'), message, hint);
+      report('HA_CONF_TOO_MANY', values.placeOf('devs'), message, hint);
       return null;
     }
     if (members.length > 0 && members.every((path) => path.startsWith('/'))) {
       return {uuid: null, members};
     }
-    reportMissing(values, 'uuid', 'the UUID that mdadm --detail prints', options);
+    reportMissing(values, 'uuid', 'the UUID that mdadm --detail prints', {report});
     return null;
   }
   if (members.length > 0) {
     const message = 'devs has no effect, because uuid already identifies the array';
-    options.report('HA_CONF_NOT_USED', values.placeOf('devs'), message);
+    report('HA_CONF_NOT_USED', values.placeOf('devs'), message);
   }
   const digits = written.toLowerCase().replaceAll(/[:.-]/g, '');
   if (/^[0-9a-f]{32}$/.test(digits)) {
     return {uuid: (digits.match(/.{8}/g) ?? []).join(':'), members: []};
   }
-  const message = `"uuid" must be 32 hexadecimal digits, but is ${quote(written)}`;
-  options.report('HA_CONF_BAD_VALUE', values.placeOf('uuid'), message);
-  return null;
+  return refuse('uuid', mustBe('uuid', '32 hexadecimal digits', written));
 }

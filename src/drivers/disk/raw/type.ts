@@ -4,97 +4,60 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import {reservedKeys, withReservation} from '../scsireserv/type.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {defineType, mustBe, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {reservable} from '../scsireserv/type.ts';
 import {limits} from '../../../base/common/limit-table.ts';
-
-export interface RawResource extends ResourceBase {
-  readonly type: 'disk.raw';
-  /** The paths of the devices, in the configured order, without duplicates. */
-  readonly devices: readonly string[];
-  /** The owner to set on the devices when the resource starts. Null to leave it unchanged. */
-  readonly user: string | null;
-  readonly group: string | null;
-  /** The permissions to set, in octal digits. Null to leave them unchanged. */
-  readonly mode: string | null;
-}
-
-const rawKeys = {
-  type: {type: 'choice', choices: ['raw'], fallback: '`raw` in `[raw#N]`'},
-  devs: {type: 'paths', fallback: '-', scoped: true},
-  user: {type: 'name', fallback: '-', scoped: true},
-  group: {type: 'name', fallback: '-', scoped: true},
-  perm: {type: 'word', fallback: '-', scoped: true},
-  create_char_devices: {type: 'boolean', fallback: '-', fate: 'unused'},
-  ...reservedKeys,
-} as const satisfies KeyTable;
+import {key} from '../../../config/read/key.ts';
 
 /**
  * The maximum number of devices. It limits the duration of a probe, which checks them one by one.
  */
 const devicesMax = limits.service.rawDevices.most;
 
-export const rawKind = defineKind<RawResource, typeof rawKeys>({
+const owner = key.name('Owner and group that a start sets.', {scoped: true});
+
+const keys = {
+  devs: key.paths(`At most ${devicesMax} devices, best by \`/dev/disk/by-id\`.`, {required: '/dev/disk/by-id/NAME', scoped: true, field: 'devices'}),
+  user: owner,
+  group: owner,
+  perm: key.word('Mode that a start sets: three octal digits.', {scoped: true, field: 'mode'}),
+  create_char_devices: {type: 'boolean', fate: 'unused'},
+} as const;
+
+export type RawResource = Resource<'disk.raw', typeof keys>;
+
+export const rawKind: ResourceKind<RawResource> = defineType({
   type: 'disk.raw',
-  sections: [
-    {section: 'disk', types: ['raw']},
-    {section: 'raw', types: ['', 'raw']},
-  ],
+  olderSections: ['raw'],
   holdsData: true,
-  keys: rawKeys,
-  read: readRaw,
+  keys,
+  addition: reservable,
+  check: (reading) => [checkDevices(reading), checkMode(reading)].every(Boolean),
+  read: (settings) => ({...settings, devices: [...new Set(settings.devices)]}),
   needs: ({user, group, mode}) => ({
     programs: [...((user ?? group) === null ? [] : ['chown']), ...(mode === null ? [] : ['chmod'])],
   }),
   digest: ({devices}) => [devices.length],
+  storedOn: ({devices}) => devices.map((path) => ({kind: 'device', path})),
 });
 
-type Read = Values<typeof rawKeys & typeof commonKeys>;
-
-function readRaw(
-  values: Read,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<RawResource> | null {
-  const devices = devicesOf(values, options);
+function checkMode({values, refuse}: Reading<typeof keys>): boolean {
   const mode = values.get('perm');
-  if (mode !== null && !/^0?[0-7]{3}$/.test(mode)) {
-    const message = `"perm" must be three octal digits, but is ${quote(mode)}`;
-    options.report('HA_CONF_BAD_VALUE', values.placeOf('perm'), message, 'Write perm = 660.');
-    return null;
-  }
-  if (devices === null) return null;
-  const [user, group] = [values.get('user'), values.get('group')];
-  const resource: RawResource = {...base, type: 'disk.raw', devices, user, group, mode};
-  return withReservation({resource, startOrder: null, stopOrder: null}, values, options);
+  if (mode === null || /^0?[0-7]{3}$/.test(mode)) return true;
+  refuse('perm', {...mustBe('perm', 'three octal digits', mode), hint: 'Write perm = 660.'});
+  return false;
 }
 
-function devicesOf(values: Read, options: ReadOptions): readonly string[] | null {
-  const devices = [...new Set(values.get('devs') ?? [])];
-  if (devices.length === 0) {
-    reportMissing(values, 'devs', '/dev/disk/by-id/NAME', options);
-    return null;
+function checkDevices({values, report}: Reading<typeof keys>): boolean {
+  const paths = [...new Set(values.get('devs'))];
+  if (paths.length > devicesMax) {
+    const message = `the key "devs" lists ${paths.length} devices, but the limit is ${devicesMax}`;
+    report('HA_CONF_TOO_MANY', values.placeOf('devs'), message);
+    return false;
   }
-  const refuse = (code: 'HA_CONF_TOO_MANY' | 'HA_CONF_NOT_SUPPORTED', message: string): null => {
-    options.report(code, values.placeOf('devs'), message);
-    return null;
-  };
-  if (devices.length > devicesMax) {
-    return refuse(
-      'HA_CONF_TOO_MANY',
-      `the key "devs" lists ${devices.length} devices, but the limit is ${devicesMax}`,
-    );
-  }
-  const mapped = devices.find((one) => one.includes(':/'));
-  if (mapped === undefined) return devices;
-  const found = `the mapping ${quote(mapped)}`;
-  const message = `the key "devs" contains ${found}`;
-  return refuse(
-    'HA_CONF_NOT_SUPPORTED',
-    `${message}, but this version can not make a device available under a second path`,
-  );
+  const mapped = paths.find((one) => one.includes(':/'));
+  if (mapped === undefined) return paths.length > 0;
+  const message = `the key "devs" contains the mapping ${quote(mapped)}, ` + 'but this version can not make a device available under a second path';
+  report('HA_CONF_NOT_SUPPORTED', values.placeOf('devs'), message);
+  return false;
 }

@@ -9,16 +9,12 @@ import {compareNames, resourceId} from '../../../base/common/ids.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {keyTwins, parseKey, type KeyScheme} from '../../../base/common/reservation-key.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {baseDefaults, type commonKeys, type ResourceBase} from '../../../config/resources/base.ts';
-import {sourcesOf, type DiskSource, type OnDisk} from '../../../base/common/disk-source.ts';
-import {
-  defineKind,
-  type AnyResource,
-  type ReadOptions,
-  type ResourceDraft,
-} from '../../../config/resources/kind.ts';
+import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
+import type {DiskSource} from '../../../base/common/disk-source.ts';
+import {defineType, type AnyResource, type ReadOptions, type Addition, type Reading, type ResourceKind} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {reportMissing} from '../../../config/resources/missing-key.ts';
+import {key} from '../../../config/read/key.ts';
 
 export interface ScsiReservation extends ResourceBase {
   readonly type: 'disk.scsireserv';
@@ -43,62 +39,46 @@ const devicesMax = limits.service.reservedDisks.most;
 /** The start order of a reservation. It is below that of any disk, so reservations start first. */
 const firstOfAll = -1;
 
+const off = {default: false, otherwise: '`[DEFAULT]`, else no'} as const;
+
 /** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
 export const reservationKeys = {
-  prkey: {type: 'word', fallback: '`[DEFAULT]`, else computed', scoped: true},
-  no_preempt_abort: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
-} as const satisfies KeyTable;
+  prkey: key.word('Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' + 'another one for each node.', {otherwise: '`[DEFAULT]`, else computed', scoped: true}),
+  no_preempt_abort: key.boolean('Yes: a takeover does not abort running writes of the other node. They may arrive later.', off),
+};
 
-const scsiReservationKeys = {
-  type: {type: 'choice', choices: ['scsireserv'], fallback: '-'},
-  devs: {type: 'paths', fallback: '-', scoped: true},
+const keys = {
+  devs: key.paths('All disks of the service, by `/dev/disk/by-id` or `/dev/mapper`. Partitions are refused.', {scoped: true}),
   ...reservationKeys,
-} as const satisfies KeyTable;
+};
 
 /**
  * The keys for SCSI reservations in the section of a disk or file system. `scsireserv = yes`
  * requests a reservation of the resource's disks, and the other keys configure it.
  */
 export const reservedKeys = {
-  promote_rw: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
-  scsireserv: {type: 'boolean', fallback: '`[DEFAULT]`, else no'},
+  promote_rw: key.boolean('Yes: write-protected disks below it are made writable before its start. Only on Linux.', off),
+  scsireserv: key.boolean('Yes: its disks are [reserved](safety.md#reservations).', off),
   ...reservationKeys,
-} as const satisfies KeyTable;
+};
 
-type Read = Values<typeof scsiReservationKeys & typeof commonKeys>;
-
-export const scsiReservationKind = defineKind<ScsiReservation, typeof scsiReservationKeys>({
+export const scsiReservationKind: ResourceKind<ScsiReservation> = defineType({
   type: 'disk.scsireserv',
-  sections: [{section: 'disk', types: ['scsireserv']}],
   holdsData: true,
-  keys: scsiReservationKeys,
-  read: readReservation,
+  keys,
+  read({noPreemptAbort}, reading) {
+    const devices = devicesOf(reading);
+    const scheme = schemeOf(reading.values, reading);
+    if (devices === null || scheme === null) return null;
+    return {devices, below: [], scheme, preemptAbort: !noPreemptAbort, startOrder: firstOfAll};
+  },
   needs: () => ({programs: ['sg_persist']}),
   digest: ({devices, below, scheme, preemptAbort}) => [
     preemptAbort,
     devices.length + below.length,
-    ...[...scheme.fixed].map(([node, key]) => `${node}=${key}`),
+    ...[...scheme.fixed].map(([node, own]) => `${node}=${own}`),
   ],
 });
-
-function readReservation(
-  values: Read,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<ScsiReservation> | null {
-  const devices = devicesOf(values, options);
-  const scheme = schemeOf(values, options);
-  if (devices === null || scheme === null) return null;
-  const resource: ScsiReservation = {
-    ...base,
-    type: 'disk.scsireserv',
-    devices,
-    below: [],
-    scheme,
-    preemptAbort: !(values.get('no_preempt_abort') ?? false),
-  };
-  return {resource, startOrder: firstOfAll, stopOrder: null};
-}
 
 /**
  * The reservation that `scsireserv = yes` adds to a resource, such as `disk#1pr` for `disk#1`. Null
@@ -106,12 +86,8 @@ function readReservation(
  * is never optional: without it, another node could write to the disk.
  */
 function impliedReservation(
-  values: Values<typeof reservedKeys>,
-  resource: AnyResource & OnDisk,
-  options: ReadOptions,
-): ScsiReservation | null {
-  if (values.get('scsireserv') !== true) return null;
-  const below = sourcesOf(resource);
+resource: AnyResource, below: readonly DiskSource[], {values, ...options}: Reading<typeof reservedKeys>): ScsiReservation | null {
+  if (!values.get('scsireserv')) return null;
   if (below.length === 0) {
     const message = `scsireserv has no effect, because [${values.name}] does not name any disk`;
     options.report('HA_CONF_NOT_USED', values.placeOf('scsireserv'), message);
@@ -143,21 +119,23 @@ function impliedReservation(
     devices: [],
     below,
     scheme,
-    preemptAbort: !(values.get('no_preempt_abort') ?? false),
+    preemptAbort: !values.get('no_preempt_abort'),
   };
 }
 
 /** Adds to the draft what the section requests for its disks: a reservation, `promote_rw`. */
-export function withReservation<Config extends AnyResource & OnDisk>(
-  draft: ResourceDraft<Config>,
-  values: Values<typeof reservedKeys>,
-  options: ReadOptions,
-): ResourceDraft<Config> {
-  const implied = impliedReservation(values, draft.resource, options);
-  const promoted = {...draft, resource: {...draft.resource, promoteRw: true}};
-  const own = values.get('promote_rw') === true ? promoted : draft;
-  return implied === null ? own : {...own, implied};
-}
+export const reservable: Addition = {
+  keys: reservedKeys,
+  add(draft, reading: Reading<typeof reservedKeys>, traits) {
+    const {resource} = draft;
+    const implied = impliedReservation(resource, traits.storedOn?.(resource) ?? [], reading);
+    return {
+      ...draft,
+      ...(reading.values.get('promote_rw') && {resource: {...resource, promoteRw: true}}),
+      ...(implied !== null && {implied}),
+    };
+  },
+};
 
 /**
  * Applies the settings of each section `[disk#Npr]` to the reservation for `[disk#N]`. `asked`
@@ -195,15 +173,14 @@ export function withSettings(
   });
 }
 
-function devicesOf(values: Read, {report}: ReadOptions): readonly string[] | null {
+function devicesOf({values, report}: Reading<typeof keys>): readonly string[] | null {
   const devices = values.get('devs');
   if (devices === null) {
     if (values.has('devs')) return null;
     // A section such as `[disk#1pr]` names no disks. It only has settings for the reservation of
     // `[disk#1]`, which `withSettings` applies.
     if (values.name.endsWith('pr')) return [];
-    const message = `[${values.name}] lacks the key "devs"`;
-    report('HA_CONF_MISSING_KEY', values.place, message, 'Write devs = /dev/disk/by-id/NAME.');
+    reportMissing(values, 'devs', '/dev/disk/by-id/NAME', {report});
     return null;
   }
   const unique = [...new Set(devices)].toSorted(compareNames);
@@ -224,13 +201,13 @@ function schemeOf(values: Values<typeof reservationKeys>, options: ReadOptions):
   for (const node of nodes) {
     const written = values.on(node).get('prkey');
     if (written === null) continue;
-    const key = parseKey(written);
-    if (key === null) {
+    const own = parseKey(written);
+    if (own === null) {
       const message = `"prkey" must be 1 to 16 hexadecimal digits, but is ${quote(written)}`;
       report('HA_CONF_BAD_VALUE', values.placeOf('prkey'), message, 'Write prkey = 0x1234abcd.');
       return null;
     }
-    fixed.set(node, key);
+    fixed.set(node, own);
   }
   const scheme = {cluster, nodes, fixed};
   const twins = keyTwins(scheme);

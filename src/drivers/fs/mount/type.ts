@@ -1,13 +1,12 @@
 /** `[fs#N]`: a file system that is mounted on the node that runs the service. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import {ownOnly, type KeyTable} from '../../../config/read/key-spec.ts';
-import {minuteMs} from '../../../config/read/spans.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {ownerKeys, ownerPrograms, readOwner, type Owner} from '../config/owner.ts';
-import {reservedKeys, withReservation} from '../../disk/scsireserv/type.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {ownOnly} from '../../../config/read/key-spec.ts';
+import {defineType, mustBe, type Fields, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {ownerKeys, ownerPrograms, isMode, type Owner} from '../config/owner.ts';
+import {reservedKeys, reservable} from '../../disk/scsireserv/type.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 /**
  * The supported file system types. OpenSVC's `type = none` with the mount option `bind` is read as
@@ -29,8 +28,7 @@ const fsTypes = [
 ] as const;
 export type FsType = (typeof fsTypes)[number];
 
-export interface FsResource extends ResourceBase {
-  readonly type: 'fs';
+export interface FsResource extends Resource<'fs', Pick<typeof keys, 'stat_timeout'>> {
   readonly fsType: FsType;
   /**
    * What is mounted. This is usually a device or an image file. It is `POOL/NAME` for zfs,
@@ -41,8 +39,6 @@ export interface FsResource extends ResourceBase {
   readonly mountPoint: string;
   /** The options for `mount -o`, in the configured order. `bind` is left out. */
   readonly options: readonly string[];
-  /** If a mounted file system does not answer within this time, its state is unknown. */
-  readonly statMs: number;
   /**
    * The owner and mode to set on the folder after it is mounted. Absent to leave them unchanged.
    */
@@ -55,28 +51,27 @@ const instead = {
     'write type = ext4. Or keep vxfs, and mount it with the commands of an [app#N].',
 };
 
-export const fsKeys = {
-  type: {type: 'choice', choices: [...fsTypes, 'none'], instead, fallback: '`auto`'},
-  dev: {type: 'word', fallback: '-', scoped: true},
-  mnt: {type: 'path', fallback: '-', scoped: true},
-  mnt_opt: {type: 'word', fallback: '-', scoped: true},
+const keys = {
+  type: key.choice('Type of the file system. `auto`: `mount` finds it. `none` with `mnt_opt = bind` is `bind`.', {choices: [...fsTypes, 'none'], instead, otherwise: '`auto`'}),
+  dev: key.word('Block device, image file, `LABEL=`, `UUID=`, `PARTLABEL=`, `PARTUUID=`, `HOST:/PATH` for' + ' nfs, a folder for bind, any word for tmpfs. Do not use names that may change, such as ' + '`/dev/sdb`.', {required: '/dev/vg1/lv1', scoped: true}),
+  mnt: key.path('Mount point. A start creates it if it is missing.', {required: '/srv/data', scoped: true}),
+  mnt_opt: key.word('Mount options, separated by commas.', {scoped: true}),
   // A file system does not inherit these keys from [DEFAULT], where `user` and `group` are meant
   // for applications.
   ...ownOnly(ownerKeys),
   ...reservedKeys,
-  stat_timeout: {type: 'duration', minMs: 100, maxMs: 10 * minuteMs, fallback: '5s', scoped: true},
-} as const satisfies KeyTable;
+  stat_timeout: key.duration('If the file system or its disk does not answer within this time, the state is unknown.', {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'}),
+};
 
-type FsValues = Values<typeof fsKeys & typeof commonKeys>;
-
-const statMsDefault = 5_000;
-
-export const fsKind = defineKind<FsResource, typeof fsKeys>({
+export const fsKind: ResourceKind<FsResource> = defineType({
   type: 'fs',
   sections: [{section: 'fs', types: 'any'}],
   holdsData: true,
-  keys: fsKeys,
-  read: readFs,
+  keys,
+  read,
+  addition: reservable,
+  check: ({values, refuse}) => isMode('perm', values.get('perm'), refuse),
+  storedOn: ({device}) => (device.startsWith('/dev/') ? [{kind: 'device', path: device}] : []),
   thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
   needs: ({fsType, owner, isCompared}, {facts: {platform = 'linux'}}) => ({
     programs: [
@@ -114,57 +109,34 @@ function programsOf(fsType: FsType, platform: string): readonly string[] {
   return ['mount', 'umount', ...(own[fsType] ?? [])];
 }
 
-function readFs(
-  values: FsValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<FsResource> | null {
-  const missing = (['dev', 'mnt'] as const).filter((key) => !values.has(key));
-  for (const key of missing) {
-    const message = `[${values.name}] lacks the key "${key}"`;
-    const example = {dev: '/dev/vg1/lv1', mnt: '/srv/data'}[key];
-    options.report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${example}.`);
+function read({dev, mnt, mntOpt, statMs, user, group, mode}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<FsResource> | null {
+  const [device, mountPoint] = [pathOf(dev), normal(mnt)];
+  const words = (mntOpt ?? '').split(',').filter((word) => word !== '');
+  const fsType = typeOf(device, words, reading);
+  if (fsType === null) return null;
+  const [pattern, expected] = deviceForms[fsType] ?? [/^\//, 'an absolute path'];
+  if (fsType !== 'tmpfs' && !pattern.test(device)) {
+    return reading.refuse('dev', mustBe('dev', expected, device));
   }
-  const [written, mnt] = [values.get('dev'), values.get('mnt')];
-  const device = written === null ? null : pathOf(written);
-  const type = values.has('type') ? values.get('type') : typeBy(device ?? '', values);
-  const owner = readOwner(values, options);
-  if (type === null || device === null || mnt === null || owner === null) return null;
-  const words = (values.get('mnt_opt') ?? '').split(',').filter((word) => word !== '');
-  const fsType = type === 'none' ? bindType(values, words, options) : type;
-  const mountPoint = normal(mnt);
-  if (fsType === null || !deviceFits(values, fsType, options)) return null;
-  const resource: FsResource = {
-    ...base,
-    type: 'fs',
-    fsType,
-    device,
-    mountPoint,
-    options: words.filter((word) => word !== 'bind'),
-    statMs: values.get('stat_timeout') ?? statMsDefault,
-    ...((owner.user ?? owner.group ?? owner.mode) === null ? {} : {owner}),
-  };
+  const options = words.filter((word) => word !== 'bind');
+  const owner = (user ?? group ?? mode) === null ? {} : {owner: {user, group, mode}};
   // Using the mount point as the start order mounts parents first: /data before /data/logs.
-  return withReservation({resource, startOrder: mountPoint, stopOrder: null}, values, options);
+  return {fsType, device, mountPoint, options, statMs, ...owner, startOrder: mountPoint};
 }
 
-/** Derives the file system type from the device and mount options, if the key `type` is missing. */
-function typeBy(device: string, values: FsValues): FsType {
-  if (shareForm[0].test(device)) return 'nfs';
-  return values.get('mnt_opt')?.split(',').includes('bind') === true ? 'bind' : 'auto';
-}
-
-function bindType(
-  values: FsValues,
-  words: readonly string[],
-  {report}: ReadOptions,
-): FsType | null {
+/** If the key `type` is missing, the device and the mount options tell it. */
+function typeOf(device: string, words: readonly string[], {values, refuse}: Reading<typeof keys>): FsType | null {
+  if (!values.has('type')) {
+    if (shareForm[0].test(device)) return 'nfs';
+    return words.includes('bind') ? 'bind' : 'auto';
+  }
+  const type = values.get('type');
+  if (type !== 'none') return type;
   if (words.includes('bind')) return 'bind';
   const message =
     'type = none is valid only for a bind mount, but "bind" is missing from the mount options ' +
     quote(words.join(','));
-  report('HA_CONF_BAD_VALUE', values.placeOf('type'), message, 'Write type = bind.');
-  return null;
+  return refuse('type', {message, hint: 'Write type = bind.'});
 }
 
 /** Converts fstab notation such as `LABEL=data` to udev's symlink, `/dev/disk/by-label/data`. */
@@ -193,12 +165,3 @@ const deviceForms: Partial<Readonly<Record<FsType, readonly [pattern: RegExp, ca
   zfs: [/^[A-Za-z][\w.:-]*(?:\/[\w.:-]+)*$/, 'POOL/NAME'],
 };
 
-function deviceFits(values: FsValues, fsType: FsType, {report}: ReadOptions): boolean {
-  const device = pathOf(values.get('dev') ?? '');
-  if (fsType === 'tmpfs') return true;
-  const [pattern, expected] = deviceForms[fsType] ?? [/^\//, 'an absolute path'];
-  if (pattern.test(device)) return true;
-  const message = `"dev" must be ${expected}, but is ${quote(device)}`;
-  report('HA_CONF_BAD_VALUE', values.placeOf('dev'), message);
-  return false;
-}

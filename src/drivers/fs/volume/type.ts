@@ -4,11 +4,11 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {volumeName, volumePath} from '../../../config/language/exposed.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind} from '../../../config/resources/kind.ts';
+import {defineType, type ResourceKind} from '../../../config/resources/kind.ts';
 import {isMode, ownerKeys, ownerPrograms, type Owner} from '../config/owner.ts';
+import {key} from '../../../config/read/key.ts';
 
 export interface VolumeResource extends ResourceBase, Owner {
   readonly type: 'fs.volume';
@@ -23,12 +23,14 @@ export interface VolumeResource extends ResourceBase, Owner {
   readonly folders: readonly string[];
 }
 
-const note = {type: 'text', fallback: '-', scoped: true, fate: 'unused'} as const;
+const note = {type: 'text', scoped: true, fate: 'unused'} as const;
 
-const volumeKeys = {
-  name: {type: 'name', fallback: '`SERVICE-vol-N`', scoped: true, ownOnly: true},
-  path: {type: 'path', fallback: '`/srv/NAME.root.vol.CLUSTER`', scoped: true, ownOnly: true},
-  directories: {type: 'text', fallback: '-', scoped: true},
+const own = {scoped: true, ownOnly: true} as const;
+
+const keys = {
+  name: key.name('Its name in `volume_mounts`.', {...own, otherwise: '`SERVICE-vol-N`'}),
+  path: key.path('The folder. A start creates it if it is missing.', {...own, otherwise: '`/srv/NAME.root.vol.CLUSTER`', agree: true}),
+  directories: key.text('Folders below it that a start creates, with the same owner and mode.', {scoped: true}),
   user: ownerKeys.user,
   group: ownerKeys.group,
   // The folder's mode comes from `dirperm`, not `perm`. In OpenSVC, a volume's `perm` is for files.
@@ -43,42 +45,28 @@ const volumeKeys = {
   signal: note,
   size: note,
   type: note,
-} as const satisfies KeyTable;
+};
 
-export const volumeKind = defineKind<VolumeResource, typeof volumeKeys>({
+export const volumeKind: ResourceKind<VolumeResource> = defineType({
   type: 'fs.volume',
   sections: [{section: 'volume', types: 'any'}],
   holdsData: true,
-  keys: volumeKeys,
-  read(values, base, options) {
-    const mode = values.get('dirperm');
-    const hasMode = isMode(
-      {key: 'dirperm', mode, place: values.placeOf('dirperm')},
-      options.report,
-    );
-    const name = values.get('name') ?? volumeName(options.service, values.name);
-    const path = values.get('path') ?? volumePath(name, options.cluster);
-    const folders = (values.get('directories') ?? '').split(/\s+/).filter((one) => one !== '');
-    const odd = folders.find((one) => one.split('/').includes('..'));
+  keys,
+  read({user, group, mode, ...written}, {values, service, cluster, refuse}) {
+    const hasMode = isMode('dirperm', mode, refuse);
+    const name = written.name ?? volumeName(service, values.name);
+    const path = (written.path ?? volumePath(name, cluster)).replace(/\/+$/, '');
+    const words = (written.directories ?? '').split(/\s+/).filter((one) => one !== '');
+    const odd = words.find((one) => one.split('/').includes('..'));
     if (odd !== undefined) {
       const found = `but one is ${quote(odd)}`;
       const message = `a path in the key "directories" must not contain "..", ${found}`;
-      options.report('HA_CONF_BAD_VALUE', values.placeOf('directories'), message);
+      return refuse('directories', {message});
     }
-    if (!hasMode || odd !== undefined) return null;
-    const resource: VolumeResource = {
-      ...base,
-      user: values.get('user'),
-      group: values.get('group'),
-      mode,
-      type: 'fs.volume',
-      name,
-      path: path.replace(/\/+$/, ''),
-      folders: folders.map((one) => one.replace(/^\/+|\/+$/g, '')),
-    };
+    if (!hasMode) return null;
+    const folders = words.map((one) => one.replace(/^\/+|\/+$/g, ''));
     // The volume starts after the file system that contains its folder.
-    return {resource, startOrder: resource.path, stopOrder: null};
+    return {user, group, mode, type: 'fs.volume', name, path, folders, startOrder: path};
   },
   needs: (resource) => ({programs: ['mkdir', 'find', ...ownerPrograms(resource)]}),
-  digest: ({path}) => [path],
 });

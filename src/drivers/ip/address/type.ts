@@ -1,18 +1,13 @@
 /** `[ip#N]`: a service IP address, which is added to an interface of the active node. */
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
-import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {instead} from '../../../config/language/generations.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {defineType, mustBe, type Fields, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
-export interface IpResource extends ResourceBase {
-  readonly type: 'ip';
-  /** The value of `ipname`: an address or a host name. */
-  readonly name: string;
+export interface IpResource extends Resource<'ip', Pick<typeof keys, 'ipname' | 'check_carrier'>> {
   /** The address. Null if `name` is a host name, which this host must resolve. */
   readonly address: IpAddress | null;
   /** The interface without an alias: `eth0`. */
@@ -26,36 +21,32 @@ export interface IpResource extends ResourceBase {
   readonly prefix: number | null;
   /** Whose packets are held back during a start or stop. If absent, those of the shares. */
   readonly holds?: 'none' | 'all' | readonly number[];
-  /** If true, a start fails when the interface has no carrier. */
-  readonly checkCarrier: boolean;
   /** Set by `wake_clients = no`. */
   readonly leavesClients?: true;
 }
 
-export const ipKeys = {
-  type: {type: 'choice', choices: ['host'], instead: instead['ip']!, fallback: '`host`'},
-  ipname: {type: 'word', fallback: '-', scoped: true},
-  ipdev: {type: 'word', fallback: '-', scoped: true},
-  netmask: {type: 'word', fallback: 'from the network of `ipdev`', scoped: true},
-  hold_clients: {type: 'boolean', fallback: 'those of shares'},
-  hold_ports: {type: 'text', fallback: '-'},
-  check_carrier: {type: 'boolean', fallback: 'yes', scoped: true},
-  wake_clients: {type: 'boolean', fallback: 'yes'},
-} as const satisfies KeyTable;
-
-type IpValues = Values<typeof ipKeys & typeof commonKeys>;
+const keys = {
+  type: {type: 'choice', choices: ['host'], instead: instead['ip']!},
+  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {required: '192.0.2.10', scoped: true, field: 'name'}),
+  ipdev: key.word('Interface: `eth0`, or with a label for old tools `eth0:1`.', {required: 'eth0', scoped: true}),
+  netmask: key.word('`255.255.255.0`, `/24` or `24`; for IPv6 the prefix length.', {otherwise: 'from the network of `ipdev`', scoped: true}),
+  hold_clients: key.boolean('Yes: new TCP connections [wait](#clients-during-a-start-or-stop) while the service ' + 'starts or stops. No: no client waits.', {otherwise: 'those of shares'}),
+  hold_ports: key.text('New TCP connections and UDP wait only at these ports: `53 443`.'),
+  check_carrier: key.boolean('No: starts also on an interface without carrier.', {default: true, scoped: true}),
+  wake_clients: key.boolean('No: the nodes do not tell each other the connections to this address, and [wake no ' + 'clients](#connected-clients).', {default: true}),
+} as const;
 
 /**
  * The maximum length of an interface name on Linux and FreeBSD (IFNAMSIZ without the final NUL).
  */
 const deviceCharsMax = limits.service.interfaceChars.most;
 
-export const ipKind = defineKind<IpResource, typeof ipKeys>({
+export const ipKind: ResourceKind<IpResource> = defineType({
   type: 'ip',
   sections: [{section: 'ip', types: 'any'}],
   holdsData: false,
-  keys: ipKeys,
-  read: readIp,
+  keys,
+  read,
   thing: ({address, name}) => address?.text ?? name,
   needs: (_, {facts}) => ({
     programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],
@@ -65,80 +56,39 @@ export const ipKind = defineKind<IpResource, typeof ipKeys>({
   digest: ({name, prefix}) => [name, prefix ?? '-'],
 });
 
-function readIp(
-  values: IpValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<IpResource> | null {
-  const name = required(values, 'ipname', options);
-  const written = required(values, 'ipdev', options);
-  if (name === null || written === null) return null;
+function read({name, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<IpResource> | null {
   const address = parseAddress(name);
   if (address === null && !isHostName(name)) {
-    refuse({values, key: 'ipname', expected: 'an address or a host name', found: name}, options);
-    return null;
+    return reading.refuse('ipname', mustBe('ipname', 'an address or a host name', name));
   }
-  const [device = '', alias] = written.split(':');
-  if (!isInterface(written)) {
-    refuse({values, key: 'ipdev', expected: interfaceName, found: written}, options);
-    return null;
-  }
-  const prefix = readPrefix(values, address, options);
-  const holds = readHolds(values, options);
-  if (prefix === 'refused' || holds === 'refused') return null;
-  const resource: IpResource = {
-    ...base,
-    type: 'ip',
-    name,
-    address,
-    device,
-    label: alias === undefined ? null : written,
-    prefix,
-    ...(holds === null ? {} : {holds}),
-    checkCarrier: values.get('check_carrier') ?? true,
-    ...(values.get('wake_clients') === false ? {leavesClients: true} : {}),
-  };
-  return {resource, startOrder: null, stopOrder: null};
+  if (!isInterface(ipdev)) return reading.refuse('ipdev', mustBe('ipdev', interfaceName, ipdev));
+  const [prefix, holds] = [readPrefix(address, reading), readHolds(reading)];
+  if (prefix === null || holds === null) return null;
+  const [device = '', alias] = ipdev.split(':');
+  const label = alias === undefined ? null : ipdev;
+  const fields = {name, address, device, label, ...prefix, ...holds, checkCarrier};
+  return wakeClients ? fields : {...fields, leavesClients: true};
 }
 
-function readHolds(
-  values: IpValues,
-  options: ReadOptions,
-): NonNullable<IpResource['holds']> | null | 'refused' {
+function readHolds({values, refuse}: Reading<typeof keys>): Pick<IpResource, 'holds'> | null {
   const [isOn, text] = [values.get('hold_clients'), values.get('hold_ports')];
-  if (isOn === false) return 'none';
-  if (text === null) return isOn === true ? 'all' : null;
+  if (isOn === false) return {holds: 'none'};
+  if (text === null) return isOn === true ? {holds: 'all'} : {};
   const ports = text.split(/\s+/).map((word) => (/^\d+$/.test(word) ? Number(word) : 0));
-  if (ports.every((port) => port >= 1 && port <= 65_535)) return [...new Set(ports)];
-  refuse({values, key: 'hold_ports', expected: 'ports such as 80 443', found: text}, options);
-  return 'refused';
+  if (ports.every((port) => port >= 1 && port <= 65_535)) return {holds: [...new Set(ports)]};
+  return refuse('hold_ports', mustBe('hold_ports', 'ports such as 80 443', text));
 }
 
-function required(values: IpValues, key: 'ipname' | 'ipdev', {report}: ReadOptions): string | null {
-  const value = values.get(key);
-  if (value === null && !values.has(key)) {
-    const message = `[${values.name}] lacks the key "${key}"`;
-    const example = key === 'ipname' ? '192.0.2.10' : 'eth0';
-    report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${example}.`);
-  }
-  return value;
-}
-
-function readPrefix(
-  values: IpValues,
-  address: IpAddress | null,
-  options: ReadOptions,
-): number | null | 'refused' {
+function readPrefix(address: IpAddress | null, {values, refuse}: Reading<typeof keys>): Pick<IpResource, 'prefix'> | null {
   const text = values.get('netmask');
-  if (text === null) return values.has('netmask') ? 'refused' : null;
+  if (text === null) return values.has('netmask') ? null : {prefix: null};
   const prefix = prefixOfMask(text, address?.family ?? (text.includes('.') ? 4 : 6));
-  if (prefix !== null) return prefix;
+  if (prefix !== null) return {prefix};
   const expected =
     address?.family === 6
       ? 'the length of an IPv6 prefix, 1 to 128'
       : 'a mask such as 255.255.255.0, or a prefix length';
-  refuse({values, key: 'netmask', expected, found: text}, options);
-  return 'refused';
+  return refuse('netmask', mustBe('netmask', expected, text));
 }
 
 /** Describes a valid interface name, for the error message when `isInterface` refuses one. */
@@ -162,19 +112,3 @@ export function isHostName(text: string): boolean {
   return text.length <= 253 && /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/.test(text);
 }
 
-function refuse(
-  fault: {
-    readonly values: IpValues;
-    readonly key: keyof typeof ipKeys;
-    readonly expected: string;
-    readonly found: string;
-  },
-  {report}: ReadOptions,
-): void {
-  const {values, key, expected, found} = fault;
-  report(
-    'HA_CONF_BAD_VALUE',
-    values.placeOf(key),
-    `"${key}" must be ${expected}, but is ${quote(found)}`,
-  );
-}

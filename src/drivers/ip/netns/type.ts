@@ -7,13 +7,12 @@
 import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {interfaceName, isHostName, isInterface} from '../address/type.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {defineType, mustBe, type Fields, type Reading, type ResourceKind} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 export interface ContainerAddress extends ResourceBase {
   readonly type: 'ip.netns';
@@ -51,18 +50,17 @@ export interface Plug {
 export const plugModes = ['auto', 'bridge', 'macvlan', 'ipvlan-l2'] as const;
 export type PlugMode = (typeof plugModes)[number];
 
-const note = {type: 'text', fallback: '-', scoped: true, fate: 'unused'} as const;
-const refused = {type: 'text', fallback: '-', scoped: true, fate: 'refused'} as const;
+const note = {type: 'text', scoped: true, fate: 'unused'} as const;
+const refused = {type: 'text', scoped: true, fate: 'refused'} as const;
 
-export const containerAddressKeys = {
-  type: {type: 'choice', choices: ['netns', 'docker', 'cni'], fallback: '-'},
-  netns: {type: 'word', fallback: '-', scoped: true},
-  ipname: {type: 'word', fallback: '-', scoped: true},
-  ipdev: {type: 'word', fallback: '-', scoped: true},
-  netmask: {type: 'word', fallback: 'from the network of `ipdev`', scoped: true},
-  gateway: {type: 'word', fallback: '-', scoped: true},
-  mode: {
-    type: 'choice',
+const keys = {
+  type: {type: 'choice', choices: ['netns', 'docker', 'cni']},
+  netns: key.word('The container: `container#0`.', {required: 'container#0', scoped: true}),
+  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {scoped: true}),
+  ipdev: key.word('A bridge of the host, or the parent of a new interface.', {scoped: true}),
+  netmask: key.word('`255.255.255.0` or `24`; for IPv6 the prefix length.', {otherwise: 'from the network of `ipdev`', scoped: true}),
+  gateway: key.word('Default route inside the container.', {scoped: true}),
+  mode: key.choice('How it is connected to `ipdev`. `auto`: `bridge` if that is one, else `macvlan`.', {
     choices: plugModes,
     instead: {
       'dedicated': 'Write mode = macvlan. In that mode, the interface stays on the host.',
@@ -70,68 +68,50 @@ export const containerAddressKeys = {
       'ipvlan-l3': 'Write ipvlan-l2.',
       'ipvlan-l3s': 'Write ipvlan-l2.',
     },
-    fallback: '`auto`',
+    default: 'auto',
     scoped: true,
-  },
-  nsdev: {type: 'word', fallback: 'the first free `eth0`, `eth1` ...', scoped: true},
-  network: {type: 'word', fallback: 'the default network of the container engine', scoped: true},
-  expose: {type: 'text', fallback: '-', scoped: true},
+  }),
+  nsdev: key.word('Name of the interface inside.', {otherwise: 'the first free `eth0`, `eth1` ...', scoped: true}),
+  network: key.word('With `type = cni`: a network of docker or podman.', {default: 'default', otherwise: 'the default network of the container engine', scoped: true}),
+  expose: key.text('With `type = cni`: published ports, `443/tcp:8443`. The second one is that of the host; ' + 'without it nothing is published.', {scoped: true}),
   del_net_route: {...note, type: 'boolean'},
   macaddr: refused,
   vlan_tag: refused,
-} as const satisfies KeyTable;
+} as const;
 
-type Read = Values<typeof containerAddressKeys & typeof commonKeys>;
-
-export const containerAddressKind = defineKind<ContainerAddress, typeof containerAddressKeys>({
+export const containerAddressKind: ResourceKind<ContainerAddress> = defineType({
   type: 'ip.netns',
   sections: [{section: 'ip', types: ['netns', 'docker', 'cni']}],
   holdsData: false,
-  keys: containerAddressKeys,
-  read: readAddress,
+  keys,
+  read,
   needs: ({plug}) => ({programs: plug === null ? [] : ['ip', 'nsenter']}),
   digest: ({container, plug}) => [container, plug?.name ?? ''],
 });
 
-function readAddress(
-  values: Read,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<ContainerAddress> | null {
-  const container = values.get('netns');
-  if (container === null) {
-    reportMissing(values, 'netns', 'container#0', options);
-    return null;
+function read({netns, network}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<ContainerAddress> | null {
+  const {values} = reading;
+  if (!/^container#[\w.-]+$/.test(netns)) {
+    const message = `the key "netns" must name a section [container#N], not ${quote(netns)}`;
+    return reading.refuse('netns', {message, hint: 'Write netns = container#0.'});
   }
-  if (!/^container#[\w.-]+$/.test(container)) {
-    const message = `the key "netns" must name a section [container#N], not ${quote(container)}`;
-    options.report(
-      'HA_CONF_BAD_VALUE',
-      values.placeOf('netns'),
-      message,
-      'Write netns = container#0.',
-    );
-    return null;
-  }
-  const own = {...base, type: 'ip.netns', container: resourceId(container)} as const;
+  const container = resourceId(netns);
   // As in OpenSVC 3, a section that has `network`, but neither `ipname` nor `ipdev`, is treated
   // like `type = cni`: the container engine assigns the address.
   const isAssigned = values.has('network') && !values.has('ipname') && !values.has('ipdev');
   if (values.get('type') === 'cni' || isAssigned) {
-    const ports = portsOf(values, options);
-    if (ports === null) return null;
-    const joined = {network: values.get('network') ?? 'default', ports};
-    return {resource: {...own, joined, plug: null}, startOrder: null, stopOrder: null};
+    const ports = portsOf(reading);
+    return ports && {container, joined: {network, ports}, plug: null};
   }
-  const plug = plugOf(values, options);
-  return plug && {resource: {...own, joined: null, plug}, startOrder: null, stopOrder: null};
+  const plug = plugOf(reading);
+  return plug && {container, joined: null, plug};
 }
 
 /**
  * Reads the ports to publish, in OpenSVC's form `443/tcp:8443` (container port, then host port). An
  * entry without a host port is not published. OpenSVC uses such entries only for its DNS.
  */
-function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null {
+function portsOf({values, report}: Reading<typeof keys>): readonly string[] | null {
   const words = (values.get('expose') ?? '').split(/\s+/).filter((word) => word !== '');
   const ports = words.map((word) => /^(\d{1,5})\/(tcp|udp)(?::(\d{1,5}))?$/.exec(word));
   const odd = ports.findIndex((port) => port === null);
@@ -151,20 +131,13 @@ function portsOf(values: Read, {report}: ReadOptions): readonly string[] | null 
   return null;
 }
 
-const examples = {ipname: '192.0.2.10', ipdev: 'br0'} as const;
-
-function plugOf(values: Read, options: ReadOptions): Plug | null {
-  const keys = Object.keys(examples) as (keyof typeof examples)[];
-  for (const key of keys) reportMissing(values, key, examples[key], options);
-  const [name, device] = keys.map((key) => values.get(key));
+function plugOf({values, report, refuse}: Reading<typeof keys>): Plug | null {
+  reportMissing(values, 'ipname', '192.0.2.10', {report});
+  reportMissing(values, 'ipdev', 'br0', {report});
+  const [name, device] = [values.get('ipname'), values.get('ipdev')];
   const mask = values.get('netmask');
-  if (name == null || device == null || (mask === null && values.has('netmask'))) return null;
-  const bad = (key: keyof typeof containerAddressKeys, expected: string): null => {
-    const found = quote(String(values.get(key)));
-    const message = `"${key}" must be ${expected}, but is ${found}`;
-    options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message);
-    return null;
-  };
+  if (name === null || device === null || (mask === null && values.has('netmask'))) return null;
+  const bad = (which: keyof typeof keys, expected: string): null => refuse(which, mustBe(which, expected, String(values.get(which))));
   const address = parseAddress(name);
   if (address === null && !isHostName(name)) return bad('ipname', 'an address or a host name');
   const family = address?.family ?? (mask?.includes('.') === true ? 4 : 6);
@@ -179,6 +152,6 @@ function plugOf(values: Read, options: ReadOptions): Plug | null {
   if (router !== null && gateway?.family !== (address ?? gateway)?.family) {
     return bad('gateway', 'an address of the same family (IPv4 or IPv6) as ipname');
   }
-  const mode = values.get('mode') ?? 'auto';
+  const mode = values.get('mode');
   return {name, address, prefix, gateway, device, mode, inside};
 }
