@@ -6,7 +6,17 @@ import {quote, type Report} from '../findings/findings.ts';
 import type {Condition} from '../read/key-spec.ts';
 import type {Place} from '../findings/place.ts';
 import {readBoolean} from '../read/value.ts';
-import {conditionActions, moments, plainActions, triggerActions, type ActionKeys, type ActionName, type ConditionAction, type serviceTriggerKeys, type TriggerAction} from './action-keys.ts';
+import {
+  conditionActions,
+  moments,
+  plainActions,
+  triggerActions,
+  type ActionKeys,
+  type ActionName,
+  type ConditionAction,
+  type serviceTriggerKeys,
+  type TriggerAction,
+} from './action-keys.ts';
 import {commonKeys} from './common-keys.ts';
 import type {Values} from './values.ts';
 

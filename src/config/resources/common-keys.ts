@@ -15,18 +15,53 @@ const usedKeys = {
   timeout: key.duration('Default of `start_timeout` and `stop_timeout` of this resource.', time),
   start_timeout: key.duration('[Timeout](#timeouts) of its start.', actionTime),
   stop_timeout: key.duration('Timeout of its stop.', actionTime),
-  check_timeout: key.duration('Timeout of a probe. Its result is then unknown.', {...time, range: ['100ms', '1h'], otherwise: '`[DEFAULT]`'}),
-  settle_timeout: key.duration('How long it may need to come up or go down after its command has exited.', {...own, range: ['100ms', '1d'], otherwise: '`[DEFAULT]`'}),
-  optional: key.boolean('Yes: a failure of this resource does not fail the service.', {default: false, scoped: true}),
+  check_timeout: key.duration('Timeout of a probe. Its result is then unknown.', {
+    ...time,
+    range: ['100ms', '1h'],
+    otherwise: '`[DEFAULT]`',
+  }),
+  settle_timeout: key.duration(
+    'How long it may need to come up or go down after its command has exited.',
+    {...own, range: ['100ms', '1d'], otherwise: '`[DEFAULT]`'},
+  ),
+  optional: key.boolean('Yes: a failure of this resource does not fail the service.', {
+    default: false,
+    scoped: true,
+  }),
   disable: key.boolean('Yes: the resource is not started, stopped or probed.', off),
-  tags: key.tags('Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not probed. ' + '`encap`: see that key. `zone` is refused.', {scoped: true}),
-  subset: key.name('Subset in its family. Resources without one start first, then the subsets by name.', {scoped: true}),
+  tags: key.tags(
+    'Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not probed. ' +
+      '`encap`: see that key. `zone` is refused.',
+    {scoped: true},
+  ),
+  subset: key.name(
+    'Subset in its family. Resources without one start first, then the subsets by name.',
+    {scoped: true},
+  ),
   monitor: key.boolean('Yes: its failure triggers `monitor_action`.', off),
-  restart: key.integer('Restarts on its node after a failure, before the service moves.', {...own, range: [0, 100], booleanIsZero: true, otherwise: '`[DEFAULT]`'}),
-  encap: key.inside('It runs [inside the container](#inside-a-container) of the service, or in the named one:' + ' `container#1`.', {...own, otherwise: 'tag `encap`'}),
-  standby: key.boolean('It runs on every node, also where the service is stopped: [standby](#standby).', {otherwise: '`always_on`', scoped: true}),
-  always_on: key.names('Old form of `standby`: names of nodes, or `nodes`.', {emptyIsMissing: true}),
-  restart_delay: key.duration('Shortest time between two restarts.', {range: [0, '1h'], default: 0, scoped: true}),
+  restart: key.integer('Restarts on its node after a failure, before the service moves.', {
+    ...own,
+    range: [0, 100],
+    booleanIsZero: true,
+    otherwise: '`[DEFAULT]`',
+  }),
+  encap: key.inside(
+    'It runs [inside the container](#inside-a-container) of the service, or in the named one:' +
+      ' `container#1`.',
+    {...own, otherwise: 'tag `encap`'},
+  ),
+  standby: key.boolean(
+    'It runs on every node, also where the service is stopped: [standby](#standby).',
+    {otherwise: '`always_on`', scoped: true},
+  ),
+  always_on: key.names('Old form of `standby`: names of nodes, or `nodes`.', {
+    emptyIsMissing: true,
+  }),
+  restart_delay: key.duration('Shortest time between two restarts.', {
+    range: [0, '1h'],
+    default: 0,
+    scoped: true,
+  }),
 };
 
 const note = {scoped: true, fate: 'unused'} as const;

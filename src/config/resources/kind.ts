@@ -215,7 +215,9 @@ export function defineKind<Config extends AnyResource, const Keys extends KeyTab
 }
 
 /** A resource that has a field for each of the keys. */
-export type Resource<Type extends ResourceTypeName, Keys> = ResourceBase & {readonly type: Type} & Settings<Keys>;
+export type Resource<Type extends ResourceTypeName, Keys> = ResourceBase & {
+  readonly type: Type;
+} & Settings<Keys>;
 
 /** A section that is being read for one node. */
 export interface Reading<Keys extends KeyTable> extends ReadOptions {
@@ -246,7 +248,10 @@ type Optional = 'sections' | 'needs' | 'digest' | 'mayStandBy' | 'faultInside';
  * with `agree`, and it can neither stand by nor run in a container.
  */
 interface Declaration<Config extends AnyResource, Keys extends KeyTable>
-  extends Traits<Config>, Pick<ResourceKind<Config>, 'type' | 'holdsData'>, Partial<Pick<ResourceKind<Config>, Optional>> {
+  extends
+    Traits<Config>,
+    Pick<ResourceKind<Config>, 'type' | 'holdsData'>,
+    Partial<Pick<ResourceKind<Config>, Optional>> {
   /** Further names of its section, which need no `type`: `lv` for `[lv#N]`. */
   readonly olderSections?: readonly string[];
   /** The key `type` is added if it only selects this type. */
@@ -288,7 +293,12 @@ export function defineType<Config extends AnyResource, Keys extends KeyTable>(
           options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, hint);
           return null;
         };
-        return draftOf<Config, Keys>(declared, {...options, values, base: {...base, ...place}, refuse});
+        return draftOf<Config, Keys>(declared, {
+          ...options,
+          values,
+          base: {...base, ...place},
+          refuse,
+        });
       };
     },
   };
@@ -296,7 +306,10 @@ export function defineType<Config extends AnyResource, Keys extends KeyTable>(
 
 function sectionsOf(type: ResourceTypeName, older: readonly string[]): readonly SectionMatch[] {
   const [family = '', word = ''] = type.split('.');
-  return [{section: family, types: [word]}, ...older.map((section) => ({section, types: ['', word]}))];
+  return [
+    {section: family, types: [word]},
+    ...older.map((section) => ({section, types: ['', word]})),
+  ];
 }
 
 function withTypeKey<Keys extends KeyTable>(keys: Keys, sections: readonly SectionMatch[]): Keys {

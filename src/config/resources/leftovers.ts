@@ -4,7 +4,10 @@ import type {ResourceBase} from './base.ts';
 import {key} from '../read/key.ts';
 
 export const leftoverKeys = {
-  leftovers: key.choice('`keep`: [processes that its stop leaves](#the-processes-of-a-service) are not ended.', {choices: ['end', 'keep'], default: 'end'}),
+  leftovers: key.choice(
+    '`keep`: [processes that its stop leaves](#the-processes-of-a-service) are not ended.',
+    {choices: ['end', 'keep'], default: 'end'},
+  ),
 };
 
 export function readLeftovers(values: {

@@ -22,14 +22,23 @@ export const asDaemon: RunAs = {
   limits: new Map(),
 };
 
-const size = key.size('The limits of setrlimit(2); illumos has no `memlock`, `rss` and `nproc`. `limit_vmem` is' + ' `limit_as`. `limit_rss` has no effect on Linux.', {scoped: true});
-const count = key.integer('CPU seconds, open files, processes of the user.', {range: [0, 1_000_000_000], scoped: true});
+const size = key.size(
+  'The limits of setrlimit(2); illumos has no `memlock`, `rss` and `nproc`. `limit_vmem` is' +
+    ' `limit_as`. `limit_rss` has no effect on Linux.',
+  {scoped: true},
+);
+const count = key.integer('CPU seconds, open files, processes of the user.', {
+  range: [0, 1_000_000_000],
+  scoped: true,
+});
 
 export const runAsKeys = {
   user: key.name('User that runs its commands.', {otherwise: 'as the daemon', scoped: true}),
   group: key.name('Its group.', {otherwise: 'the primary group of `user`', scoped: true}),
   cwd: key.path('Working directory.', {otherwise: '`/`', scoped: true}),
-  environment: key.text('`NAME=VALUE` words. `PATH`, `LD_*` and names of `ha` are refused.', {scoped: true}),
+  environment: key.text('`NAME=VALUE` words. `PATH`, `LD_*` and names of `ha` are refused.', {
+    scoped: true,
+  }),
   umask: key.word('Three octal digits: `027`.', {otherwise: 'as the daemon', scoped: true}),
   limit_as: size,
   limit_core: size,

@@ -3,7 +3,13 @@
  * `configs_environment` and `secrets_environment`, or with `NAME from ...` in `environment`.
  */
 
-import {nameFault, readStoredWord, type Store, type StoredValue, type StoredWord} from '../../base/common/stored-values.ts';
+import {
+  nameFault,
+  readStoredWord,
+  type Store,
+  type StoredValue,
+  type StoredWord,
+} from '../../base/common/stored-values.ts';
 import {storedForms} from '../language/generations.ts';
 import {splitVariables} from '../language/variables.ts';
 import {readBoolean} from '../read/value.ts';
@@ -13,7 +19,10 @@ import type {runAsKeys} from './run-as.ts';
 import type {Values} from './values.ts';
 import {key} from '../read/key.ts';
 
-const list = key.text('[Variables from files](#variables-from-files): `NAME=OBJECT/KEY ...`', {scoped: true, emptyIsValue: true});
+const list = key.text('[Variables from files](#variables-from-files): `NAME=OBJECT/KEY ...`', {
+  scoped: true,
+  emptyIsValue: true,
+});
 
 export const storedKeys = {
   configs_environment: list,

@@ -14,7 +14,11 @@ import {key} from '../read/key.ts';
 
 /** Keys of `[subset#FAMILY:NAME]` in a service file. */
 export const subsetKeys = {
-  parallel: key.boolean('Yes: its resources start and stop at the same time. Resources that need another one of ' + 'them still wait for it.', {default: false, scoped: true}),
+  parallel: key.boolean(
+    'Yes: its resources start and stop at the same time. Resources that need another one of ' +
+      'them still wait for it.',
+    {default: false, scoped: true},
+  ),
 };
 
 /**

@@ -9,9 +9,20 @@ import {key} from '../../../config/read/key.ts';
 const note = {type: 'text', fate: 'unused'} as const;
 
 const keys = {
-  dev: key.path('The encrypted device or image file.', {required: '/dev/disk/by-id/NAME', scoped: true, field: 'device'}),
-  name: key.word('Its name in `/dev/mapper`.', {otherwise: '`SERVICE.disk.N`', ownOnly: true, agree: true}),
-  key_file: key.path('File with the passphrase or key, mode 0600. All bytes count, also a line end.', {required: '/etc/ha/web.key', scoped: true}),
+  dev: key.path('The encrypted device or image file.', {
+    required: '/dev/disk/by-id/NAME',
+    scoped: true,
+    field: 'device',
+  }),
+  name: key.word('Its name in `/dev/mapper`.', {
+    otherwise: '`SERVICE.disk.N`',
+    ownOnly: true,
+    agree: true,
+  }),
+  key_file: key.path(
+    'File with the passphrase or key, mode 0600. All bytes count, also a line end.',
+    {required: '/etc/ha/web.key', scoped: true},
+  ),
   manage_passphrase: note,
   label: note,
   formatlabel: note,
@@ -27,7 +38,8 @@ export const cryptKind: ResourceKind<CryptResource> = defineType({
   addition: reservable,
   read(settings, {service, values, refuse}) {
     const name = settings.name ?? deviceName(service, values.name);
-    if (namePattern.test(name) && !['.', '..', 'control'].includes(name)) return {...settings, name};
+    if (namePattern.test(name) && !['.', '..', 'control'].includes(name))
+      return {...settings, name};
     const message = `${quote(name)} is not a valid name for a device in /dev/mapper`;
     return refuse('name', {message});
   },
@@ -41,4 +53,3 @@ export const cryptKind: ResourceKind<CryptResource> = defineType({
  * below /dev/mapper.
  */
 const namePattern = /^[A-Za-z0-9_.][A-Za-z0-9_.#:+-]{0,100}$/;
-

@@ -12,10 +12,23 @@ import {key} from '../../../config/read/key.ts';
 const note = {type: 'text', fate: 'unused', scoped: true, ownOnly: true} as const;
 
 const keys = {
-  res: key.word('A resource of `drbd.conf`, with all its volumes.', {required: 'r0', scoped: true, ownOnly: true, agree: true, field: 'name', check: nameFault}),
+  res: key.word('A resource of `drbd.conf`, with all its volumes.', {
+    required: 'r0',
+    scoped: true,
+    ownOnly: true,
+    agree: true,
+    field: 'name',
+    check: nameFault,
+  }),
   // DRBD needs 10 s to notice that its peer has lost power, and connects only every 10 s.
-  connect_timeout: key.duration('How long a start waits until the copies are connected and up to date.', {range: [0, '10m'], default: '30s', field: 'connectMs'}),
-  disk: key.word('The local disk below it: `/dev/vg1/web`. It may then be `standby`.', {scoped: true, ownOnly: true}),
+  connect_timeout: key.duration(
+    'How long a start waits until the copies are connected and up to date.',
+    {range: [0, '10m'], default: '30s', field: 'connectMs'},
+  ),
+  disk: key.word('The local disk below it: `/dev/vg1/web`. It may then be `standby`.', {
+    scoped: true,
+    ownOnly: true,
+  }),
   addr: note,
   port: note,
   network: note,

@@ -1,7 +1,13 @@
 /** `[disk#N]` with `type = hast`: disks that FreeBSD's HAST replicates to the other node. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import {defineType, type Fields, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  type Fields,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
@@ -9,9 +15,17 @@ import type {Settings} from '../../../config/read/settings.ts';
 const namesMax = limits.service.hastResources.most;
 
 const keys = {
-  name: key.text(`Up to ${namesMax} resources of \`hast.conf\`. They change their role together.`, {required: 'disk1 disk2', ownOnly: true, agree: true, field: 'names'}),
+  name: key.text(`Up to ${namesMax} resources of \`hast.conf\`. They change their role together.`, {
+    required: 'disk1 disk2',
+    ownOnly: true,
+    agree: true,
+    field: 'names',
+  }),
   conf: key.path('The file that hastd reads.', {default: '/etc/hast.conf', scoped: true}),
-  worker_timeout: key.duration('How long a start waits for the old worker, which survives a dead primary by 20 s.', {range: ['1s', '10m'], default: '25s', field: 'workerMs'}),
+  worker_timeout: key.duration(
+    'How long a start waits for the old worker, which survives a dead primary by 20 s.',
+    {range: ['1s', '10m'], default: '25s', field: 'workerMs'},
+  ),
 };
 
 export interface HastDisk extends Resource<'disk.hast', Omit<typeof keys, 'name'>> {
@@ -32,7 +46,10 @@ export const hastKind: ResourceKind<HastDisk> = defineType({
   }),
 });
 
-function read(settings: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<HastDisk> | null {
+function read(
+  settings: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<HastDisk> | null {
   const {values, report} = reading;
   const names = settings.names.split(/\s+/).filter((name) => name !== '');
   const wrong = names.find((name) => !/^[A-Za-z0-9._:[\]-]{1,64}$/.test(name));

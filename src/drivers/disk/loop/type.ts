@@ -6,7 +6,11 @@ import {defineType, type Resource, type ResourceKind} from '../../../config/reso
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  file: key.path('The file, on storage that the other node can read.', {required: '/srv/images/data.img', scoped: true, agree: true}),
+  file: key.path('The file, on storage that the other node can read.', {
+    required: '/srv/images/data.img',
+    scoped: true,
+    agree: true,
+  }),
 };
 
 export type LoopResource = Resource<'disk.loop', typeof keys>;

@@ -1,7 +1,12 @@
 /** `[disk#N]` with `type = lv` (`[lv#N]` in older files): an LVM logical volume. */
 
 import {isVolumeName} from '../vg/type.ts';
-import {defineType, mustBe, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
 import {isVolume} from '../../../base/common/disk-source.ts';
@@ -11,8 +16,17 @@ const nameOf = (name: string, what: string) => (value: string) =>
   isVolumeName(value) ? null : mustBe(name, `the name of ${what}`, value);
 
 const keys = {
-  vg: key.word('The volume group.', {...own, required: 'vg1', field: 'group', check: nameOf('vg', 'a volume group')}),
-  name: key.word('The volume, without its group.', {...own, required: 'data', check: nameOf('name', 'a logical volume, without its group')}),
+  vg: key.word('The volume group.', {
+    ...own,
+    required: 'vg1',
+    field: 'group',
+    check: nameOf('vg', 'a volume group'),
+  }),
+  name: key.word('The volume, without its group.', {
+    ...own,
+    required: 'data',
+    check: nameOf('name', 'a logical volume, without its group'),
+  }),
 };
 
 export type LvResource = Resource<'disk.lv', typeof keys>;

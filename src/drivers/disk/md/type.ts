@@ -2,7 +2,13 @@
 
 import {limits} from '../../../base/common/limit-table.ts';
 import {deviceName} from '../../../config/language/exposed.ts';
-import {defineType, mustBe, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
@@ -28,10 +34,19 @@ const disksMax = limits.service.arrayDisks.most;
 const note = {type: 'text', fate: 'unused', scoped: true} as const;
 
 const keys = {
-  uuid: key.word('UUID, as `mdadm --detail` prints it.', {scoped: true, ownOnly: true, emptyIsMissing: true}),
-  degraded: key.boolean('Yes: it starts also with missing members. Then an outdated half of a mirror may start.', {default: false, scoped: true}),
+  uuid: key.word('UUID, as `mdadm --detail` prints it.', {
+    scoped: true,
+    ownOnly: true,
+    emptyIsMissing: true,
+  }),
+  degraded: key.boolean(
+    'Yes: it starts also with missing members. Then an outdated half of a mirror may start.',
+    {default: false, scoped: true},
+  ),
   name: {...note, ownOnly: true},
-  devs: key.text('Without `uuid`: all disks of the array. The UUID is read from them.', {scoped: true}),
+  devs: key.text('Without `uuid`: all disks of the array. The UUID is read from them.', {
+    scoped: true,
+  }),
   level: note,
   chunk: note,
   layout: note,
@@ -51,13 +66,17 @@ export const mdKind: ResourceKind<MdResource> = defineType({
   },
   needs: () => ({programs: ['mdadm']}),
   digest: ({uuid, members, degraded}) => [uuid ?? members.join(','), degraded],
-  storedOn: ({uuid, members}) => uuid === null ? members.map((path) => ({kind: 'device', path})) : [{kind: 'array', uuid}],
+  storedOn: ({uuid, members}) =>
+    uuid === null ? members.map((path) => ({kind: 'device', path})) : [{kind: 'array', uuid}],
   makes: ({device}, path) => path === `/dev/md/${device}`,
 });
 
 /** Reads the array's UUID from the section. Without a UUID, reads the list of its disks. */
-function readIdentity(
-{values, report, refuse}: Reading<typeof keys>): Pick<MdResource, 'uuid' | 'members'> | null {
+function readIdentity({
+  values,
+  report,
+  refuse,
+}: Reading<typeof keys>): Pick<MdResource, 'uuid' | 'members'> | null {
   const [written, disks] = [values.get('uuid'), values.get('devs')];
   const members = (disks ?? '').split(/\s+/).filter((word) => word !== '');
   if (written === null) {

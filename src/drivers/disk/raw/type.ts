@@ -4,7 +4,13 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import {defineType, mustBe, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
@@ -17,7 +23,11 @@ const devicesMax = limits.service.rawDevices.most;
 const owner = key.name('Owner and group that a start sets.', {scoped: true});
 
 const keys = {
-  devs: key.paths(`At most ${devicesMax} devices, best by \`/dev/disk/by-id\`.`, {required: '/dev/disk/by-id/NAME', scoped: true, field: 'devices'}),
+  devs: key.paths(`At most ${devicesMax} devices, best by \`/dev/disk/by-id\`.`, {
+    required: '/dev/disk/by-id/NAME',
+    scoped: true,
+    field: 'devices',
+  }),
   user: owner,
   group: owner,
   perm: key.word('Mode that a start sets: three octal digits.', {scoped: true, field: 'mode'}),
@@ -57,7 +67,9 @@ function checkDevices({values, report}: Reading<typeof keys>): boolean {
   }
   const mapped = paths.find((one) => one.includes(':/'));
   if (mapped === undefined) return paths.length > 0;
-  const message = `the key "devs" contains the mapping ${quote(mapped)}, ` + 'but this version can not make a device available under a second path';
+  const message =
+    `the key "devs" contains the mapping ${quote(mapped)}, ` +
+    'but this version can not make a device available under a second path';
   report('HA_CONF_NOT_SUPPORTED', values.placeOf('devs'), message);
   return false;
 }

@@ -11,7 +11,14 @@ import {keyTwins, parseKey, type KeyScheme} from '../../../base/common/reservati
 import {quote} from '../../../config/findings/findings.ts';
 import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
 import type {DiskSource} from '../../../base/common/disk-source.ts';
-import {defineType, type AnyResource, type ReadOptions, type Addition, type Reading, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  type AnyResource,
+  type ReadOptions,
+  type Addition,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
 import {key} from '../../../config/read/key.ts';
@@ -43,12 +50,22 @@ const off = {default: false, otherwise: '`[DEFAULT]`, else no'} as const;
 
 /** The settings of a reservation. They may be written in `[disk#1]` or in `[disk#1pr]`. */
 export const reservationKeys = {
-  prkey: key.word('Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' + 'another one for each node.', {otherwise: '`[DEFAULT]`, else computed', scoped: true}),
-  no_preempt_abort: key.boolean('Yes: a takeover does not abort running writes of the other node. They may arrive later.', off),
+  prkey: key.word(
+    'Own key for [SCSI reservations](safety.md#reservations), up to 16 hexadecimal digits, ' +
+      'another one for each node.',
+    {otherwise: '`[DEFAULT]`, else computed', scoped: true},
+  ),
+  no_preempt_abort: key.boolean(
+    'Yes: a takeover does not abort running writes of the other node. They may arrive later.',
+    off,
+  ),
 };
 
 const keys = {
-  devs: key.paths('All disks of the service, by `/dev/disk/by-id` or `/dev/mapper`. Partitions are refused.', {scoped: true}),
+  devs: key.paths(
+    'All disks of the service, by `/dev/disk/by-id` or `/dev/mapper`. Partitions are refused.',
+    {scoped: true},
+  ),
   ...reservationKeys,
 };
 
@@ -57,7 +74,10 @@ const keys = {
  * requests a reservation of the resource's disks, and the other keys configure it.
  */
 export const reservedKeys = {
-  promote_rw: key.boolean('Yes: write-protected disks below it are made writable before its start. Only on Linux.', off),
+  promote_rw: key.boolean(
+    'Yes: write-protected disks below it are made writable before its start. Only on Linux.',
+    off,
+  ),
   scsireserv: key.boolean('Yes: its disks are [reserved](safety.md#reservations).', off),
   ...reservationKeys,
 };
@@ -86,7 +106,10 @@ export const scsiReservationKind: ResourceKind<ScsiReservation> = defineType({
  * is never optional: without it, another node could write to the disk.
  */
 function impliedReservation(
-resource: AnyResource, below: readonly DiskSource[], {values, ...options}: Reading<typeof reservedKeys>): ScsiReservation | null {
+  resource: AnyResource,
+  below: readonly DiskSource[],
+  {values, ...options}: Reading<typeof reservedKeys>,
+): ScsiReservation | null {
   if (!values.get('scsireserv')) return null;
   if (below.length === 0) {
     const message = `scsireserv has no effect, because [${values.name}] does not name any disk`;

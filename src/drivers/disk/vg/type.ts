@@ -7,9 +7,20 @@ import {key} from '../../../config/read/key.ts';
 import {isVolume} from '../../../base/common/disk-source.ts';
 
 const keys = {
-  type: key.choice('A disk without a type is a volume group.', {choices: ['vg', 'lvm'], default: 'vg'}),
-  name: key.word('The volume group.', {required: 'vg1', scoped: true, ownOnly: true, agree: true,
-    check: (name: string) => isVolumeName(name) ? null : {message: `${quote(name)} is not a valid name for a volume group`}}),
+  type: key.choice('A disk without a type is a volume group.', {
+    choices: ['vg', 'lvm'],
+    default: 'vg',
+  }),
+  name: key.word('The volume group.', {
+    required: 'vg1',
+    scoped: true,
+    ownOnly: true,
+    agree: true,
+    check: (name: string) =>
+      isVolumeName(name)
+        ? null
+        : {message: `${quote(name)} is not a valid name for a volume group`},
+  }),
 };
 
 export type VgResource = Resource<'disk.vg', typeof keys>;
@@ -32,4 +43,3 @@ export const vgKind: ResourceKind<VgResource> = defineType({
 export function isVolumeName(name: string): boolean {
   return /^[A-Za-z0-9_+.][A-Za-z0-9_+.-]{0,126}$/.test(name) && name !== '.' && name !== '..';
 }
-

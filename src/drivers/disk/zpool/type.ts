@@ -11,10 +11,25 @@ import {key} from '../../../config/read/key.ts';
 const devicesMax = limits.service.poolFolders.most;
 
 const keys = {
-  name: key.word('Name of the pool.', {required: 'tank', scoped: true, ownOnly: true, agree: true, check: nameFault}),
-  devs: key.paths(`At most ${devicesMax} folders or devices to search (\`zpool import -d\`).`, {default: [], scoped: true, field: 'devices'}),
-  multihost: key.boolean("Value of the pool's property `multihost`, set at each start.", {agree: true}),
-  stat_timeout: key.duration('If the first file system does not answer within this time, the state is unknown.', {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'}),
+  name: key.word('Name of the pool.', {
+    required: 'tank',
+    scoped: true,
+    ownOnly: true,
+    agree: true,
+    check: nameFault,
+  }),
+  devs: key.paths(`At most ${devicesMax} folders or devices to search (\`zpool import -d\`).`, {
+    default: [],
+    scoped: true,
+    field: 'devices',
+  }),
+  multihost: key.boolean("Value of the pool's property `multihost`, set at each start.", {
+    agree: true,
+  }),
+  stat_timeout: key.duration(
+    'If the first file system does not answer within this time, the state is unknown.',
+    {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'},
+  ),
 };
 
 export type ZpoolResource = Resource<'disk.zpool', typeof keys>;

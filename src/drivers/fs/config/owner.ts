@@ -15,7 +15,11 @@ export const ownerKeys = {
 export type Owner = Settings<typeof ownerKeys>;
 
 /** True if the key is unset or holds a valid file mode. Otherwise an error is reported. */
-export function isMode<Name extends string>(name: Name, mode: string | null, refuse: (name: Name, fault: Fault) => null): boolean {
+export function isMode<Name extends string>(
+  name: Name,
+  mode: string | null,
+  refuse: (name: Name, fault: Fault) => null,
+): boolean {
   if (mode === null || /^[0-7]{3,4}$/.test(mode)) return true;
   refuse(name, {...mustBe(name, 'three or four octal digits', mode), hint: `Write ${name} = 750.`});
   return false;

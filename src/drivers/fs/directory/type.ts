@@ -5,7 +5,11 @@ import {ownerKeys, ownerPrograms, isMode} from '../config/owner.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {
-  path: key.path('The folder. A start creates it if it is missing.', {required: '/srv/data/spool', scoped: true, agree: true}),
+  path: key.path('The folder. A start creates it if it is missing.', {
+    required: '/srv/data/spool',
+    scoped: true,
+    agree: true,
+  }),
   ...ownerKeys,
 };
 

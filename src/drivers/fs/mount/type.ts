@@ -2,7 +2,14 @@
 
 import {quote} from '../../../config/findings/findings.ts';
 import {ownOnly} from '../../../config/read/key-spec.ts';
-import {defineType, mustBe, type Fields, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Fields,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {ownerKeys, ownerPrograms, isMode, type Owner} from '../config/owner.ts';
 import {reservedKeys, reservable} from '../../disk/scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
@@ -52,15 +59,29 @@ const instead = {
 };
 
 const keys = {
-  type: key.choice('Type of the file system. `auto`: `mount` finds it. `none` with `mnt_opt = bind` is `bind`.', {choices: [...fsTypes, 'none'], instead, otherwise: '`auto`'}),
-  dev: key.word('Block device, image file, `LABEL=`, `UUID=`, `PARTLABEL=`, `PARTUUID=`, `HOST:/PATH` for' + ' nfs, a folder for bind, any word for tmpfs. Do not use names that may change, such as ' + '`/dev/sdb`.', {required: '/dev/vg1/lv1', scoped: true}),
-  mnt: key.path('Mount point. A start creates it if it is missing.', {required: '/srv/data', scoped: true}),
+  type: key.choice(
+    'Type of the file system. `auto`: `mount` finds it. `none` with `mnt_opt = bind` is `bind`.',
+    {choices: [...fsTypes, 'none'], instead, otherwise: '`auto`'},
+  ),
+  dev: key.word(
+    'Block device, image file, `LABEL=`, `UUID=`, `PARTLABEL=`, `PARTUUID=`, `HOST:/PATH` for' +
+      ' nfs, a folder for bind, any word for tmpfs. Do not use names that may change, such as ' +
+      '`/dev/sdb`.',
+    {required: '/dev/vg1/lv1', scoped: true},
+  ),
+  mnt: key.path('Mount point. A start creates it if it is missing.', {
+    required: '/srv/data',
+    scoped: true,
+  }),
   mnt_opt: key.word('Mount options, separated by commas.', {scoped: true}),
   // A file system does not inherit these keys from [DEFAULT], where `user` and `group` are meant
   // for applications.
   ...ownOnly(ownerKeys),
   ...reservedKeys,
-  stat_timeout: key.duration('If the file system or its disk does not answer within this time, the state is unknown.', {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'}),
+  stat_timeout: key.duration(
+    'If the file system or its disk does not answer within this time, the state is unknown.',
+    {range: ['100ms', '10m'], default: '5s', scoped: true, field: 'statMs'},
+  ),
 };
 
 export const fsKind: ResourceKind<FsResource> = defineType({
@@ -109,7 +130,10 @@ function programsOf(fsType: FsType, platform: string): readonly string[] {
   return ['mount', 'umount', ...(own[fsType] ?? [])];
 }
 
-function read({dev, mnt, mntOpt, statMs, user, group, mode}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<FsResource> | null {
+function read(
+  {dev, mnt, mntOpt, statMs, user, group, mode}: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<FsResource> | null {
   const [device, mountPoint] = [pathOf(dev), normal(mnt)];
   const words = (mntOpt ?? '').split(',').filter((word) => word !== '');
   const fsType = typeOf(device, words, reading);
@@ -125,7 +149,11 @@ function read({dev, mnt, mntOpt, statMs, user, group, mode}: Settings<typeof key
 }
 
 /** If the key `type` is missing, the device and the mount options tell it. */
-function typeOf(device: string, words: readonly string[], {values, refuse}: Reading<typeof keys>): FsType | null {
+function typeOf(
+  device: string,
+  words: readonly string[],
+  {values, refuse}: Reading<typeof keys>,
+): FsType | null {
   if (!values.has('type')) {
     if (shareForm[0].test(device)) return 'nfs';
     return words.includes('bind') ? 'bind' : 'auto';
@@ -164,4 +192,3 @@ const deviceForms: Partial<Readonly<Record<FsType, readonly [pattern: RegExp, ca
   nfs4: shareForm,
   zfs: [/^[A-Za-z][\w.:-]*(?:\/[\w.:-]+)*$/, 'POOL/NAME'],
 };
-

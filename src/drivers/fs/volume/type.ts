@@ -29,8 +29,14 @@ const own = {scoped: true, ownOnly: true} as const;
 
 const keys = {
   name: key.name('Its name in `volume_mounts`.', {...own, otherwise: '`SERVICE-vol-N`'}),
-  path: key.path('The folder. A start creates it if it is missing.', {...own, otherwise: '`/srv/NAME.root.vol.CLUSTER`', agree: true}),
-  directories: key.text('Folders below it that a start creates, with the same owner and mode.', {scoped: true}),
+  path: key.path('The folder. A start creates it if it is missing.', {
+    ...own,
+    otherwise: '`/srv/NAME.root.vol.CLUSTER`',
+    agree: true,
+  }),
+  directories: key.text('Folders below it that a start creates, with the same owner and mode.', {
+    scoped: true,
+  }),
   user: ownerKeys.user,
   group: ownerKeys.group,
   // The folder's mode comes from `dirperm`, not `perm`. In OpenSVC, a volume's `perm` is for files.

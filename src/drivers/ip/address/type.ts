@@ -2,7 +2,14 @@
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
 import {instead} from '../../../config/language/generations.ts';
-import {defineType, mustBe, type Fields, type Reading, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Fields,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
@@ -27,13 +34,34 @@ export interface IpResource extends Resource<'ip', Pick<typeof keys, 'ipname' | 
 
 const keys = {
   type: {type: 'choice', choices: ['host'], instead: instead['ip']!},
-  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {required: '192.0.2.10', scoped: true, field: 'name'}),
-  ipdev: key.word('Interface: `eth0`, or with a label for old tools `eth0:1`.', {required: 'eth0', scoped: true}),
-  netmask: key.word('`255.255.255.0`, `/24` or `24`; for IPv6 the prefix length.', {otherwise: 'from the network of `ipdev`', scoped: true}),
-  hold_clients: key.boolean('Yes: new TCP connections [wait](#clients-during-a-start-or-stop) while the service ' + 'starts or stops. No: no client waits.', {otherwise: 'those of shares'}),
+  ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {
+    required: '192.0.2.10',
+    scoped: true,
+    field: 'name',
+  }),
+  ipdev: key.word('Interface: `eth0`, or with a label for old tools `eth0:1`.', {
+    required: 'eth0',
+    scoped: true,
+  }),
+  netmask: key.word('`255.255.255.0`, `/24` or `24`; for IPv6 the prefix length.', {
+    otherwise: 'from the network of `ipdev`',
+    scoped: true,
+  }),
+  hold_clients: key.boolean(
+    'Yes: new TCP connections [wait](#clients-during-a-start-or-stop) while the service ' +
+      'starts or stops. No: no client waits.',
+    {otherwise: 'those of shares'},
+  ),
   hold_ports: key.text('New TCP connections and UDP wait only at these ports: `53 443`.'),
-  check_carrier: key.boolean('No: starts also on an interface without carrier.', {default: true, scoped: true}),
-  wake_clients: key.boolean('No: the nodes do not tell each other the connections to this address, and [wake no ' + 'clients](#connected-clients).', {default: true}),
+  check_carrier: key.boolean('No: starts also on an interface without carrier.', {
+    default: true,
+    scoped: true,
+  }),
+  wake_clients: key.boolean(
+    'No: the nodes do not tell each other the connections to this address, and [wake no ' +
+      'clients](#connected-clients).',
+    {default: true},
+  ),
 } as const;
 
 /**
@@ -56,7 +84,10 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   digest: ({name, prefix}) => [name, prefix ?? '-'],
 });
 
-function read({name, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<IpResource> | null {
+function read(
+  {name, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<IpResource> | null {
   const address = parseAddress(name);
   if (address === null && !isHostName(name)) {
     return reading.refuse('ipname', mustBe('ipname', 'an address or a host name', name));
@@ -79,7 +110,10 @@ function readHolds({values, refuse}: Reading<typeof keys>): Pick<IpResource, 'ho
   return refuse('hold_ports', mustBe('hold_ports', 'ports such as 80 443', text));
 }
 
-function readPrefix(address: IpAddress | null, {values, refuse}: Reading<typeof keys>): Pick<IpResource, 'prefix'> | null {
+function readPrefix(
+  address: IpAddress | null,
+  {values, refuse}: Reading<typeof keys>,
+): Pick<IpResource, 'prefix'> | null {
   const text = values.get('netmask');
   if (text === null) return values.has('netmask') ? null : {prefix: null};
   const prefix = prefixOfMask(text, address?.family ?? (text.includes('.') ? 4 : 6));
@@ -111,4 +145,3 @@ export function isHostName(text: string): boolean {
   if (/(?:^|\.)\d+$/.test(text)) return false;
   return text.length <= 253 && /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/.test(text);
 }
-

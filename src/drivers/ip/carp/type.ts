@@ -6,7 +6,12 @@
 
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
 import {interfaceName, isInterface} from '../address/type.ts';
-import {defineType, mustBe, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {key} from '../../../config/read/key.ts';
 
 /**
@@ -26,14 +31,35 @@ const advskewMax = 239;
 export const rcConfPath = '/etc/rc.conf';
 
 const keys = {
-  ipname: key.address('The address, the same on all nodes.', {required: '192.0.2.10', ownOnly: true}),
-  ipdev: key.word('Interface; before FreeBSD 10 the interface of the group, `carp0`.', {required: 'eth0', scoped: true, field: 'device',
-    check: (name: string) => isInterface(name) && !name.includes(':') ? null : mustBe('ipdev', interfaceName, name)}),
-  vhid: key.integer('Number of the group. No other CARP or VRRP group in the network may use it.', {range: [1, 255], required: '1', ownOnly: true}),
-  password_file: key.path('Its first line is the password of the group. Only Linux needs it.', {scoped: true}),
+  ipname: key.address('The address, the same on all nodes.', {
+    required: '192.0.2.10',
+    ownOnly: true,
+  }),
+  ipdev: key.word('Interface; before FreeBSD 10 the interface of the group, `carp0`.', {
+    required: 'eth0',
+    scoped: true,
+    field: 'device',
+    check: (name: string) =>
+      isInterface(name) && !name.includes(':') ? null : mustBe('ipdev', interfaceName, name),
+  }),
+  vhid: key.integer('Number of the group. No other CARP or VRRP group in the network may use it.', {
+    range: [1, 255],
+    required: '1',
+    ownOnly: true,
+  }),
+  password_file: key.path('Its first line is the password of the group. Only Linux needs it.', {
+    scoped: true,
+  }),
   netmask: key.word('Netmask of the address that ucarp adds.', {default: '32'}),
-  advbase: key.integer('Seconds between two advertisements of ucarp.', {range: [1, 255], default: 1}),
-  advskew: key.integer('Added delay in 1/256 s while the service runs here. The smaller value wins. It must ' + 'differ from the one in `rc.conf`.', {range: [0, advskewMax], default: advskewDefault, scoped: true}),
+  advbase: key.integer('Seconds between two advertisements of ucarp.', {
+    range: [1, 255],
+    default: 1,
+  }),
+  advskew: key.integer(
+    'Added delay in 1/256 s while the service runs here. The smaller value wins. It must ' +
+      'differ from the one in `rc.conf`.',
+    {range: [0, advskewMax], default: advskewDefault, scoped: true},
+  ),
 };
 
 export interface CarpResource extends Resource<'ip.carp', Omit<typeof keys, 'ipname' | 'netmask'>> {
@@ -58,4 +84,3 @@ export const carpKind: ResourceKind<CarpResource> = defineType({
   }),
   digest: ({address, vhid, advbase, prefix}) => [address.text, vhid, advbase, prefix],
 });
-

@@ -9,7 +9,13 @@ import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/i
 import {quote} from '../../../config/findings/findings.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import {interfaceName, isHostName, isInterface} from '../address/type.ts';
-import {defineType, mustBe, type Fields, type Reading, type ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  mustBe,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
@@ -58,22 +64,39 @@ const keys = {
   netns: key.word('The container: `container#0`.', {required: 'container#0', scoped: true}),
   ipname: key.word('IPv4 or IPv6 address, or a name that the node can resolve.', {scoped: true}),
   ipdev: key.word('A bridge of the host, or the parent of a new interface.', {scoped: true}),
-  netmask: key.word('`255.255.255.0` or `24`; for IPv6 the prefix length.', {otherwise: 'from the network of `ipdev`', scoped: true}),
-  gateway: key.word('Default route inside the container.', {scoped: true}),
-  mode: key.choice('How it is connected to `ipdev`. `auto`: `bridge` if that is one, else `macvlan`.', {
-    choices: plugModes,
-    instead: {
-      'dedicated': 'Write mode = macvlan. In that mode, the interface stays on the host.',
-      'ovs': 'Write the name of a Linux bridge in "ipdev".',
-      'ipvlan-l3': 'Write ipvlan-l2.',
-      'ipvlan-l3s': 'Write ipvlan-l2.',
-    },
-    default: 'auto',
+  netmask: key.word('`255.255.255.0` or `24`; for IPv6 the prefix length.', {
+    otherwise: 'from the network of `ipdev`',
     scoped: true,
   }),
-  nsdev: key.word('Name of the interface inside.', {otherwise: 'the first free `eth0`, `eth1` ...', scoped: true}),
-  network: key.word('With `type = cni`: a network of docker or podman.', {default: 'default', otherwise: 'the default network of the container engine', scoped: true}),
-  expose: key.text('With `type = cni`: published ports, `443/tcp:8443`. The second one is that of the host; ' + 'without it nothing is published.', {scoped: true}),
+  gateway: key.word('Default route inside the container.', {scoped: true}),
+  mode: key.choice(
+    'How it is connected to `ipdev`. `auto`: `bridge` if that is one, else `macvlan`.',
+    {
+      choices: plugModes,
+      instead: {
+        'dedicated': 'Write mode = macvlan. In that mode, the interface stays on the host.',
+        'ovs': 'Write the name of a Linux bridge in "ipdev".',
+        'ipvlan-l3': 'Write ipvlan-l2.',
+        'ipvlan-l3s': 'Write ipvlan-l2.',
+      },
+      default: 'auto',
+      scoped: true,
+    },
+  ),
+  nsdev: key.word('Name of the interface inside.', {
+    otherwise: 'the first free `eth0`, `eth1` ...',
+    scoped: true,
+  }),
+  network: key.word('With `type = cni`: a network of docker or podman.', {
+    default: 'default',
+    otherwise: 'the default network of the container engine',
+    scoped: true,
+  }),
+  expose: key.text(
+    'With `type = cni`: published ports, `443/tcp:8443`. The second one is that of the host; ' +
+      'without it nothing is published.',
+    {scoped: true},
+  ),
   del_net_route: {...note, type: 'boolean'},
   macaddr: refused,
   vlan_tag: refused,
@@ -89,7 +112,10 @@ export const containerAddressKind: ResourceKind<ContainerAddress> = defineType({
   digest: ({container, plug}) => [container, plug?.name ?? ''],
 });
 
-function read({netns, network}: Settings<typeof keys>, reading: Reading<typeof keys>): Fields<ContainerAddress> | null {
+function read(
+  {netns, network}: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<ContainerAddress> | null {
   const {values} = reading;
   if (!/^container#[\w.-]+$/.test(netns)) {
     const message = `the key "netns" must name a section [container#N], not ${quote(netns)}`;
@@ -137,7 +163,8 @@ function plugOf({values, report, refuse}: Reading<typeof keys>): Plug | null {
   const [name, device] = [values.get('ipname'), values.get('ipdev')];
   const mask = values.get('netmask');
   if (name === null || device === null || (mask === null && values.has('netmask'))) return null;
-  const bad = (which: keyof typeof keys, expected: string): null => refuse(which, mustBe(which, expected, String(values.get(which))));
+  const bad = (which: keyof typeof keys, expected: string): null =>
+    refuse(which, mustBe(which, expected, String(values.get(which))));
   const address = parseAddress(name);
   if (address === null && !isHostName(name)) return bad('ipname', 'an address or a host name');
   const family = address?.family ?? (mask?.includes('.') === true ? 4 : 6);
