@@ -1,7 +1,7 @@
 // The pages for man(1). They are made from the command table and from docs/, so that the manual,
 // the help and these pages say the same.
 
-import {mkdir, readFile, writeFile} from 'node:fs/promises';
+import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {root} from '../lib/process.mjs';
 import {escaped, roffOf} from './roff.mjs';
@@ -24,13 +24,19 @@ const term = (left, text) => `.TP\n\\fB${escaped(left)}\\fR\n${escaped(text)}\n`
 /** What man(1) calls a page of docs/. */
 const titles = {configuration: 'ha.conf(5)', resources: 'ha-service(5)'};
 
-async function ofDocument(name) {
+async function textOf(name) {
   const source = await readFile(join(root, 'docs', name), 'utf8');
   // A page of docs/ says first who needs it.
-  const text = source
-    .replace(/^\*\*Who needs this:\*\*[^.]*\.\s+/m, '')
+  return source
+    .replace(/^\*\*Who needs this:\*\*.*?\.\s+/ms, '')
     .replaceAll(/\[(configuration|resources)\.md\]\([^)]*\)/g, (_, file) => titles[file]);
-  return `.SH DESCRIPTION\n${await roffOf(text)}`;
+}
+
+/** The first page is the description. Each further page becomes a section. */
+async function ofDocument(...names) {
+  const [first, ...others] = await Promise.all(names.map(textOf));
+  const sections = others.map((text) => text.replaceAll(/^#+ /gm, '#$&'));
+  return `.SH DESCRIPTION\n${await roffOf([first, ...sections].join('\n'))}`;
 }
 
 async function exitCodes() {
@@ -85,17 +91,27 @@ export async function writeManual(target, {version, documents}) {
   const {usage, optionUsage} = await import(join(dist, 'command-line/help.js'));
   const {options} = await import(join(dist, 'command-line/options.js'));
   const known = {commands, groups, usage, optionUsage, options, version, documents};
-  const file = async (name, summary, source) => {
+  const file = async (name, summary, sources) => {
     const also = ['ha(1)', name === 'ha.conf' ? 'ha-service(5)' : 'ha.conf(5)'];
-    return page(name, {section: 5, known, summary, body: await ofDocument(source), also});
+    return page(name, {section: 5, known, summary, body: await ofDocument(...sources), also});
   };
+  const types = (await readdir(join(root, 'docs/reference/types'))).sort();
   const pages = {
     'man1/ha.1': await overviewPage(known),
     ...Object.fromEntries(
       commands.map((one) => [`man1/ha-${one.name}.1`, commandPage(one, known)]),
     ),
-    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', 'configuration.md'),
-    'man5/ha-service.5': await file('ha-service', 'resources of a service', 'resources.md'),
+    'man5/ha.conf.5': await file('ha.conf', 'files of a failover cluster', [
+      'configuration.md',
+      'reference/cluster-conf.md',
+      'reference/array-proxy-ini.md',
+      'reference/service-file.md',
+    ]),
+    'man5/ha-service.5': await file('ha-service', 'resources of a service', [
+      'resources.md',
+      'reference/actions.md',
+      ...types.filter((name) => name !== 'index.md').map((name) => `reference/types/${name}`),
+    ]),
   };
   for (const folder of ['man1', 'man5']) await mkdir(join(target, folder), {recursive: true});
   for (const [name, text] of Object.entries(pages)) {

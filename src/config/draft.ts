@@ -41,13 +41,6 @@ export interface ClusterDraft {
   readonly place: Place;
 }
 
-/** The default cluster name. A default is needed because OpenHA configurations have no name. */
-const nameDefault = 'ha';
-/**
- * The default TCP port for connections between the nodes. It is not registered for other software.
- */
-const peerPortDefault = 7_717;
-
 /** Reads the parts of the configuration that are needed before the services. */
 export function readHead(files: ConfigFiles, report: Report) {
   const sections = readClusterFile(files.texts.get(clusterFile), report);
@@ -65,7 +58,7 @@ export function readHead(files: ConfigFiles, report: Report) {
   const linkDeadMs = links.map((link) => link.deadMs);
   const timing = readTiming(cluster, linkDeadMs);
   reportLogFacility(files, report);
-  const name = cluster.get('name') ?? nameDefault;
+  const name = cluster.get('name');
   const track = readTrackDefaults(cluster, timing.deadMs);
   const overrides = sections.services;
   const clusterValues = valuesForReferences(sections);
@@ -88,10 +81,10 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
   const members: Omit<ClusterConfig, 'digest' | 'quorum'> = {
     name: list.cluster,
     nodes: nodes.map(nodeName),
-    takeover: cluster.get('takeover') ?? 'proven',
-    stopFailed: cluster.get('stop_failed') ?? 'fence',
+    takeover: cluster.get('takeover'),
+    stopFailed: cluster.get('stop_failed'),
     ...neverReset(cluster, nodes),
-    ...announceInterval(cluster.get('announce_interval')),
+    ...announceInterval(cluster.written('announce_interval')),
     timing,
     links,
     disks: media.disks.map((disk) => disk.config),
@@ -102,7 +95,7 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
     arbiter: readArbitrator(sections.arbitrators, {nodes, report, ttlMs: defaultTtlMs(cluster)}),
     peerPort: peerPorts(cluster, nodes),
-    freezeSecondaryOnStart: cluster.get('freeze_secondary_on_start') ?? false,
+    freezeSecondaryOnStart: cluster.get('freeze_secondary_on_start'),
     ...(sections.web === null ? {} : {web: readWeb(sections.web, nodes, report)}),
     ...(sections.alerts.length === 0 ? {} : {alerts: readAlerts(sections.alerts, nodes, report)}),
   };
@@ -167,7 +160,7 @@ function neverReset(
   cluster: Section<typeof clusterKeys>,
   nodes: readonly string[],
 ): Pick<ClusterConfig, 'neverReset'> {
-  const named = nodes.filter((node) => cluster.get('guard_reset', node) === false);
+  const named = nodes.filter((node) => !cluster.get('guard_reset', node));
   return named.length === 0 ? {} : {neverReset: named.map(nodeName)};
 }
 
@@ -175,9 +168,7 @@ function peerPorts(
   cluster: Section<typeof clusterKeys>,
   nodes: readonly string[],
 ): ReadonlyMap<NodeName, number> {
-  return new Map(
-    nodes.map((node) => [nodeName(node), cluster.get('peer_port', node) ?? peerPortDefault]),
-  );
+  return new Map(nodes.map((node) => [nodeName(node), cluster.get('peer_port', node)]));
 }
 
 function reportLogFacility(files: ConfigFiles, report: Report): void {

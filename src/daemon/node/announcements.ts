@@ -12,9 +12,10 @@ import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
+import {clusterKeys} from '../../config/keys.ts';
 import type {Log} from '../log/log.ts';
 
-const intervalMsDefault = 60_000;
+const intervalMsDefault = clusterKeys.announce_interval.default;
 
 interface AnnouncementPorts {
   readonly log: Log;
