@@ -7,7 +7,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {call} from '../../operator/control/io/client.ts';
 import type {CallEnd} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
-import type {Request} from '../../operator/control/types.ts';
+import type {Operation, Request} from '../../operator/control/types.ts';
 import {aboutCharsMax, protocolVersion} from '../../operator/control/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -33,11 +33,7 @@ const reloadSilenceMs = 60_000;
  * A request without the fields that are added to every request: the version, the id and the
  * operator.
  */
-export type Question = Request extends infer Each
-  ? Each extends Request
-    ? Omit<Each, 'v' | 'id' | 'actor'>
-    : never
-  : never;
+export type Question = Operation & Pick<Request, 'node'>;
 
 export interface AskOptions {
   readonly onProgress?: (text: string, share?: number | null) => void;

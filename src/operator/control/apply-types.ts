@@ -1,59 +1,63 @@
 /** The requests and answers of `ha apply`, and of `ha config history`, `diff` and `rollback`. */
 
-export type ApplyRequest =
-  /** Puts the files of the node that receives the request in force on all nodes. */
-  | {
-      readonly op: 'apply';
-      /** Chosen by the client. It connects the `apply-edits` requests with this one. */
-      readonly change: string;
-      /** The number of those requests. */
-      readonly pieces: number;
-      /** What the change does, for the history. Null: the names of the files that change. */
-      readonly what: string | null;
-      /** The generation to go back to; 0 for the previous one. Null if this is no rollback. */
-      readonly back: number | null;
-      readonly dryRun: boolean;
-      readonly force: boolean;
-      /** `yes`, or the `digest` of the report whose dangers the operator has accepted. */
-      readonly agreed: string | null;
-    }
-  /** One piece of `Edits`, as JSON in base64. All of it may be too long for one request. */
-  | {readonly op: 'apply-edits'; readonly change: string; readonly piece: string}
-  /** Returns `GenerationView[]`, the oldest first. */
-  | {readonly op: 'config-history'}
-  /**
-   * Returns `Comparison[]`. Without numbers: the files of each node against the generation in
-   * force. With `to` alone: what that generation has changed.
-   */
-  | {readonly op: 'config-diff'; readonly from: number | null; readonly to: number | null}
-  /** Asks for the state of a node's files. Only used between daemons, as are the following. */
-  | {
-      readonly op: 'files-state';
-      /** A checksum of the asker's state. If it is new, the other node asks back. */
-      readonly seen: string;
-      /** The checksums of the lists that the asker has. These lists are not sent again. */
-      readonly known: readonly string[];
-      /** True if the node must look at its files before it answers. */
-      readonly isFresh: boolean;
-    }
-  /** Asks for the generations that follow `after`, including those of the change `change`. */
-  | {readonly op: 'files-history'; readonly change: string | null; readonly after: string | null}
-  | {readonly op: 'files-contents'; readonly sums: readonly string[]}
-  /** One step of the change `change`. */
-  | {
-      readonly op: 'files-step';
-      readonly change: string;
-      readonly author: string;
-      readonly step: ApplyStep;
-    };
+import {choice, count, flag, orNull, text, texts, type OneOf} from './fields.ts';
 
-export const applySteps = ['lock', 'stage', 'install', 'await', 'release'] as const;
+const applySteps = ['lock', 'stage', 'install', 'await', 'release'] as const;
 export type ApplyStep = (typeof applySteps)[number];
 
 /** The longest `piece`. It leaves room for the rest of the request. */
 export const pieceCharsMax = 60_000;
 export const whatCharsMax = 200;
 export const sumsMax = 512;
+
+/** The number of hexadecimal digits in a checksum or an id. */
+const idCharsMax = 64;
+const id = text(idCharsMax);
+
+export const applyOperations = {
+  /** Puts the files of the node that receives the request in force on all nodes. */
+  'apply': {
+    /** Chosen by the client. It connects the `apply-edits` requests with this one. */
+    change: id,
+    /** The number of those requests. */
+    pieces: count(),
+    /** What the change does, for the history. Null: the names of the files that change. */
+    what: orNull(text(whatCharsMax)),
+    /** The generation to go back to; 0 for the previous one. Null if this is no rollback. */
+    back: orNull(count()),
+    dryRun: flag,
+    force: flag,
+    /** `yes`, or the `digest` of the report whose dangers the operator has accepted. */
+    agreed: orNull(id),
+  },
+  /** One piece of `Edits`, as JSON in base64. All of it may be too long for one request. */
+  'apply-edits': {change: id, piece: text(pieceCharsMax)},
+  /** Returns `GenerationView[]`, the oldest first. */
+  'config-history': {},
+  /**
+   * Returns `Comparison[]`. Without numbers: the files of each node against the generation in
+   * force. With `to` alone: what that generation has changed.
+   */
+  'config-diff': {from: orNull(count()), to: orNull(count())},
+  /** Asks for the state of a node's files. Only used between daemons, as are the following. */
+  'files-state': {
+    /** A checksum of the asker's state. If it is new, the other node asks back. */
+    seen: id,
+    /** The checksums of the lists that the asker has. These lists are not sent again. */
+    known: texts(4, idCharsMax),
+    /** True if the node must look at its files before it answers. */
+    isFresh: flag,
+  },
+  /** Asks for the generations that follow `after`, including those of the change `change`. */
+  'files-history': {change: orNull(id), after: orNull(id)},
+  'files-contents': {sums: texts(sumsMax, idCharsMax)},
+  /** One step of the change `change`. */
+  'files-step': {change: id, author: text(400), step: choice(applySteps)},
+};
+
+export type ApplyRequest = OneOf<'op', typeof applyOperations>;
+
+export const isApplyOp = (op: string): boolean => Object.hasOwn(applyOperations, op);
 
 /** Changes on top of a node's files. Paths are relative to the configuration directory. */
 export interface Edits {

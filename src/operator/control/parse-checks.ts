@@ -5,6 +5,7 @@
 
 import {isName, nodeName} from '../../base/common/ids.ts';
 import {readyWords, type AgedCheck, type CopyOrigin} from '../../base/common/readiness.ts';
+import {isObject} from './fields.ts';
 
 /** The most services in one request. With the limits below, the answer fits one line. */
 export const checkedServicesMax = 8;
@@ -72,8 +73,4 @@ function readLacks({bytes, ms}: Record<string, unknown>): CopyOrigin['lacks'] {
 
 function isAmount(value: unknown): value is number {
   return typeof value === 'number' && Number.isFinite(value) && value >= 0;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
