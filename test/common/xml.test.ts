@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {readXml, type XmlElement} from '../../src/base/common/xml.ts';
+import {readXml, XmlReader, type XmlElement} from '../../src/base/common/xml.ts';
 import {naming} from '../naming.ts';
 
 function root(source: string): XmlElement {
@@ -32,7 +32,7 @@ describe('the reader of XML', () => {
 
   test('knows the five entities and numbers, and no others', () => {
     expect(root('<a>&amp;&lt;&gt;&quot;&apos;&#65;&#x42;</a>').text).toBe(`&<>"'AB`);
-    for (const text of ['&nbsp;', '&', '&#0;', '&#1114112;', '&constructor;']) {
+    for (const text of ['&nbsp;', '&', '&#0;', '&#1114112;', '&constructor;', '&valueOf;']) {
       expect(fault(`<a>${text}</a>`)).toEqual(naming('line 1', 'entity'));
     }
     expect(fault('<a x="&y;"/>')).toMatchSnapshot();
@@ -40,6 +40,18 @@ describe('the reader of XML', () => {
 
   test('passes over what stands beside the element', () => {
     expect(root('warning: something\n<a/>\nbye').name).toBe('a');
+  });
+
+  test('counts lines, also those inside of comments and tags', () => {
+    const {line, children} = root('\n<a\n><!--\n--><b/><c/>\r\n<d/></a>');
+    expect([line, ...children.map((one) => one.line)]).toEqual([2, 4, 4, 5]);
+  });
+
+  test('when lenient, keeps unknown entities, the last value and the first root', () => {
+    const reader = new XmlReader({elementsMax: 2, depthMax: 1, isLenient: true});
+    expect(reader.read('<a x="1" x="2>&1 &y; &lt;">&</a z=""><b/>')).toMatchObject({
+      value: {name: 'a', attributes: new Map([['x', '2>&1 &y; <']]), text: '&'},
+    });
   });
 
   test.each([

@@ -6,13 +6,18 @@ import {Notes} from '../../src/operator/import/notes.ts';
 import {isIdle} from '../../src/operator/import/pacemaker/audit.ts';
 import {Cib} from '../../src/operator/import/pacemaker/cib.ts';
 import {planOf} from '../../src/operator/import/pacemaker/convert.ts';
-import {attribute, below, readXml, type Element} from '../../src/operator/import/pacemaker/xml.ts';
+import {
+  attribute,
+  below,
+  readCibXml,
+  type Element,
+} from '../../src/operator/import/pacemaker/xml.ts';
 import {filesOf} from '../../src/operator/import/plan.ts';
 import type {Imported} from '../../src/operator/import/types.ts';
 import {accepted, notesOf, textsOf} from './kit.ts';
 
 const text = readFileSync(new URL('pacemaker/everything.xml', import.meta.url), 'utf8');
-const read = readXml(text);
+const read = readCibXml(text);
 if (!read.ok) throw new Error(read.error);
 const everything = read.value;
 
@@ -57,7 +62,7 @@ it('gives a configuration that is valid', () => {
 describe('a new word of Pacemaker', () => {
   it.each(titled)('in <%s> is named with its line', (_, element) => {
     const {line, attributes, children} = element;
-    const wobble = {name: 'wobble', line, attributes: new Map(), children: []};
+    const wobble = {name: 'wobble', line, attributes: new Map(), children: [], text: ''};
     const changed = {
       ...element,
       attributes: new Map([...attributes, ['shine', '7']]),

@@ -5,7 +5,7 @@
  */
 
 import {err, ok, type Result} from './result.ts';
-import {readXml, type XmlElement} from './xml.ts';
+import {readXml, within, type XmlElement} from './xml.ts';
 
 export interface FenceMetadata {
   readonly parameters: readonly string[];
@@ -59,12 +59,6 @@ export function readFenceMetadata(source: string): Result<FenceMetadata, string>
     ),
     seconds: Object.fromEntries(fenceTimes.flatMap((name) => defaultOf(parameters, name))),
   });
-}
-
-function within(root: XmlElement, list: string, item: string): readonly XmlElement[] {
-  return root.children
-    .filter(({name}) => name === list)
-    .flatMap(({children}) => children.filter(({name}) => name === item));
 }
 
 function nameOf({attributes}: XmlElement): string {

@@ -5,9 +5,8 @@
  */
 
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {readXml} from '../../../base/common/xml.ts';
+import {readXml, textOf, within} from '../../../base/common/xml.ts';
 import type {CopyStatus} from './judge-copy.ts';
-import {textOf, within} from './xml-path.ts';
 
 export interface SrdfSight {
   /**

@@ -13,7 +13,7 @@ import {Cib} from '../pacemaker/cib.ts';
 import {planOf} from '../pacemaker/convert.ts';
 import {readCrm} from '../pacemaker/crm.ts';
 import {readPcs} from '../pacemaker/pcs.ts';
-import {attribute, below, readXml, type Element} from '../pacemaker/xml.ts';
+import {attribute, below, readCibXml, type Element} from '../pacemaker/xml.ts';
 import {filesOf} from '../plan.ts';
 import type {Imported} from '../types.ts';
 import {addressesOf, readText, type SourceOptions} from './source.ts';
@@ -53,7 +53,7 @@ export async function readPacemaker(options: SourceOptions): Promise<Result<Impo
 
 /** Reads XML, or the output of pcs or crm. */
 function rootOf(text: string): Result<Element, string> {
-  if (/^\s*</.test(text)) return readXml(text);
+  if (/^\s*</.test(text)) return readCibXml(text);
   if (/^(?:Cluster Name|Resources|Corosync Nodes):/m.test(text)) return ok(readPcs(text));
   if (/^(?:primitive|node|property|group)\s/m.test(text)) return ok(readCrm(text));
   return err(

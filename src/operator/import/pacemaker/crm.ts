@@ -13,7 +13,7 @@ import {
 } from './shell-text.ts';
 import {constraintOf} from './crm-constraints.ts';
 import {headOf, monitorOf, operationsIn, partsOf, setsIn, valueSet} from './crm-values.ts';
-import {attribute, below, readXml, type Element} from './xml.ts';
+import {attribute, below, readCibXml, type Element} from './xml.ts';
 
 interface Statement {
   readonly line: number;
@@ -83,7 +83,7 @@ const inConstraints = /^rsc_(?:location|colocation|order|ticket)$/;
  * not express.
  */
 function elementIn({line, text}: Statement): Element {
-  const read = readXml(text.replace(/^\s*xml/, ''));
+  const read = readCibXml(text.replace(/^\s*xml/, ''));
   const moved = (one: Element): Element => ({
     ...one,
     line: one.line + line - 1,

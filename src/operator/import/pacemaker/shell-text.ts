@@ -10,7 +10,7 @@ export function element(
   attributes: Attributes = [],
   children: readonly Element[] = [],
 ): Element {
-  return {name, line, attributes: new Map(attributes), children};
+  return {name, line, attributes: new Map(attributes), children, text: ''};
 }
 
 /** Reads the name of an agent, such as `IPaddr2`, `systemd:nginx` or `ocf:heartbeat:IPaddr2`. */
