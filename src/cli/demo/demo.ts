@@ -5,7 +5,9 @@
  */
 
 import {readFile} from 'node:fs/promises';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
+import {programUrl} from '../../base/host/start-servant.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {Output} from '../terminal/process-context.ts';
@@ -28,6 +30,7 @@ const tendMs = 500;
 
 /** True if the program runs from its TypeScript sources, without a build. */
 const isSource = import.meta.url.endsWith('.ts');
+const webServer = fileURLToPath(programUrl(new URL('./web-server.js', import.meta.url)));
 
 export async function demo({flags, world}: Invocation): Promise<number> {
   const stop = new AbortController();
@@ -37,7 +40,7 @@ export async function demo({flags, world}: Invocation): Promise<number> {
   const paths = await makeDirectory();
   const stage = new World({paths, nodes: makeNodes(paths), webPort: ports.web});
   try {
-    await writeLayout({paths, ports, launcher, webServer: webServerFile()});
+    await writeLayout({paths, ports, launcher, webServer});
     await stage.makeSecret();
     const url = `http://127.0.0.1:${ports.web}/`;
     const once = flags['once'] === true;
@@ -99,7 +102,7 @@ async function perform(stage: World, show: Show): Promise<number> {
 async function tend(stage: World, signal: AbortSignal): Promise<void> {
   const gone = aborted(signal);
   while (!signal.aborted) {
-    await Promise.race([gone, new Promise((resolve) => setTimeout(resolve, tendMs))]);
+    await Promise.race([gone, sleep(tendMs)]);
     if (signal.aborted) return;
     // Ignore a failed restart: `revive` tries again after `reviveMs`, and until then the screen
     // shows the daemon as down.
@@ -152,11 +155,6 @@ function makeNodes(paths: DemoPaths): Readonly<Record<DemoNodeName, DemoNode>> {
   const make = (name: DemoNodeName): DemoNode =>
     new DemoNode({name, paths: paths.of(name), program});
   return {node1: make('node1'), node2: make('node2')};
-}
-
-function webServerFile(): string {
-  const built = fileURLToPath(new URL('./web-server.js', import.meta.url));
-  return isSource ? built.replace(/\.js$/, '.ts') : built;
 }
 
 async function launcherText(file: Invocation['flags'][string]): Promise<string | null> {

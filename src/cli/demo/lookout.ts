@@ -3,6 +3,7 @@
  * runs.
  */
 
+import {setTimeout as sleep} from 'node:timers/promises';
 import type {Sight} from './sight.ts';
 
 const pauseMs = 100;
@@ -37,9 +38,7 @@ export class Lookout {
       const sight = await this.#look();
       this.#onSight(sight);
       for (const resolve of waiting) resolve(sight);
-      await new Promise((resolve) => {
-        setTimeout(resolve, pauseMs);
-      });
+      await sleep(pauseMs);
     }
   }
 }

@@ -3,7 +3,8 @@
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {call} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
-import type {Command, RecordEntry} from '../../engine/state/types.ts';
+import type {Operation} from '../../operator/control/types.ts';
+import type {RecordEntry} from '../../engine/state/types.ts';
 import {run} from '../../base/host/run.ts';
 import {startProgram} from '../../base/host/start-program.ts';
 import {serviceName} from '../../base/common/ids.ts';
@@ -71,7 +72,7 @@ export class DemoNode {
 
   /** Sends SIGKILL to the daemon and its children. */
   kill(): void {
-    if (this.#pid !== null) signalGroup(this.#pid);
+    if (this.#pid !== null) kill(-this.#pid);
   }
 
   /** Runs a command as an operator would type it. */
@@ -116,7 +117,7 @@ export class DemoNode {
   }
 
   async #ask(
-    question: Question,
+    question: Operation,
     onEvent: (record: unknown) => void = () => {},
   ): Promise<{readonly data: unknown} | null> {
     const base = {v: 1, id: 1, node: null, actor: 'demo'} as const;
@@ -136,20 +137,10 @@ export class DemoNode {
   }
 }
 
-type Question =
-  | {readonly op: 'view'}
-  | {readonly op: 'command'; readonly command: Command; readonly wait: boolean}
-  | {
-      readonly op: 'events';
-      readonly service: ReturnType<typeof serviceName>;
-      readonly sinceSeq: number;
-      readonly limit: number;
-      readonly follow: boolean;
-    };
-
-function signalGroup(pid: number): void {
+/** A negative number is a process group. */
+export function kill(pid: number): void {
   try {
-    process.kill(-pid, 'SIGKILL');
+    process.kill(pid, 'SIGKILL');
   } catch {
     // The process has already exited, so there is nothing to kill.
   }

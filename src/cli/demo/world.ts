@@ -5,11 +5,12 @@
 
 import {copyFile, readFile, rm} from 'node:fs/promises';
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {system} from '../../base/os/system.ts';
 import type {RecordEntry} from '../../engine/state/types.ts';
 import {HttpWatch} from './http-watch.ts';
 import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './layout.ts';
-import type {DemoNode} from './node.ts';
-import {processesNaming} from './process-table.ts';
+import {kill, type DemoNode} from './node.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
 import type {ProcessLine} from '../../base/os/parts/processes.ts';
 
@@ -202,16 +203,11 @@ async function readPid(path: string): Promise<number | null> {
   return Number.isInteger(pid) && pid > 1 ? pid : null;
 }
 
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch {
-    // The process has already exited, so there is nothing to kill.
-  }
-}
-
-function sleep(durationMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, durationMs);
-  });
+/**
+ * The processes whose command line contains `text`. This shows where the service really runs,
+ * whatever the daemons report. Zombies are left out, because their command line is empty.
+ */
+async function processesNaming(text: string): Promise<readonly ProcessLine[]> {
+  const lines = await system.processes.commandLines();
+  return lines.filter(({commandLine}) => commandLine.includes(text));
 }
