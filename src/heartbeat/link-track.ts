@@ -8,6 +8,7 @@
  *   heartbeat that the peer says it has received on this link.
  */
 
+import {backoff} from '../base/common/backoff.ts';
 import type {DiskId, LinkId} from '../base/common/ids.ts';
 import {never} from './sent-ring.ts';
 
@@ -406,8 +407,8 @@ export class LinkTrack {
     const forgiven = Math.floor(calmMs / this.#holdMsMax);
     const flaps = Math.max(0, this.#flapCount - forgiven) + (isRestart ? 0 : 1);
     this.#flapCount = Math.min(flapsMax, flaps);
-    const holdMs = beatsToRise * this.medium.beatMs * 2 ** (this.#flapCount - 1);
-    this.#holdMs = this.#flapCount === 0 ? 0 : Math.min(this.#holdMsMax, holdMs);
+    const holdMs = backoff(beatsToRise * this.medium.beatMs, this.#flapCount - 1, this.#holdMsMax);
+    this.#holdMs = this.#flapCount === 0 ? 0 : holdMs;
     this.#baseMs = nowMs;
     this.#startRun(nowMs);
   }

@@ -23,8 +23,8 @@ export const clients: readonly Defect[] = [
   {
     name: 'a service may follow its clients to and fro as often as the cables change',
     file: 'engine/service/follow-clients.ts',
-    find: '2 ** movesKept(nowMs, reach)',
-    replace: '2 ** Math.min(0, movesKept(nowMs, reach))',
+    find: 'movesKept(nowMs, reach), mostMs',
+    replace: 'Math.min(0, movesKept(nowMs, reach)), mostMs',
     by: reach,
   },
   {

@@ -28,8 +28,8 @@ export const retries: readonly Defect[] = [
   {
     name: 'the pauses between tries do not grow',
     file: 'engine/service/retry-pace.ts',
-    find: 'retryDelayMs * 2 ** Math.min(pauses, 20)',
-    replace: 'retryDelayMs * 2 ** Math.min(pauses, 0)',
+    find: 'backoff(retryDelayMs, pauses,',
+    replace: 'backoff(retryDelayMs, Math.min(pauses, 0),',
     by: {scenario: 'start-fails-everywhere'},
   },
   {

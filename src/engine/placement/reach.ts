@@ -3,6 +3,7 @@
  * reports the result to the others. The result `unknown` never causes a move.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {pingIntervalsKept} from '../../config/cluster/ping.ts';
 import type {TrackConfig} from '../../config/service/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -143,10 +144,7 @@ function noteLoss({nowMs, config}: Engine, reach: ReachRuntime): void {
 function holdMs({config}: Engine, {losses}: ReachRuntime): number {
   if (losses === 0) return 0;
   const shortestMs = beatsToRise * config.timing.beatMs;
-  return Math.min(
-    Math.max(config.timing.holdDownMsMax, shortestMs),
-    shortestMs * 2 ** (losses - 1),
-  );
+  return backoff(shortestMs, losses - 1, Math.max(config.timing.holdDownMsMax, shortestMs));
 }
 
 /**

@@ -4,6 +4,7 @@
  * takes back no trust, and a test that is running gives way to a real fencing.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {deviceMark, deviceSettings, isBlind} from '../../config/cluster/fence-seen.ts';
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {FenceConfig} from '../../config/types.ts';
@@ -56,8 +57,8 @@ export function planTests(engine: Engine, {name, fence: {look}}: PeerRuntime): v
 }
 
 function pauseMs({device, failures}: Pick<FenceTest, 'device' | 'failures'>): number {
-  const soonerMs = failures === 0 ? Infinity : againMs * 2 ** Math.min(failures - 1, 20);
-  return device.testIntervalMs ?? Math.min(usualMs, soonerMs);
+  const defaultMs = failures === 0 ? usualMs : backoff(againMs, failures - 1, usualMs);
+  return device.testIntervalMs ?? defaultMs;
 }
 
 export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport): void {

@@ -3,6 +3,7 @@
  * answers. No answer starts or stops anything.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {weakestOf, type Check} from '../../base/common/readiness.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
@@ -124,8 +125,7 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
   if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
-  const soonerMs = isRegular ? Infinity : soonMs * 2 ** Math.min(faultCount - 1, 20);
-  return Math.min(intervalMs(service), soonerMs);
+  return isRegular ? intervalMs(service) : backoff(soonMs, faultCount - 1, intervalMs(service));
 }
 
 /** A check waits for a free place. If it takes this much longer than it may, no answer counts. */

@@ -6,6 +6,7 @@
  *   the replica as outdated, so that nobody starts the service on it by mistake.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import type {PlanOutcome, ResourceProbe} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -54,7 +55,7 @@ export function takeTurn(engine: Engine, service: ServiceRuntime): boolean {
     return false;
   }
   const tries = (rest?.tries ?? 0) + 1;
-  const pauseMs = Math.min(retryMsMax, retryMsMin * 2 ** (tries - 1));
+  const pauseMs = backoff(retryMsMin, tries - 1, retryMsMax);
   service.rest = {tries, nextMs: engine.nowMs + pauseMs};
   return true;
 }

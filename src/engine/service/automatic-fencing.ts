@@ -11,6 +11,7 @@
  * is not fenced automatically again for some time.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
 import {biasMs} from '../../config/times/fence-time.ts';
 import {isAcross} from '../../config/service/sites.ts';
@@ -188,7 +189,7 @@ function isWaitingFor(
 
 function aim(engine: Engine, peer: PeerRuntime, why: string): void {
   const {fence} = peer;
-  const rest = fence.state === 'failed' ? retryMs * 2 ** (fence.failures - 1) : 0;
+  const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, Infinity) : 0;
   const isUnheard = isMissing(engine, peer);
   const bootMs = isUnheard ? offFromMs(engine) : 0;
   const freeMs = Math.max(engine.nowMs, fence.sinceMs + rest, bootMs);

@@ -3,6 +3,7 @@
  * the move, like `ha switch`. This file only proposes: it changes no condition of a stop or start.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import type {FailbackConfig} from '../../config/service/failback.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -134,8 +135,7 @@ function timed(engine: Engine, service: ServiceRuntime, {name: to}: PeerRuntime)
   const {failback, config} = service;
   const {tries, refused, fit} = failback;
   const leastMs = Math.max(config.failback!.delayMs, engine.config.timing.deadMs);
-  const doubledMs = leastMs * 2 ** (tries + (refused?.count ?? 0));
-  const delayMs = Math.max(leastMs, Math.min(patienceMsMax, doubledMs));
+  const delayMs = Math.max(leastMs, backoff(leastMs, tries + (refused?.count ?? 0), patienceMsMax));
   const readyMs = Math.max(nowMs, fit!.sinceMs + delayMs);
   const dueMs = opensMs(engine, config.failback!, readyMs);
   if (dueMs === null) return waits(service, to, 'its failback_window never opens');

@@ -5,6 +5,7 @@
  * service moves back only with `failback = auto`.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {isAcross} from '../../config/service/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {cause, notice, record} from '../state/emit.ts';
@@ -70,7 +71,7 @@ function patienceMs({nowMs, config}: Engine, service: ServiceRuntime): number {
   const {deadMs, holdDownMsMax} = config.timing;
   const leastMs = Math.max(service.config.track?.delayMs ?? 0, deadMs);
   const mostMs = trackFault(service, 'any') === null ? patienceMsMax : holdDownMsMax;
-  return Math.max(leastMs, Math.min(mostMs, leastMs * 2 ** movesKept(nowMs, reach)));
+  return Math.max(leastMs, backoff(leastMs, movesKept(nowMs, reach), mostMs));
 }
 
 function move(engine: Engine, service: ServiceRuntime, target: number): void {

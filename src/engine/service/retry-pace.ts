@@ -4,6 +4,7 @@
  * up again after a temporary fault, and a permanent fault causes only a few retries per hour.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {Pace} from '../state/facts.ts';
@@ -65,7 +66,7 @@ export function pauseAfter(
     retryDelayMaxMs,
   }: Pick<StartRetries, 'retryDelayMs' | 'retryDelayMaxMs'> = retryDefaults,
 ): number {
-  return Math.min(retryDelayMaxMs, retryDelayMs * 2 ** Math.min(pauses, 20));
+  return backoff(retryDelayMs, pauses, retryDelayMaxMs);
 }
 
 /**

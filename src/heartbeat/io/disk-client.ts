@@ -4,9 +4,10 @@
  * finishes.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
-import {startServant} from '../../base/host/start-servant.ts';
+import {programUrl, startServant} from '../../base/host/start-servant.ts';
 import type {Servant} from '../../base/host/start-servant.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -135,7 +136,7 @@ export class DiskClient {
   #start(): void {
     this.#input = '';
     this.#servant = startServant({
-      script: servantScript(),
+      script: programUrl(new URL('./disk-servant.js', import.meta.url)),
       flags: servantFlags,
       isUrgent: true,
       argument: JSON.stringify(this.#task),
@@ -270,8 +271,8 @@ export class DiskClient {
     this.#ready = false;
     this.#round = null;
     for (const timer of [this.#startTimer, round?.timer]) if (timer) clearTimeout(timer);
-    const delayMs = Math.min(restartMsMax, restartMsMin * 2 ** this.#restarts);
-    this.#restarts = Math.min(this.#restarts + 1, 16);
+    const delayMs = backoff(restartMsMin, this.#restarts, restartMsMax);
+    this.#restarts += 1;
     this.#restartTimer = setTimeout(() => this.#startAgain(), delayMs);
     const text = `the I/O process for this disk ended (${how})`;
     const issuedMs = round?.issuedMs ?? this.#options.nowMs();
@@ -289,13 +290,4 @@ function taskOf({disk, node}: DiskClientOptions): DiskTask {
   const device = disk.device.get(node);
   assert(own !== undefined && device !== undefined, 'this node has no slot on the disk');
   return {device, own, peers: ranges.filter((range) => range !== own)};
-}
-
-/**
- * The script of the disk process. It is in the same directory as this file, in the source and in
- * the compiled program.
- */
-function servantScript(): URL {
-  const built = new URL('./disk-servant.js', import.meta.url);
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }

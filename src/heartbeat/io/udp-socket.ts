@@ -6,6 +6,7 @@
 import {createSocket} from 'node:dgram';
 import type {Socket} from 'node:dgram';
 import {isIP} from 'node:net';
+import {backoff} from '../../base/common/backoff.ts';
 import type {Endpoint} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
 import {frameBytesMax} from '../../base/common/limits.ts';
@@ -189,8 +190,8 @@ export class UdpSocket {
     const {address, port} = this.#options.bindTo();
     this.#stop();
     if (this.#closed) return;
-    const delayMs = Math.min(reopenMsMax, reopenMsMin * 2 ** this.#attempts);
-    this.#attempts = Math.min(this.#attempts + 1, 16);
+    const delayMs = backoff(reopenMsMin, this.#attempts, reopenMsMax);
+    this.#attempts += 1;
     this.#timer = setTimeout(() => this.#startAgain(), delayMs);
     this.#options.onFault(`socket ${address}:${port}: ${explain(codeOf(error))}`);
   }
