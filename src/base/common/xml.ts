@@ -1,6 +1,6 @@
 /**
  * A small parser for the XML of resource agents (OCF RA API 1.1, "meta data"), storage programs and
- * Pacemaker. It supports elements, attributes, text, comments, CDATA and the five standard entities.
+ * Pacemaker. It knows elements, attributes, text, comments, CDATA and the five standard entities.
  */
 
 import {err, ok, type Result} from './result.ts';

@@ -125,7 +125,8 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
   if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
-  return isRegular ? intervalMs(service) : backoff(soonMs, faultCount - 1, intervalMs(service));
+  if (isRegular) return intervalMs(service);
+  return backoff(soonMs, Math.min(faultCount - 1, 20), intervalMs(service));
 }
 
 /** A check waits for a free place. If it takes this much longer than it may, no answer counts. */

@@ -76,7 +76,7 @@ export const operations = {
   },
   /** Runs a command. With `wait` the answer ends when the command has finished. */
   'command': {command, wait: flag},
-  /** Returns the journal records after `sinceSeq`, the oldest first; with `follow` also new ones. */
+  /** Returns journal records after `sinceSeq`, the oldest first; with `follow` also new ones. */
   'events': {
     service: orNull(service),
     sinceSeq: count(),
@@ -161,7 +161,7 @@ export const operations = {
    * `peers` are the hosts with that replica, as DRBD names them. It may name none.
    */
   'fence-copy': {disk, peers: texts(nodesMax, hostCharsMax)},
-  /** Tells a node to mark its replica as outdated, because the sender goes on writing without it. */
+  /** Tells a node to mark its replica as outdated: the sender goes on writing without it. */
   'outdate-copy': {disk},
   /** Reports an event of the operating system. The affected resources are probed at once. */
   'hint': {hint: object({source: choice(hintSources), words: texts(hintWordsMax, hintCharsMax)})},
