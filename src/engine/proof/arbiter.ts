@@ -8,11 +8,15 @@
  * Only one request is pending at a time. A timeout is never taken as proof of anything.
  */
 
-import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
+import type {
+  ArbiterAnswer,
+  ArbiterOutcome,
+  ArbiterQuestion,
+  WriteFault,
+} from '../../arbitration/arbiter.ts';
 import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isWriteDue, noteWrite} from './arbiter-write.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {cause, notice, record} from '../state/emit.ts';
@@ -378,4 +382,22 @@ function wakeWhoWaits(engine: Engine): void {
     const waits = reason.startsWith('arbiter-') || reason === 'no-right' || reason === 'disk-wait';
     if (waits || reason === 'proof-too-weak') markDirty(engine, service);
   }
+}
+
+/** A test write gets only the time that the renewal leaves, so this many in a row must be late. */
+const lostMin = 3;
+
+/**
+ * A full etcd still renews leases, but refuses the claim that a takeover needs. So a write is
+ * tested once in each `ttl`, and with each renewal after a failure. The test rides on a renewal,
+ * and its failure never costs the lease.
+ */
+function isWriteDue({arbiter, nowMs}: Engine, {ttlMs, renewMs}: ArbiterConfig): boolean {
+  return arbiter.write.fault !== null || nowMs - arbiter.write.atMs > ttlMs - renewMs / 2;
+}
+
+function noteWrite(arbiter: ArbiterRuntime, fault: WriteFault | null, atMs: number): void {
+  const lostCount = fault?.isRefused === false ? arbiter.write.lostCount + 1 : 0;
+  const counts = lostCount === 0 || lostCount >= lostMin;
+  arbiter.write = counts ? {atMs, fault, lostCount} : {...arbiter.write, lostCount};
 }

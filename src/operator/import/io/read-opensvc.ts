@@ -1,6 +1,6 @@
 /** Reads a configuration directory of OpenSVC, and converts it. The directory is not changed. */
 
-import {readdir, realpath} from 'node:fs/promises';
+import {readdir, realpath, stat} from 'node:fs/promises';
 import {join} from 'node:path';
 import {definingFile, type Bundle} from '../../../config/edit/bundle.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
@@ -17,7 +17,6 @@ import {namespaceNotes} from '../opensvc/namespace.ts';
 import {convertService, headOf} from '../opensvc/service.ts';
 import {storedNotes, type StoreUser} from '../opensvc/stored.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';
-import {frozenFlag} from './frozen-flags.ts';
 import {withOwnLaunchers} from './launcher-links.ts';
 import {addressesOf, type SourceOptions} from './source.ts';
 
@@ -178,4 +177,23 @@ function textOf(bundle: Bundle): string {
 function membersOf(text: string): readonly string[] {
   const file = new IniView(text);
   return ['nodes', 'drpnode', 'drpnodes'].flatMap((key) => file.words(headOf(file), key));
+}
+
+/**
+ * OpenSVC keeps a freeze in a file below its `var` folder. Returns the file that freezes the
+ * service or its node, or null. `etc` is OpenSVC's folder.
+ */
+async function frozenFlag(
+  etc: string,
+  {namespace, service}: {readonly namespace: string | null; readonly service: string},
+): Promise<string | null> {
+  const own = join(...(namespace === null ? [] : ['namespaces', namespace]), 'svc', service);
+  // The first two are those of 1.8 and before.
+  const flags = ['FROZEN', `FROZEN.${service}`, 'node/frozen', `${own}/frozen`];
+  // /var/lib/opensvc for /etc/opensvc, and /opt/opensvc/var for /opt/opensvc/etc.
+  const folders = [join(etc, '../../var/lib/opensvc'), join(etc, '../var')];
+  for (const path of folders.flatMap((folder) => flags.map((flag) => join(folder, flag)))) {
+    if ((await stat(path).catch(() => null)) !== null) return path;
+  }
+  return null;
 }
