@@ -1,5 +1,5 @@
 /**
- * The state machine of one service on one node (docs/states.md). It decides every start, and so
+ * The state machine of one service on one node (docs/status.md). It decides every start, and so
  * every takeover: the engine proposes, and the guards below name the rules that must hold. Only a
  * transition that emits `start` leads to a permit, and no resource starts without one. The machine
  * has no timers, and its only output is `emit(intent)`.

@@ -23,7 +23,7 @@ export interface Schedule {
   readonly endMs: number;
 }
 
-/** Writes the schedule as a scenario that can be saved and repeated (docs/simulator.md). */
+/** Writes the schedule as a scenario that can be saved and repeated (docs/safety-evidence.md). */
 export function formatSchedule(schedule: Schedule): string {
   const lines = [...formatShape(schedule.shape), `noise ${schedule.seed}`];
   let nowMs = 0;

@@ -1,5 +1,5 @@
 /**
- * docs/tutorial.md, played from its own blocks by a person at two terminals: from two machines
+ * docs/install.md, played from its own blocks by a person at two terminals: from two machines
  * without a configuration to a cluster that takes over.
  */
 
@@ -12,7 +12,7 @@ import {waitFor} from './harness/wait-for.ts';
 import {joinNodes} from './kit/dialogue.ts';
 import {Terminal} from './kit/terminal.ts';
 
-const blocks = blocksOf(page('docs/tutorial.md').text);
+const blocks = blocksOf(page('docs/install.md').text);
 /** The lease of the default profile is long, and the machine may be slow. */
 const takeoverMs = 150_000;
 

@@ -77,7 +77,7 @@ interface Station {
 function fileOf({module, name}: Station): string {
   const declared = new RegExp(`^export (?:async )?(?:function\\*?|class|const) ${name}\\b`, 'm');
   const files = sources
-    .filter((file) => module === '' || moduleOf(file.path) === module)
+    .filter((file) => module === '' || file.path.startsWith(`src/${module}/`))
     .filter((file) => declared.test(file.text));
   expect(
     files.map((file) => file.path),

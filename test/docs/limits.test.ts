@@ -36,11 +36,17 @@ const inWords = ({most}: Row): string => words[most] ?? String(most);
 
 test.each([
   ['README.md', `two to ${inWords(cluster.nodes)} Linux nodes`],
-  ['docs/configuration.md', `nested references, up to ${shown(files.references)} deep`],
-  ['docs/configuration.md', `At most ${shown(service.rawDevices)} devices`],
-  ['docs/configuration.md', `At most ${shown(service.poolFolders)} folders or devices`],
-  ['docs/configuration.md', `Up to ${shown(service.hastResources)} resources of \`hast.conf\``],
-  ['docs/configuration.md', `At most ${shown(service.nfsClients)} clients`],
+  ['docs/reference/service-file.md', `nested references, up to ${shown(files.references)} deep`],
+  ['docs/reference/types/disk.raw.md', `At most ${shown(service.rawDevices)} devices`],
+  [
+    'docs/reference/types/disk.zpool.md',
+    `At most ${shown(service.poolFolders)} folders or devices`,
+  ],
+  [
+    'docs/reference/types/disk.hast.md',
+    `Up to ${shown(service.hastResources)} resources of \`hast.conf\``,
+  ],
+  ['docs/reference/types/share.nfs.md', `At most ${shown(service.nfsClients)} clients`],
   ['docs/errors.md', `${copied[1]} files, ${copied[0]} and ${copied[2]} nested folders`],
   [
     'docs/migration-openha.md',

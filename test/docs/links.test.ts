@@ -3,7 +3,7 @@
 import {existsSync} from 'node:fs';
 import {dirname, join, normalize, relative} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {lineAt, projectRoot, type Check, type TextFile} from '../tidy/files.ts';
+import {lineAt, projectRoot, readFiles, type Check, type TextFile} from '../tidy/files.ts';
 import {anchorsOf, pages, withoutBlocks} from './pages.ts';
 
 /** Relative links to a file, or to a heading of a page, that is not there. */
@@ -27,14 +27,12 @@ function linkFault(files: readonly TextFile[], from: string, target: string): st
 
 /** Files and folders between backquotes that are not there, as after a move. */
 const checkPaths: Check = (files) =>
-  files
-    .filter(({path}) => path !== 'CHANGELOG.md')
-    .flatMap(({path, text}) =>
-      [...text.matchAll(/`((?:bin|conf|model|scripts|src|test)\/[\w./-]*)`/g)]
-        .filter(([, named = '']) => !/\b(?:NAME|FILE|PROGRAM)\b/.test(named))
-        .filter(([, named = '']) => !existsSync(join(projectRoot, named)))
-        .map((match) => `${path}:${lineAt(text, match.index)}: no such file: ${match[1]}`),
-    );
+  files.flatMap(({path, text}) =>
+    [...text.matchAll(/`((?:bin|conf|model|scripts|src|test)\/[\w./-]*)`/g)]
+      .filter(([, named = '']) => !/\b(?:NAME|FILE|PROGRAM)\b/.test(named))
+      .filter(([, named = '']) => !existsSync(join(projectRoot, named)))
+      .map((match) => `${path}:${lineAt(text, match.index)}: no such file: ${match[1]}`),
+  );
 
 /** Pages that the index of their folder lacks. The index of a folder stands in the one above. */
 const checkIndex: Check = (files) =>
@@ -47,6 +45,20 @@ const checkIndex: Check = (files) =>
       const listed = files.find((one) => one.path === index)?.text.includes(link) ?? false;
       return listed ? [] : [`${index}: ${relative(folder, path)} is not listed`];
     });
+
+/** Pages and headings that messages, comments and shipped files name, and that are not there. */
+const checkMentions: Check = (files) =>
+  files.flatMap(({path, text}) =>
+    [...text.matchAll(/(?<![\w/])docs\/[\w./-]+\.md(?:#[\w-]+)?/g)]
+      .filter(([target]) => linkFault(pages, 'README.md', target) !== null)
+      .map((match) => `${path}:${lineAt(text, match.index)}: ${match[0]} is not there`),
+  );
+
+test('the product names only pages that exist', () => {
+  expect(checkMentions(readFiles('src', 'conf', 'model'))).toEqual([]);
+  const text = 'See docs/gone.md, docs/index.md#gone and docs/index.md.';
+  expect(checkMentions([{path: 'src/a.ts', text}])).toHaveLength(2);
+});
 
 describe('the pages', () => {
   test('link only to files and headings that exist', () => {

@@ -2,16 +2,26 @@
 
 import {readFiles, type TextFile} from '../tidy/files.ts';
 
-/** README.md, CHANGELOG.md and every page of docs/. */
-export const pages: readonly TextFile[] = readFiles('README.md', 'CHANGELOG.md', 'docs').filter(
-  ({path}) => path.endsWith('.md'),
-);
+/** The pages at the top, and every page of docs/. */
+export const pages: readonly TextFile[] = readFiles(
+  'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
+  'docs',
+).filter(({path}) => path.endsWith('.md'));
 
 export const page = (path: string): TextFile => {
   const found = pages.find((one) => one.path === path);
   if (found === undefined) throw new Error(`expected the page ${path}, found none`);
   return found;
 };
+
+/** What stands between `## heading` and the next heading of that level. */
+export function sectionOf(path: string, heading: string): string {
+  const [, below] = page(path).text.split(`\n## ${heading}\n`);
+  if (below === undefined) throw new Error(`expected the heading "${heading}" in ${path}`);
+  return below.split('\n## ')[0]!;
+}
 
 /** The text with its fenced blocks blanked, line by line, so that positions stay. */
 export function withoutBlocks(text: string): string {

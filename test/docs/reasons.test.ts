@@ -1,5 +1,5 @@
 /**
- * docs/reasons.md: codes, sentences and commands are made from the code, the notes are written by
+ * docs/status.md: codes, sentences and commands are made from the code, the notes are written by
  * hand. Who waits for something must read here what to do.
  */
 
@@ -8,9 +8,9 @@ import {reasons, type ReasonCode} from '../../src/base/common/reasons.ts';
 import {remediesFor} from '../../src/operator/status/remedies.ts';
 import {readFiles} from '../tidy/files.ts';
 import {expectTable} from './made.ts';
-import {page} from './pages.ts';
+import {sectionOf} from './pages.ts';
 
-const {text} = page('docs/reasons.md');
+const text = sectionOf('docs/status.md', 'Reasons');
 const rows = [...text.matchAll(/^\| `([a-z-]+)` \|.* \| ([^|]*) \|$/gm)];
 const notes = new Map(rows.map(([, code, note]) => [code!, note!]));
 const context = {service: 'SVC', node: 'NODE', peer: 'NODE'};
@@ -38,13 +38,13 @@ const calm = [
   'better-placed-peer',
 ];
 
-describe('docs/reasons.md', () => {
+describe('docs/status.md', () => {
   test('has each reason with the commands that end it', () => {
     const made = Object.entries(reasons).map(([reason, sentence]) => {
       const commands = commandsOf(reason).map((command) => `\`${command}\``);
       return [`\`${reason}\``, sentence, commands.join(', '), notes.get(reason) ?? ''];
     });
-    expectTable('docs/reasons.md', '| code | meaning | commands | notes |', made);
+    expectTable('docs/status.md', '| code | meaning | commands | notes |', made);
   });
 
   test('says what to do for each reason to wait', () => {

@@ -1,4 +1,4 @@
-/** The picture of docs/states.md is made from the machine of a service. */
+/** The picture of the states in docs/architecture.md is made from the machine of a service. */
 
 import {describe, expect, test} from 'vitest';
 import {serviceMachine} from '../../src/fsm/service-machine.ts';
@@ -66,12 +66,13 @@ function picture(): string {
     );
   }
   const lines = [...labels].map(([edge, events]) => `  ${edge}: ${[...events].join(', ')}\n`);
-  return `stateDiagram-v2\n  [*] --> UNKNOWN\n${lines.join('')}`;
+  return `  [*] --> UNKNOWN\n${lines.join('')}`;
 }
 
-describe('docs/states.md', () => {
+describe('docs/architecture.md', () => {
   test('shows the ordinary life of a service', () => {
-    const part = {page: 'docs/states.md', after: '```mermaid\n', before: '```'};
+    const after = '```mermaid\nstateDiagram-v2\n';
+    const part = {page: 'docs/architecture.md', after, before: '```'};
     expectPart(part, picture());
     expect(picture()).not.toContain('?');
     expect(picture()).toContain('  START_READY --> STARTING: acknowledged\n');

@@ -55,7 +55,7 @@ test.each(groups)('docs/commands.md has each command of the group %s', (group) =
   expectPart({page: 'docs/commands.md', after}, rows.join(''));
 });
 
-test('docs/resources.md has each code of an agent, with what a monitor says by it', () => {
+test('the manual has each code of an agent, with what a monitor says by it', () => {
   const byState = Map.groupBy(Object.entries(ocfCodes), ([, {monitor, broken}]) =>
     broken === true ? `${monitor}, broken` : monitor,
   );
@@ -63,7 +63,11 @@ test('docs/resources.md has each code of an agent, with what a monitor says by i
     codes.map(([exit]) => exit).join(', '),
     state,
   ]);
-  expectTable('docs/resources.md', '| exit code of `monitor` | the resource is |', rows);
+  expectTable(
+    'docs/reference/types/app.ocf.md',
+    '| exit code of `monitor` | the resource is |',
+    rows,
+  );
 });
 
 test('docs/wire-format.md has each field of the header', () => {
@@ -81,7 +85,7 @@ const section = (family: string): string => {
   return code(whole) + (type === undefined ? '' : ` with ${code(`type = ${type}`)}`);
 };
 
-test('docs/opensvc-compatibility.md has each other name', () => {
+test('docs/migration-opensvc.md has each other name', () => {
   const sections = oldSections.map(({old, family, type, generations}) => [
     generation(generations),
     code(`[${old}#N]`),
@@ -97,14 +101,14 @@ test('docs/opensvc-compatibility.md has each other name', () => {
     code(`${word} = NODE`),
     code(`${key}@NODE = ${value}`),
   ]);
-  expectTable('docs/opensvc-compatibility.md', '| generation | there | here |', [
+  expectTable('docs/migration-opensvc.md', '| generation | there | here |', [
     ...sections,
     ...keys,
     ...lists,
   ]);
 });
 
-test('docs/opensvc-compatibility.md has each key that is not supported', () => {
+test('docs/migration-opensvc.md has each key that is not supported', () => {
   const rows = unsupportedKeys.map(({family, keys, generations, hint}) => [
     generation(generations),
     section(family),
@@ -112,10 +116,10 @@ test('docs/opensvc-compatibility.md has each key that is not supported', () => {
     hint,
   ]);
   const head = '| generation | section | keys | what to do |';
-  expectTable('docs/opensvc-compatibility.md', head, rows);
+  expectTable('docs/migration-opensvc.md', head, rows);
 });
 
-test('docs/opensvc-compatibility.md has each key without effect', () => {
+test('docs/migration-opensvc.md has each key without effect', () => {
   const rows = leftKeys.map(({family, keys, generations, why}) => [
     generation(generations),
     section(family),
@@ -123,5 +127,5 @@ test('docs/opensvc-compatibility.md has each key without effect', () => {
     why,
   ]);
   const head = '| generation | section | keys | reason |';
-  expectTable('docs/opensvc-compatibility.md', head, rows);
+  expectTable('docs/migration-opensvc.md', head, rows);
 });

@@ -16,7 +16,7 @@ const checkWidth: Check = (files) =>
   );
 
 test('the pages wrap at 100 columns', () => {
-  expect(checkWidth(pages.filter(({path}) => path !== 'CHANGELOG.md'))).toEqual([]);
+  expect(checkWidth(pages)).toEqual([]);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /**
  * model/ownership.pml: with the rules of ownership no state has two owners or a wrong epoch, each
- * planted change of a rule is found, and so is each limit that docs/model.md admits.
+ * planted change of a rule is found, and so is each limit that docs/safety-evidence.md admits.
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';

@@ -1,5 +1,5 @@
 /**
- * Two machines are set up with the commands of docs/operations.md. Then the package is upgraded,
+ * Two machines are set up with the commands of docs/install.md. Then the package is upgraded,
  * refused, put back and removed, while a service runs and a client asks it all the time.
  */
 
@@ -14,7 +14,7 @@ import {buildPackages, fileOf, versionOf, type Release} from './build.ts';
 import {startPair, until, type Machine, type Outcome, type Pair} from './machines.ts';
 import {clusterConf, launcher, serviceConf} from './service.ts';
 
-const manual = blocksOf(page('docs/operations.md').text);
+const manual = blocksOf(page('docs/install.md').text);
 let folder: string;
 let pair: Pair;
 

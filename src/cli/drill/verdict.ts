@@ -51,8 +51,8 @@ export function fateOf({before, after, downMs, twiceMs}: Tallied): string {
 }
 
 /**
- * True if the forecast is good: no rule of docs/simulator.md is broken, no service runs on two
- * nodes, and every service that ran before the fault runs on exactly one node afterwards.
+ * True if the forecast is good: no rule of docs/safety-evidence.md is broken, no service runs on
+ * two nodes, and every service that ran before the fault runs on exactly one node afterwards.
  */
 export function isWell({services, broken}: Rehearsal): boolean {
   const isKept = ({before, after, twiceMs}: ServiceOutcome): boolean =>

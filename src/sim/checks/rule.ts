@@ -1,6 +1,6 @@
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
-/** docs/simulator.md describes the rules. */
+/** docs/safety-evidence.md describes the rules. */
 export type RuleId =
   | 'S1'
   | 'S2'

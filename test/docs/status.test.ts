@@ -1,12 +1,12 @@
-/** docs/troubleshooting.md answers for every word that a status can show. */
+/** docs/status.md answers for every word that a status can show. */
 
 import {describe, expect, test} from 'vitest';
 import {levels} from '../../src/operator/status/headline.ts';
 import {peerTones} from '../../src/operator/status/links.ts';
 import {readFiles} from '../tidy/files.ts';
-import {page} from './pages.ts';
+import {page, sectionOf} from './pages.ts';
 
-const {text} = page('docs/troubleshooting.md');
+const {text} = page('docs/status.md');
 const sources = readFiles('src/engine', 'src/daemon');
 /** The text of the files with these names, wherever they lie. */
 const sourceOf = (...names: readonly string[]): string => {
@@ -17,14 +17,13 @@ const sourceOf = (...names: readonly string[]): string => {
 
 /** First cells of the table rows between two headings. */
 function rowsIn(heading: string): readonly string[] {
-  const [, section = ''] = text.split(`\n## ${heading}\n`);
-  const [body = ''] = section.split('\n## ');
+  const body = sectionOf('docs/status.md', heading);
   return [...body.matchAll(/^\| (`.+?`) \|/gm)].flatMap((match) =>
     [...match[1]!.matchAll(/`([^`]+)`/g)].map((name) => name[1]!),
   );
 }
 
-describe('the page of troubleshooting', () => {
+describe('the page of the status', () => {
   test('has a row for every word of the first line', () => {
     expect(rowsIn('The first line')).toEqual([...levels]);
   });

@@ -1,0 +1,23 @@
+/** Pages that are read whole stay short. links.test.ts checks the places that they name. */
+
+import {expect, test} from 'vitest';
+import {readFiles} from '../tidy/files.ts';
+import {page} from './pages.ts';
+
+const map = page('docs/where-to-change.md').text;
+
+test('the changelog has at most 1,500 words; steps of an upgrade go to docs/upgrade.md', () => {
+  expect(page('CHANGELOG.md').text.trim().split(/\s+/).length).toBeLessThanOrEqual(1_500);
+});
+
+test('the map fits on one page', () => {
+  expect(map.split('\n').length).toBeLessThanOrEqual(60);
+  expect(map.length).toBeLessThanOrEqual(5_000);
+});
+
+test('the map leads to every module', () => {
+  const folder = /^src\/(?:base\/|operator\/)?[^/]+\//;
+  const modules = new Set(readFiles('src').flatMap(({path}) => folder.exec(path)?.[0] ?? []));
+  expect(modules).toContain('src/operator/status/');
+  expect([...modules].filter((path) => !map.includes(`\`${path}`))).toEqual([]);
+});
