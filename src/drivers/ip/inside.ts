@@ -18,6 +18,7 @@ import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
 import {parseIfInet6} from './read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
+import {programUrl} from '../../base/host/start-servant.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -168,7 +169,5 @@ async function announceOn(key: string, asked: ReturnType<typeof callOf>): Promis
  * and in the build.
  */
 function processPath(): string {
-  const built = new URL('./inside-process.js', import.meta.url);
-  const isSource = import.meta.url.endsWith('.ts');
-  return fileURLToPath(isSource ? built.href.replace(/js$/, 'ts') : built);
+  return fileURLToPath(programUrl(new URL('./inside-process.js', import.meta.url)));
 }

@@ -5,14 +5,14 @@
 
 import {stat} from 'node:fs/promises';
 import type {CryptResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
 import {drbdOfPath} from '../../../base/common/drbd-path.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import type {DriverHost} from '../../kit/call.ts';
 import {identify, type Identity} from '../../fs/device-identity.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {accessFault} from '../../../base/host/secret-file.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../until-free.ts';
@@ -21,18 +21,14 @@ import {allOf, ready, refusal} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {actOf, defineDriver, type Act} from '../../kit/act.ts';
 
 /** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: CryptResource;
-  readonly context: DriverContext;
-}
 
 export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
-  return {
+  return defineDriver(host, {
     type: 'disk.crypt',
     label: ({device, name}) => `${device}@/dev/mapper/${name}`,
     describe: (resource, action) => [
@@ -40,11 +36,11 @@ export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
         action === 'start' ? openCommand(resource, resource.device) : closeCommand(resource),
       ),
     ],
-    probe: (resource) => probe(resource),
-    ready: (resource, context) => cryptReady({host, resource, context}),
-    start: (resource, context) => timed(() => start({host, resource, context})),
-    stop: (resource, context) => timed(() => stop({host, resource, context})),
-  };
+    probe: ({resource}) => probe(resource),
+    ready: (resource, context) => cryptReady(actOf({host, resource, context})),
+    start,
+    stop: (act) => untilFree(act.context, () => act.change(closeCommand(act.resource))),
+  });
 }
 
 /**
@@ -73,18 +69,16 @@ async function probe({name}: CryptResource): Promise<ProbeOutcome> {
 }
 
 /** The key is not tried, because that reads the disk, and takes a second and much memory. */
-function cryptReady(order: Order): Promise<Readiness> {
-  const {device, keyFile: path} = order.resource;
-  return withTools(order, ['cryptsetup'], async () => {
+function cryptReady(act: Act<CryptResource>): Promise<Readiness> {
+  const {device, keyFile: path} = act.resource;
+  return withTools(act, ['cryptsetup'], async () => {
     const fault = await keyFault(path);
     const key = fault === null ? ready(`the key file ${path} is there`) : refusal(fault);
-    return allOf(pathReady(order, device, 'device or file'), unlessProvided(order, key, {path}));
+    return allOf(pathReady(act, device, 'device or file'), unlessProvided(act, key, {path}));
   });
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const {resource, context} = order;
-  const sinceMs = performance.now();
+async function start({resource, changeWithCode}: Act<CryptResource>): Promise<Untimed> {
   const found = await deviceOf(resource.device);
   if (typeof found === 'string') return refused(found, 'absent');
   const fault = await keyFault(resource.keyFile);
@@ -93,12 +87,8 @@ async function start(order: Order): Promise<Untimed> {
   // cryptsetup as configured. In particular, do not replace an image file with an existing loop
   // device, which may map only a part of the file.
   const device = drbdOfPath(resource.device) === null ? resource.device : found.path;
-  const argv = openCommand(resource, device);
-  const rest = withRest(context, sinceMs);
-  const result = await call({...order, context: rest, action: 'start', argv});
-  const {deadlineMs} = context;
-  const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
-  const meaning = result.kind === 'exited' ? meanings[result.code ?? 0] : undefined;
+  const [outcome, code] = await changeWithCode(openCommand(resource, device));
+  const meaning = meanings[code ?? 0];
   return meaning === undefined ? outcome : {...outcome, detail: `${outcome.detail}: ${meaning}`};
 }
 
@@ -132,13 +122,3 @@ async function keyFault(path: string): Promise<string | null> {
   return inTime({name: `key ${path}`, deadlineMs: statMs, late}, ask);
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const argv = closeCommand(order.resource);
-  return untilFree(order.context, async () => {
-    const context = withRest(order.context, sinceMs);
-    const result = await call({...order, context, action: 'stop', argv});
-    const {deadlineMs} = order.context;
-    return outcomeOf({program: argv.join(' '), result, deadlineMs});
-  });
-}

@@ -1,21 +1,22 @@
 /** A file that is used as a block device (losetup(8)). The kernel lists these loop devices. */
 
 import type {LoopResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf} from '../../kit/outcome.ts';
+import type {DriverHost} from '../../kit/call.ts';
+import {refused, inTurn, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {loopsOver, type Loop} from '../../../base/os/linux/disk-facts.ts';
 import {identify} from '../../fs/device-identity.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
+import {defineDriver, type Act} from '../../kit/act.ts';
 
 /** The file system counts as hung if stat(2) of the file takes longer than this many ms. */
 const statMs = 5_000;
 
 export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
-  return {
+  return defineDriver(host, {
     type: 'disk.loop',
     label: ({file}) => file,
     describe: ({file}, action) => [
@@ -23,22 +24,17 @@ export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
         ? commandLine(attach(file))
         : `losetup -d /dev/loopN # the one that uses ${file}`,
     ],
-    foresee: (resource, action) => foresee(resource, action),
-    probe: (resource) => probe(resource),
+    foresee,
+    probe: ({resource}) => probe(resource),
     ready(resource, context) {
       const asking = {host, resource, context};
       return withTools(asking, ['losetup'], () => pathReady(asking, resource.file, 'file'));
     },
-    start: (resource, context) => start({host, resource, context}),
-    stop: (resource, context) => stop({host, resource, context}),
-  };
+    start,
+    stop,
+  });
 }
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: LoopResource;
-  readonly context: DriverContext;
-}
 
 function attach(file: string): readonly string[] {
   return ['losetup', '--find', '--show', file];
@@ -86,24 +82,14 @@ function devices({loops}: Seen): string {
   return loops.map((name) => `/dev/${name}`).join(', ');
 }
 
-async function start(order: Order): Promise<StepOutcome> {
-  const {resource, context} = order;
+async function start({resource, change}: Act<LoopResource>): Promise<Untimed> {
   const {file} = resource;
   const seen = await see(resource);
-  const refused = (detail: string): StepOutcome => ({
-    kind: 'failed',
-    detail,
-    durationMs: 0,
-    untouched: true,
-  });
   if (typeof seen === 'string') return refused(seen);
   if (seen.loops.length > 0) {
-    return {kind: 'done', detail: `${file} is already up on ${devices(seen)}`, durationMs: 0};
+    return {kind: 'done', detail: `${file} is already up on ${devices(seen)}`};
   }
-  if (!seen.isThere) return refused(`${file}: no such file`);
-  const argv = attach(file);
-  const result = await call({...order, action: 'start', argv});
-  return outcomeOf({program: argv.join(' '), result, deadlineMs: context.deadlineMs});
+  return seen.isThere ? change(attach(file)) : refused(`${file}: no such file`);
 }
 
 /**
@@ -111,26 +97,14 @@ async function start(order: Order): Promise<StepOutcome> {
  * is in use, losetup reports success, but the device disappears only later. So the caller must
  * probe until the device has disappeared.
  */
-async function stop(order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const seen = await see(order.resource);
-  const finished = (kind: StepOutcome['kind'], detail: string): StepOutcome => ({
-    kind,
-    detail,
-    durationMs: performance.now() - sinceMs,
-  });
-  if (typeof seen === 'string') return finished('failed', seen);
-  for (const name of seen.loops) {
-    const argv = ['losetup', '-d', `/dev/${name}`];
-    const context = withRest(order.context, sinceMs);
-    const result = await call({...order, context, action: 'stop', argv});
-    const {deadlineMs} = order.context;
-    const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
-    if (outcome.kind !== 'done') return outcome;
-  }
-  if (seen.loops.length === 0) return finished('done', 'already down');
-  const left = await see(order.resource);
+async function stop({resource, change}: Act<LoopResource>): Promise<Untimed> {
+  const seen = await see(resource);
+  if (typeof seen === 'string') return {kind: 'failed', detail: seen};
+  if (seen.loops.length === 0) return {kind: 'done', detail: 'already down'};
+  const outcome = await inTurn(seen.loops, (name) => change(['losetup', '-d', `/dev/${name}`]));
+  if (outcome.kind !== 'done') return outcome;
+  const left = await see(resource);
   const isLeft = typeof left !== 'string' && left.loops.length > 0;
   const word = isLeft ? 'will be removed as soon as no program uses it' : 'removed';
-  return finished('done', `${devices(isLeft ? left : seen)} ${word}`);
+  return {kind: 'done', detail: `${devices(isLeft ? left : seen)} ${word}`};
 }
