@@ -7,6 +7,7 @@ import type {ResourceConfig} from '../config/types.ts';
 import {familyOf, type ResourceTypeName} from '../base/common/families.ts';
 import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
+import {kindOf} from '../drivers/types.ts';
 
 /**
  * Returns the resources that match all given options. `ordered` is in start or stop order, and the
@@ -45,8 +46,8 @@ function withReservations(
   ordered: readonly ResourceConfig[],
 ): readonly ResourceConfig[] {
   const implied = new Set(part.map(({rid}) => `${rid}pr`));
-  const isMeant = ({rid, type}: ResourceConfig): boolean =>
-    type === 'disk.scsireserv' && implied.has(rid);
+  const isMeant = (one: ResourceConfig): boolean =>
+    kindOf(one).reserves === true && implied.has(one.rid);
   return ordered.filter((one) => part.includes(one) || isMeant(one));
 }
 

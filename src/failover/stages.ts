@@ -9,6 +9,7 @@ import type {ResourceConfig} from '../config/types.ts';
 import {startRank} from '../base/common/families.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 import type {PlanStep} from './types.ts';
+import {kindOf} from '../drivers/types.ts';
 
 /** Assigns each resource to a stage, numbered from 0. `ordered` must be in start order. */
 export function stagesOf(ordered: readonly ResourceConfig[]): ReadonlyMap<ResourceId, number> {
@@ -39,8 +40,9 @@ function needs(resource: ResourceConfig, other: ResourceConfig): boolean {
     requires.some((one) => one.rid === rid);
   if (demands(resource, other) || demands(other, resource)) return true;
   if (other.rid === `${resource.rid}pr`) return true;
-  if (resource.type !== 'fs' || other.type !== 'fs') return false;
-  return [resource.mountPoint, resource.device].some((path) => isBelow(path, other.mountPoint));
+  const [upper, lower] = [resource, other].map((one) => kindOf(one).mount?.(one));
+  if (upper === undefined || lower === undefined) return false;
+  return [upper.path, upper.device].some((path) => isBelow(path, lower.path));
 }
 
 function isBelow(path: string, parent: string): boolean {

@@ -5,7 +5,6 @@
  * operator can start the service on a replica that is, or may be, out of date.
  */
 
-import type {ResourceConfig} from '../config/types.ts';
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {Cause} from '../base/common/words.ts';
@@ -14,13 +13,7 @@ import {cause} from '../engine/state/emit.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../engine/state/peer.ts';
 import type {ServiceRuntime} from '../engine/state/service.ts';
 import type {Engine} from '../engine/state/state.ts';
-
-/**
- * The resource types that replicate every write to other nodes. A replica of these types can not
- * tell by itself that it has missed writes, so the daemon keeps track of which replicas are out of
- * date. The same holds for a script with `copy = yes`.
- */
-const copied: ReadonlySet<ResourceConfig['type']> = new Set(['disk.drbd', 'disk.hast']);
+import {kindOf} from '../drivers/types.ts';
 
 /**
  * True if no other node could take the service over without losing data, as far as this node knows.
@@ -36,7 +29,7 @@ export function lacksCopy(service: ServiceRuntime): boolean {
  */
 export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const isCopied = (rid: ResourceId): boolean =>
-    config.resources.some((one) => one.rid === rid && copied.has(one.type));
+    config.resources.some((one) => one.rid === rid && kindOf(one).mirrors === true);
   return !resources.some(({rid, state}) => state === 'unknown' && isCopied(rid));
 }
 
@@ -87,7 +80,7 @@ export function noteCopy(
  */
 export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
   const {config, ordered, startForced, ahead} = service;
-  const isCopied = config.resources.some(({type, disabled}) => copied.has(type) && !disabled);
+  const isCopied = config.resources.some((one) => kindOf(one).mirrors === true && !one.disabled);
   const isScripted = config.resources.some(isCopyScript);
   if (!(isCopied || isScripted) || (ordered === 'start' && startForced)) return null;
   if (gone.some(({name}) => name === ahead)) {

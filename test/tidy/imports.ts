@@ -39,6 +39,7 @@ const partsOf = (path: string): readonly string[] =>
 
 /** The folder of a type also has its declaration and its rules. They are pure. */
 const inDrivers: readonly (readonly [RegExp, string])[] = [
+  [/^src\/drivers\/.*\/config\/io\//, 'config/io'],
   [/^src\/drivers\/(?:types\.ts$|.*\/type\.ts$|.*\/config\/)/, 'config'],
   [/^src\/drivers\/array\/rules\//, 'arrays'],
   [/^src\/drivers\/array\/io\//, 'arrays/io'],
@@ -92,15 +93,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'status': ['common', 'engine:types', 'control:types'],
   'control': ['common', 'engine:types'],
   'sim': ['common', ...pureCore, 'ownership', 'engine', 'status', 'alerts', 'control:types'],
-  'drivers': [
-    'common',
-    'failover:types',
-    'config:types',
-    'host',
-    'arrays',
-    'arrays/io',
-    'zfs',
-  ],
+  'drivers': ['common', 'failover:types', 'config:types', 'host', 'arrays', 'arrays/io', 'zfs'],
   'host': ['common'],
   'os': ['common'],
   'web': [
@@ -274,6 +267,12 @@ const listsCarried = (file: string, target: string): boolean =>
   file === 'src/cli/first-steps/admit.ts' &&
   /^src\/daemon\/apply\/(?:carried|marks|tree)\.ts$/.test(target);
 
+/** Plans and drivers ask the declaration of a type what it is like. */
+const asksType = (from: string, target: string): boolean =>
+  ['failover', 'drivers', 'selftest'].includes(from) &&
+  target.startsWith('src/drivers/') &&
+  roomOf(target) === 'config';
+
 const isIo = (room: string): boolean => room.endsWith('/io');
 
 /** Package -> rooms that may use it. A package that is absent may be used by nobody. */
@@ -312,6 +311,7 @@ function complaint(file: TextFile, one: Import): string | null {
     const target = posix.join(posix.dirname(file.path), one.specifier);
     if (!/\.tsx?$/.test(target)) return `${one.specifier} lacks its .ts`;
     if (readsState(from, target) || listsCarried(file.path, target)) return null;
+    if (asksType(from, target)) return null;
     const to = roomOf(target);
     if (!roomAllowed(from, to, one)) return `${from} may not import ${to} (${one.specifier})`;
     if (!isAgainstOrder(file.path, target)) return null;

@@ -17,19 +17,16 @@ import type {ConfigFiles} from '../config-files.ts';
 import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
 import type {ClusterDraft} from '../draft.ts';
 import type {DiskDraft} from '../cluster/drafts.ts';
-import {checkDrbdHost} from '../../drivers/disk/drbd/config/check-host.ts';
 import {checkFenceHost, fencesOn} from './fence-host.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {secretBytesMin} from '../read/limits.ts';
-import {checkHastHost} from '../../drivers/disk/hast/config/check-host.ts';
-import {checkOldFailover} from '../../drivers/disk/hast/config/old-failover.ts';
 import {checkHolds} from '../service/held-clients.ts';
 import type {HostFacts} from './host-facts.ts';
 import {nearest} from '../read/nearest.ts';
 import {checkOcfHost} from '../../drivers/app/ocf/config/check-host.ts';
 import type {Place} from '../findings/place.ts';
 import type {Launch} from '../resources/run-as.ts';
-import {needsOf} from '../../drivers/types.ts';
+import {needsOf, kindList, kindOf} from '../../drivers/types.ts';
 import {checkUnits} from '../../drivers/app/systemd/config/check-host.ts';
 import {checkWatchdogHost} from '../cluster/watchdog.ts';
 import type {ResourceConfig} from '../types.ts';
@@ -75,30 +72,17 @@ function resourcesOn(draft: ClusterDraft, node: NodeName): readonly (readonly Re
 /** Reports missing interfaces. This is only a warning, because a program may create them later. */
 function checkAddresses(
   resources: readonly ResourceConfig[],
-  {facts: {interfaces, platform}, report}: Judged,
+  {facts: {interfaces}, report}: Judged,
 ): void {
   for (const resource of resources) {
     if (resource.disabled) continue;
-    const device = deviceOf(resource);
+    const device = kindOf(resource).hostInterface?.(resource) ?? null;
     if (device === null) continue;
     const {rid, place} = resource;
-    if (resource.type === 'ip.carp' && platform !== 'freebsd' && resource.passwordFile === null) {
-      const lacks = `[${rid}] lacks the key "password_file": ucarp needs a password`;
-      report('HA_CONF_MISSING_KEY', place, lacks, 'Write password_file = /etc/ha/carp.password.');
-    }
     if (interfaces === null || interfaces.includes(device)) continue;
     const message = `${rid} uses the interface ${quote(device)}, which this host does not have`;
     report('HA_CONF_IPDEV_MISSING', place, message, interfaceHint(device, interfaces));
   }
-}
-
-/**
- * Returns the network interface of this host that an IP address resource needs. Null if the
- * resource needs no interface, or is not an IP address resource.
- */
-function deviceOf(resource: ResourceConfig): string | null {
-  if (resource.type === 'ip.netns') return resource.plug?.device ?? null;
-  return resource.type === 'ip' || resource.type === 'ip.carp' ? resource.device : null;
 }
 
 function interfaceHint(name: string, interfaces: readonly string[]): string {
@@ -246,11 +230,12 @@ function* checkNeeds(
   yield;
   const resources = services.flat();
   checkOcfHost(resources, files.facts, report);
-  checkHastHost(resources, files.facts, report);
+  for (const kind of kindList) {
+    const isIts = ({type, disabled}: ResourceConfig): boolean => type === kind.type && !disabled;
+    kind.checkHost?.(resources.filter(isIts), files.facts, report);
+  }
   checkNfsHost(resources, files.facts, report);
   checkHolds(services, files.facts, report);
-  checkOldFailover(resources, files.facts, report);
-  checkDrbdHost(resources, files.facts, report);
   checkUnits(resources, files.facts, report);
 }
 

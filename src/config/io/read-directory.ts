@@ -21,9 +21,9 @@ import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {agentFact} from './agent-fact.ts';
 import {isMissing, mapBounded, readBounded, reasonOf, within} from './bounded.ts';
-import {devdRules} from './devd-rules.ts';
+import {devdRules} from '../../drivers/disk/hast/config/io/devd-rules.ts';
 import {decodeText} from './decode-text.ts';
-import {drbdFact} from './drbd-facts.ts';
+import {drbdFact} from '../../drivers/disk/drbd/config/io/dump.ts';
 import {fenceProgramFact, modeOf} from './fence-facts.ts';
 import {
   credentialFact,

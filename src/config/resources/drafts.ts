@@ -4,14 +4,15 @@ import {startRank} from '../../base/common/families.ts';
 import {silent, type Report} from '../findings/findings.ts';
 import {impliedLaunchers, type AppResource} from '../../drivers/app/forking/type.ts';
 import {heedTags} from './base.ts';
-import {settleReservations} from './disks-below.ts';
+import {isSettings, withReservationsSettled} from '../../drivers/disk/scsireserv/config/implied.ts';
 import {checkEncapsulated, disabledWithContainer} from './encapsulated.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
 import {withPlugs} from './plugs.ts';
 import {checkRequirements} from './requirements.ts';
-import {withSettings, type ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
+import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {withStandbyChecked} from './standby.ts';
 import type {ResourceConfig} from '../../drivers/types.ts';
+import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {
@@ -90,40 +91,19 @@ function resourcesOfOthers(
 }
 
 /**
- * True for a section such as `[disk#1pr]`. It names no disks, and only has settings for the
- * reservation of `disk#1`.
- */
-function isSettings(resource: ResourceConfig): resource is ScsiReservation {
-  if (resource.type !== 'disk.scsireserv') return false;
-  return resource.devices.length + resource.below.length === 0;
-}
-
-/**
  * Returns the resources that are added automatically and have no section, such as the SCSI
  * reservation that `scsireserv = yes` adds to a disk.
- *
- * If two reservations name the same storage, that storage is removed from the later one. The
- * reservations of volume groups, md arrays and pools are sorted before those of single devices, so
- * that a file system on a reserved volume group gets no second reservation.
  */
 function impliedBy(
   drafts: readonly Draft[],
   settings: readonly ScsiReservation[],
   report: Report,
 ): readonly Draft[] {
-  const isUpper = ({below}: ScsiReservation): number => (below[0]?.kind === 'device' ? 1 : 0);
   const implied = drafts
     .toSorted((one, other) => startRank(one.resource) - startRank(other.resource))
     .flatMap((draft) => (draft.implied === undefined ? [] : [draft.implied as ResourceConfig]));
-  const asked = implied
-    .filter((one): one is ScsiReservation => one.type === 'disk.scsireserv')
-    .toSorted((one, other) => isUpper(one) - isUpper(other));
-  const settled = settleReservations(
-    withSettings(asked, settings, report),
-    drafts.map(({resource}) => resource),
-  );
-  const others = implied.filter(({type}) => type !== 'disk.scsireserv');
-  return [...settled, ...others].map((resource) => ({
+  const resources = drafts.map(({resource}) => resource);
+  return withReservationsSettled(implied, settings, resources, report).map((resource) => ({
     resource,
     startOrder: firstOfAll,
     stopOrder: null,
@@ -137,37 +117,6 @@ function impliedBy(
 function compareDrafts(left: Draft, right: Draft): number {
   const byFamily = startRank(left.resource) - startRank(right.resource);
   return byFamily || compareSubsets(left, right) || compareOrder(left.startOrder, right.startOrder);
-}
-
-/**
- * Adjusts the start order for bind mounts. A bind mount must start after the file system that holds
- * its source folder, and before any file system that is mounted inside the bind mount. All other
- * resources keep their order.
- */
-export function withSourcesFirst<Item>(
-  sorted: readonly Item[],
-  resourceOf: (item: Item) => ResourceConfig,
-): readonly Item[] {
-  const isBind = (one: ResourceConfig): boolean => one.type === 'fs' && one.fsType === 'bind';
-  if (!sorted.some((item) => isBind(resourceOf(item)))) return sorted;
-  const mounts = sorted.filter((item) => resourceOf(item).type === 'fs');
-  const begun = new Set<Item>();
-  const placed: Item[] = [];
-  const place = (item: Item): void => {
-    if (begun.has(item)) return;
-    begun.add(item);
-    for (const other of mounts) if (needs(resourceOf(item), resourceOf(other))) place(other);
-    placed.push(item);
-  };
-  for (const item of sorted) place(item);
-  return placed;
-}
-
-function needs(one: ResourceConfig, other: ResourceConfig): boolean {
-  if (one.type !== 'fs' || other.type !== 'fs' || one === other) return false;
-  if (one.subset !== other.subset || one.encap !== other.encap) return false;
-  const paths = one.fsType === 'bind' ? [one.mountPoint, one.device] : [one.mountPoint];
-  return paths.some((path) => `${path}/`.startsWith(`${other.mountPoint}/`));
 }
 
 function compareSubsets(left: Draft, right: Draft): number {

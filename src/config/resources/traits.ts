@@ -4,6 +4,9 @@
  */
 
 import type {DiskSource} from '../../base/common/disk-source.ts';
+import type {ResourceFamily} from '../../base/common/families.ts';
+import type {HostFacts} from '../check/host-facts.ts';
+import type {Report} from '../findings/findings.ts';
 
 export type Traits<Config> = StorageTraits<Config> & GeneralTraits<Config>;
 
@@ -12,6 +15,15 @@ interface StorageTraits<Config> {
   storedOn?(resource: Config): readonly DiskSource[];
   /** True if the device `path` lies on the same storage, and may not exist before the start. */
   makes?(resource: Config, path: string): boolean;
+  /** The file system that it mounts. */
+  mount?(resource: Config): Mount;
+  /** Set if it only reserves the disks of other resources. That alone runs no service. */
+  readonly reserves?: true;
+  /**
+   * Set if it replicates every write to other nodes. Such a replica can not tell by itself that it
+   * has missed writes, so the daemon keeps track of which replicas are out of date.
+   */
+  readonly mirrors?: true;
 }
 
 interface GeneralTraits<Config> {
@@ -20,4 +32,29 @@ interface GeneralTraits<Config> {
    * Absent if the settings alone do not tell.
    */
   thing?(resource: Config): string;
+  /** The interface that this host must have for it. */
+  hostInterface?(resource: Config): string | null;
+  /** The interface through which clients reach it. The service tracks its carrier. */
+  trackedInterface?(resource: Config): string | null;
+  /** Its place in the start order, if that is behind all others of a family. */
+  readonly startsAfter?: ResourceFamily;
+  /** What its start makes for later resources, if that is unusual for its family. */
+  provides?(resource: Config): Provided | null;
+  /**
+   * Whether the guard can end it: `always`, or if the daemon knows its processes, from the driver
+   * (`measured`) or only from its `cgroup`. If absent, only its own stop or a reset ends it.
+   */
+  readonly guardReach?: 'always' | 'measured' | 'cgroup';
+  /** Checks the enabled resources of this type against the host. There may be none. */
+  checkHost?(resources: readonly Config[], facts: HostFacts, report: Report): void;
 }
+
+interface Mount {
+  readonly path: string;
+  readonly device: string;
+  readonly isBind: boolean;
+  readonly isReadOnly: boolean;
+}
+
+/** The content of a folder, block devices, or things that ha does not know. */
+export type Provided = {readonly folder: string} | 'devices' | 'anything';

@@ -3,7 +3,7 @@
 import {holdsAny, type HeldPorts} from '../../base/common/hold.ts';
 import type {Report} from '../findings/findings.ts';
 import type {HostFacts} from '../check/host-facts.ts';
-import type {IpResource} from '../../drivers/ip/address/type.ts';
+import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts';
 import type {ResourceConfig} from '../types.ts';
 
 /** The server, and rpcbind, which a client of version 3 asks before it mounts. */
@@ -26,7 +26,7 @@ export function heldAddresses(resources: readonly ResourceConfig[]): readonly He
   const own = resources.filter(({disabled, encap, standby}) => !disabled && !encap && !standby);
   const shares = [...new Set(own.flatMap(portsOf))];
   return own
-    .filter((one) => one.type === 'ip')
+    .filter(isPlainAddress)
     .filter(({holds}) => holds !== 'none')
     .map((resource) => {
       const programs = resource.holds === 'none' ? [] : (resource.holds ?? []);

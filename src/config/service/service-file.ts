@@ -20,13 +20,8 @@ import {watchOtherNodes} from '../check/other-nodes.ts';
 import {withPauseImages} from '../../drivers/container/image/config/pause-image.ts';
 import type {Place} from '../findings/place.ts';
 import {serviceActions, serviceTriggerKeys} from '../resources/action-keys.ts';
-import {
-  draftsOf,
-  withSourcesFirst,
-  type DraftSource,
-  type OpenResource,
-} from '../resources/drafts.ts';
-import {inheritedKeys} from '../resources/kind.ts';
+import {draftsOf, type DraftSource, type OpenResource} from '../resources/drafts.ts';
+import {inheritedKeys, type ReadOptions} from '../resources/kind.ts';
 import {readSubsets} from '../resources/subsets.ts';
 import {triggersOf} from '../resources/base.ts';
 import {valuesOn} from '../resources/values.ts';
@@ -41,9 +36,10 @@ import {sortSections, type KnownSection, type SortedSections} from './service-se
 import {readTrackChecks} from './track-checks.ts';
 import {readTrack, type TrackDefaults} from './track.ts';
 import type {ResourceConfig, ServiceConfig} from '../types.ts';
-import type {ReadOptions} from '../resources/kind.ts';
 import {reportWeakClass} from '../check/weak-class.ts';
 import {readyIntervalOf} from '../resources/ready-keys.ts';
+import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
+import {kindOf} from '../../drivers/types.ts';
 
 export interface ServiceSource {
   readonly name: string;
@@ -249,7 +245,7 @@ function reportUnreserved(
   report: Report,
 ): void {
   const isAsked = defaults.get('scsireserv');
-  if (!isAsked || resources.some(({type}) => type === 'disk.scsireserv')) return;
+  if (!isAsked || resources.some((one) => kindOf(one).reserves === true)) return;
   const message = 'scsireserv is set, but no resource names a disk to reserve';
   const hint = 'Add a [disk#1] section with type = scsireserv and devs = /dev/disk/by-id/NAME.';
   report('HA_CONF_NOT_SUPPORTED', defaults.placeOf('scsireserv'), message, hint);

@@ -14,10 +14,14 @@ import {instead} from '../language/generations.ts';
 import {didYouMean} from '../read/nearest.ts';
 import {appKind, checkOnlyKind} from '../../drivers/app/forking/type.ts';
 import type {ResourceKind, SectionMatch} from '../resources/kind.ts';
-import {reservationKeys, scsiReservationKind} from '../../drivers/disk/scsireserv/type.ts';
+import {scsiReservationKind} from '../../drivers/disk/scsireserv/type.ts';
 import {rsyncKind} from '../../drivers/copy/rsync/type.ts';
 import {kindList} from '../../drivers/types.ts';
-import {readBoolean} from '../read/value.ts';
+import {
+  reportMisplaced,
+  reservationBase,
+  settingsIn,
+} from '../../drivers/disk/scsireserv/config/section.ts';
 
 /** A section of a supported type. */
 export interface KnownSection {
@@ -125,59 +129,12 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
 }
 
 /**
- * Returns the section of the disk to which a reservation belongs: `[disk#1]` for `[disk#1pr]`. Null
- * if `section` is not such a reservation.
- */
-function reservationBase(section: IniSection, {sections}: IniDocument): IniSection | null {
-  const isOwn = section.entries.some(
-    ({key, raw}) =>
-      ['name', 'dev', 'devs', 'vg', 'uuid', 'res', 'file'].includes(key) ||
-      (key === 'type' && !['disk', 'scsireserv'].includes(unquote(raw).toLowerCase())),
-  );
-  if (isOwn || !section.name.endsWith('pr')) return null;
-  return sections.find(({name}) => `${name}pr` === section.name) ?? null;
-}
-
-/**
- * Reports a `scsireserv` key that has no effect because it is in a section such as `[disk#1pr]`.
- * That section holds the SCSI reservation settings for `[disk#1]`, but can not turn the reservation
- * on. As in OpenSVC, `scsireserv` must be in the disk's own section (`base`) or in [DEFAULT].
- */
-function reportMisplaced(
-  section: IniSection,
-  {base, document}: {readonly base: IniSection; readonly document: IniDocument},
-  report: Report,
-): void {
-  const keyIn = (one?: IniSection) => one?.entries.find(({key}) => key === 'scsireserv');
-  const isOff = (raw: string): boolean => raw === '' || readBoolean(unquote(raw)) === false;
-  const own = keyIn(section);
-  const counts = keyIn(base) ?? keyIn(document.sections.find(({name}) => name === 'DEFAULT'));
-  if (own === undefined || isOff(own.raw) || !isOff(counts?.raw ?? '')) return;
-  const message =
-    `scsireserv has no effect in [${section.name}], ` +
-    `so ${base.name} is not protected by a SCSI reservation`;
-  report('HA_CONF_UNKNOWN_KEY', own, message, `Move this line to [${base.name}].`);
-}
-
-/**
  * True for `[sync#N]` with `type = docker`, which in OpenSVC copies container images to other
  * nodes. ha ignores such a section. The service still works if each node pulls the images itself.
  */
 function isImageCopy({entries}: IniSection, family: string): boolean {
   const type = entries.find(({key}) => key === 'type');
   return family === 'sync' && unquote(type?.raw ?? '').toLowerCase() === 'docker';
-}
-
-/**
- * Returns the section `[disk#1pr]`, completed with the reservation keys that only `[disk#1]`
- * (`base`) sets. So the order of precedence is `[disk#1pr]`, `[disk#1]`, [DEFAULT].
- */
-function settingsIn(section: IniSection, base: IniSection): IniSection {
-  const own = section.entries.filter(({key}) => key !== 'type' && key !== 'scsireserv');
-  const more = base.entries.filter(
-    ({key}) => Object.hasOwn(reservationKeys, key) && !own.some((entry) => entry.key === key),
-  );
-  return {...section, entries: [...own, ...more]};
 }
 
 function familyOf(section: IniSection): string {

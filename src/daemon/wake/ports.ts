@@ -1,7 +1,7 @@
 /** What waking the clients needs from the daemon, and how that is read from the engine. */
 
 import {networkInterfaces} from 'node:os';
-import type {IpResource} from '../../drivers/ip/address/type.ts';
+import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';
@@ -48,7 +48,7 @@ const phases: Partial<Record<ServiceState, Phase>> = {
 const without: readonly ServiceState[] = ['STOPPED', 'FROZEN_STOP', 'START_FAILED', 'UNKNOWN'];
 
 function isWoken(one: ResourceConfig): one is IpResource {
-  return one.type === 'ip' && !one.disabled && !one.encap && !one.standby && !one.leavesClients;
+  return isPlainAddress(one) && !one.disabled && !one.encap && !one.standby && !one.leavesClients;
 }
 
 export function factsOf({node, config, engine, driverFor}: Surroundings) {

@@ -1,6 +1,6 @@
 /** Lifts the write protection of disks: after a 3PAR was promoted, and for `promote_rw`. */
 
-import {sourcesOf, type DiskSource} from '../../base/common/disk-source.ts';
+import type {DiskSource} from '../../base/common/disk-source.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import {system} from '../../base/os/system.ts';
@@ -9,25 +9,15 @@ import {timed} from '../kit/outcome.ts';
 import {findDisks} from '../disk/scsi-disks.ts';
 import {hostTree} from '../disk/scsi-paths.ts';
 import {refreshDisks} from './refresh-disks.ts';
+import {kindOf} from '../types.ts';
 
 function storageOf(resource: ResourceConfig): readonly DiskSource[] {
   if (resource.disabled || resource.encap) return [];
-  switch (resource.type) {
-    case 'disk.vg':
-    case 'disk.lv':
-    case 'disk.md':
-    case 'disk.zpool':
-    case 'disk.crypt':
-    case 'disk.raw':
-    case 'fs':
-      return sourcesOf(resource);
-    default:
-      return [];
-  }
+  return kindOf(resource).storedOn?.(resource) ?? [];
 }
 
 /** A file system that is mounted read-only may lie on a disk that is protected on purpose. */
-const writes = (one: ResourceConfig): boolean => one.type !== 'fs' || !one.options.includes('ro');
+const writes = (one: ResourceConfig): boolean => kindOf(one).mount?.(one).isReadOnly !== true;
 
 /** A disk that is not found is left to the resource that needs it, which says more about it. */
 async function unprotect(

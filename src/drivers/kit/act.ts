@@ -21,7 +21,10 @@ export interface Act<Config extends ResourceConfig> extends Asking<Config> {
 }
 
 /** The deadline runs from now. */
-export function actOf<Config extends ResourceConfig>(asking: Asking<Config>, action: Call['action'] = 'status'): Act<Config> {
+export function actOf<Config extends ResourceConfig>(
+  asking: Asking<Config>,
+  action: Call['action'] = 'status',
+): Act<Config> {
   const sinceMs = performance.now();
   const rest = () => ({...asking, context: withRest(asking.context, sinceMs)});
   const run = async (argv: Argv, as: Call['action']) => {
@@ -39,13 +42,19 @@ export function actOf<Config extends ResourceConfig>(asking: Asking<Config>, act
 }
 
 /** A driver whose actions get an `Act`. */
-interface Acting<Config extends ResourceConfig> extends Omit<Driver<Config>, 'probe' | 'start' | 'stop'> {
+interface Acting<Config extends ResourceConfig> extends Omit<
+  Driver<Config>,
+  'probe' | 'start' | 'stop'
+> {
   probe(act: Act<Config>): Promise<ProbeOutcome>;
   start(act: Act<Config>): Promise<Untimed>;
   stop(act: Act<Config>): Promise<Untimed>;
 }
 
-export function defineDriver<Config extends ResourceConfig>(host: DriverHost, own: Acting<Config>): Driver<Config> {
+export function defineDriver<Config extends ResourceConfig>(
+  host: DriverHost,
+  own: Acting<Config>,
+): Driver<Config> {
   const step = (action: 'start' | 'stop') => (resource: Config, context: DriverContext) =>
     timed(() => own[action](actOf({host, resource, context}, action)));
   return {

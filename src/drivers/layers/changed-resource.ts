@@ -13,6 +13,7 @@ import {joinGrips, noGrip, type Grip} from '../../base/common/grip.ts';
 import {withRest} from '../kit/call.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
+import {kindOf} from '../types.ts';
 
 type DriverOf = (resource: ResourceConfig) => Driver;
 
@@ -37,9 +38,9 @@ export class ChangedResources {
    * wrapper also probes and stops what was started with the old settings, such as the old IP
    * address.
    */
-  watch(driver: Driver, {type, encap}: ResourceConfig): Driver {
-    // `disk.scsireserv` is not watched, because it looks up its disks again at every start.
-    if (!named.test(type) || type === 'disk.scsireserv' || encap) return driver;
+  watch(driver: Driver, own: ResourceConfig): Driver {
+    // A reservation is not watched, because it looks up its disks again at every start.
+    if (!named.test(own.type) || kindOf(own).reserves === true || own.encap) return driver;
     return {
       ...driver,
       probe: (resource, context) => this.#probe(driver, resource, context),

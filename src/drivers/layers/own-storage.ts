@@ -16,6 +16,7 @@ import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {textOf} from '../../base/host/text-of.ts';
 import {refused, sentence, timed} from '../kit/outcome.ts';
+import {kindOf} from '../types.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -157,17 +158,18 @@ function judgeNode(
 
 /** The volume group on which the resource lies. It can be read while its volumes are inactive. */
 function groupOf(resource: ResourceConfig, service: ServiceConfig): string | null {
-  if (resource.type === 'disk.vg') return resource.name;
-  if (resource.type === 'disk.lv') return resource.group;
-  if (resource.type !== 'fs') return null;
-  const groups = service.resources.map((one) => (one.type === 'fs' ? null : groupOf(one, service)));
-  return groups.find((group) => group !== null && isVolume(resource.device, group)) ?? null;
+  const named = (one: ResourceConfig): readonly string[] =>
+    (kindOf(one).storedOn?.(one) ?? []).flatMap((on) => (on.kind === 'group' ? [on.name] : []));
+  const mount = kindOf(resource).mount?.(resource);
+  if (mount === undefined) return named(resource)[0] ?? null;
+  return service.resources.flatMap(named).find((group) => isVolume(mount.device, group)) ?? null;
 }
 
 async function readId(order: Order): Promise<{readonly id: string} | {readonly fault: string}> {
   const {resource, context} = order;
   const group = groupOf(resource, context.service);
-  const device = resource.type === 'fs' && resource.fsType !== 'bind' ? resource.device : '';
+  const mount = kindOf(resource).mount?.(resource);
+  const device = mount?.isBind === false ? mount.device : '';
   if (group === null && !device.startsWith('/')) return {fault: 'it is on no disk'};
   // With -p, blkid reads the disk, and not its cache.
   const argv =

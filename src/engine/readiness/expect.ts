@@ -10,6 +10,7 @@ import {claimsToRun} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
+import {isPlainAddress} from '../../drivers/ip/address/type.ts';
 
 /** The search begins so long before the dead time ends. It takes 600 ms. */
 const leadMs = 700;
@@ -71,7 +72,7 @@ function overdueMs({peerView}: Engine, {name}: PeerRuntime): number {
 }
 
 function hasAddress({resources}: ServiceConfig): boolean {
-  return resources.some(({type}) => type === 'ip');
+  return resources.some(isPlainAddress);
 }
 
 const known = new WeakMap<ClusterConfig, boolean>();

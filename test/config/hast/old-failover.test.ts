@@ -2,18 +2,21 @@ import {cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {dirname, join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
-import {checkOldFailover} from '../../../src/drivers/disk/hast/config/old-failover.ts';
 import {unknownHost, type HostFacts} from '../../../src/config/check/host-facts.ts';
-import {devdRules} from '../../../src/config/io/devd-rules.ts';
+import {devdRules} from '../../../src/drivers/disk/hast/config/io/devd-rules.ts';
 import {carpResource} from '../../drivers/carp/resource.ts';
+import type {Report} from '../../../src/config/findings/findings.ts';
+import {hastKind} from '../../../src/drivers/disk/hast/type.ts';
+import {carpKind} from '../../../src/drivers/ip/carp/type.ts';
 
 const shipped = join(import.meta.dirname, '../../../conf/freebsd');
 
 function places(facts: Partial<HostFacts>): readonly string[] {
   const found: string[] = [];
-  checkOldFailover([carpResource()], {...unknownHost('node1'), ...facts}, (_code, {file, line}) => {
-    found.push(`${file}:${line}`);
-  });
+  const host = {...unknownHost('node1'), platform: 'freebsd', ...facts};
+  const report: Report = (_code, {file, line}) => void found.push(`${file}:${line}`);
+  hastKind.checkHost!([], host, report);
+  carpKind.checkHost!([carpResource()], host, report);
   return found;
 }
 

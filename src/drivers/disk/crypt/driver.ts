@@ -6,7 +6,7 @@
 import {stat} from 'node:fs/promises';
 import type {CryptResource} from './type.ts';
 import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
-import {drbdOfPath} from '../../../base/common/drbd-path.ts';
+import {drbdOfPath} from '../drbd/config/path.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {identify, type Identity} from '../../fs/device-identity.ts';
@@ -25,7 +25,6 @@ import {actOf, defineDriver, type Act} from '../../kit/act.ts';
 
 /** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;
-
 
 export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
   return defineDriver(host, {
@@ -121,4 +120,3 @@ async function keyFault(path: string): Promise<string | null> {
   const late = `${path} is not responding to stat`;
   return inTime({name: `key ${path}`, deadlineMs: statMs, late}, ask);
 }
-

@@ -4,6 +4,7 @@ import {quote} from '../../../config/findings/findings.ts';
 import type {Fault} from '../../../config/read/key-spec.ts';
 import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {key} from '../../../config/read/key.ts';
+import {checkHost} from './config/check-host.ts';
 
 /**
  * OpenSVC uses these keys to create the DRBD resource. ha ignores them: the resource must already
@@ -55,6 +56,8 @@ export const drbdKind: ResourceKind<DrbdDisk> = defineType({
     return {...settings, standby: false, ...(disk !== null && {below: disk})};
   },
   needs: ({name}) => ({programs: ['drbdadm', 'drbdsetup'], drbd: [name]}),
+  mirrors: true,
+  checkHost,
 });
 
 /** Refuses what drbdadm would take for an option, and `all`, which means every resource to it. */

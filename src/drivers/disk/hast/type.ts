@@ -11,6 +11,7 @@ import {
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import {checkHost} from './config/check-host.ts';
 
 const namesMax = limits.service.hastResources.most;
 
@@ -44,6 +45,8 @@ export const hastKind: ResourceKind<HastDisk> = defineType({
     // file.
     foreignConfigs: [conf],
   }),
+  mirrors: true,
+  checkHost,
 });
 
 function read(

@@ -35,7 +35,6 @@ export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
   });
 }
 
-
 function attach(file: string): readonly string[] {
   return ['losetup', '--find', '--show', file];
 }

@@ -11,14 +11,21 @@ import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../until-free.ts';
-import {activeVolumes, changesFor, foreseenCommands, judgeTags, parseVolume, volumeCommand, type LogicalVolume} from '../volume-group.ts';
+import {
+  activeVolumes,
+  changesFor,
+  foreseenCommands,
+  judgeTags,
+  parseVolume,
+  volumeCommand,
+  type LogicalVolume,
+} from '../volume-group.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
 import {actOf, defineDriver, type Act} from '../../kit/act.ts';
-
 
 export function createLvDriver(host: DriverHost): Driver<LvResource> {
   const disks = new FoundDisks();
@@ -74,7 +81,6 @@ async function probe(resource: LvResource): Promise<ProbeOutcome> {
   const text = `${pathOf(resource)} is ${isActive ? 'active' : 'not active'}`;
   return answer(isActive ? 'up' : 'down', text);
 }
-
 
 /**
  * Asks LVM for the tags of the volume. Returns an error message if there is no such volume, or if

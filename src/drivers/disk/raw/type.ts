@@ -49,6 +49,7 @@ export const rawKind: ResourceKind<RawResource> = defineType({
   }),
   digest: ({devices}) => [devices.length],
   storedOn: ({devices}) => devices.map((path) => ({kind: 'device', path})),
+  provides: () => null,
 });
 
 function checkMode({values, refuse}: Reading<typeof keys>): boolean {

@@ -98,6 +98,8 @@ export const scsiReservationKind: ResourceKind<ScsiReservation> = defineType({
     devices.length + below.length,
     ...[...scheme.fixed].map(([node, own]) => `${node}=${own}`),
   ],
+  reserves: true,
+  provides: () => null,
 });
 
 /**
@@ -159,42 +161,6 @@ export const reservable: Addition = {
     };
   },
 };
-
-/**
- * Applies the settings of each section `[disk#Npr]` to the reservation for `[disk#N]`. `asked`
- * holds the reservations that were requested with `scsireserv = yes`. `settings` holds the parsed
- * `[disk#Npr]` sections.
- */
-export function withSettings(
-  asked: readonly ScsiReservation[],
-  settings: readonly ScsiReservation[],
-  report: ReadOptions['report'],
-): readonly ScsiReservation[] {
-  for (const {rid, place} of settings) {
-    if (asked.some((one) => one.rid === rid)) continue;
-    const message =
-      `[${rid}] has no effect: it holds settings for the SCSI reservation of ` +
-      `[${rid.slice(0, -2)}], but that section does not reserve any disk`;
-    report(
-      'HA_CONF_NOT_USED',
-      place,
-      message,
-      'Write scsireserv = yes in the section that names the disk.',
-    );
-  }
-  return asked.map((one) => {
-    const own = settings.find(({rid}) => rid === one.rid);
-    if (own === undefined) return one;
-    return {
-      ...own,
-      // If the reservation fails, the start must fail, because the disk would not be protected.
-      optional: false,
-      disabled: own.disabled || one.disabled,
-      below: one.below,
-      scheme: own.scheme.fixed.size > 0 ? own.scheme : one.scheme,
-    };
-  });
-}
 
 function devicesOf({values, report}: Reading<typeof keys>): readonly string[] | null {
   const devices = values.get('devs');

@@ -15,7 +15,15 @@ import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {unmapPartitions} from './partitions.ts';
 import {untilFree} from '../until-free.ts';
-import {activeVolumes, changesFor, foreseenCommands, judgeTags, parseReport, reportCommand, type VolumeGroup} from '../volume-group.ts';
+import {
+  activeVolumes,
+  changesFor,
+  foreseenCommands,
+  judgeTags,
+  parseReport,
+  reportCommand,
+  type VolumeGroup,
+} from '../volume-group.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
@@ -29,7 +37,8 @@ export function createVgDriver(host: DriverHost): Driver<VgResource> {
     type: 'disk.vg',
     label: ({name}) => name,
     describe: ({name}, action) => describe(host, name, action),
-    foresee: (resource, action, context) => foresee(actOf({host, resource, context}), action, disks),
+    foresee: (resource, action, context) =>
+      foresee(actOf({host, resource, context}), action, disks),
     probe: (act) => probe(act, disks),
     ready(resource, context) {
       if (!context.isElsewhere) disks.forget(resource);
@@ -39,7 +48,6 @@ export function createVgDriver(host: DriverHost): Driver<VgResource> {
     stop,
   });
 }
-
 
 function describe(host: DriverHost, name: string, action: 'start' | 'stop'): readonly string[] {
   const tag = `@${host.node}`;
@@ -55,7 +63,11 @@ function describe(host: DriverHost, name: string, action: 'start' | 'stop'): rea
 }
 
 /** Lists the commands for a dry run. They depend on the tags that the group has now. */
-async function foresee(act: Act<VgResource>, action: 'start' | 'stop', disks: FoundDisks): Promise<readonly string[]> {
+async function foresee(
+  act: Act<VgResource>,
+  action: 'start' | 'stop',
+  disks: FoundDisks,
+): Promise<readonly string[]> {
   const group = await readGroup(act);
   if (typeof group === 'string') return [`# ${group}`];
   const {name} = act.resource;
@@ -75,9 +87,7 @@ function groupReady(act: Act<VgResource>, disks: FoundDisks): Promise<Readiness>
       ? notReady(`${name} ${orders}`)
       : disksOfGroup(act.rest(), name);
   };
-  return withTools(act, ['vgs', 'vgchange'], () =>
-    disks.ready(act, `vg ${name}`, search),
-  );
+  return withTools(act, ['vgs', 'vgchange'], () => disks.ready(act, `vg ${name}`, search));
 }
 
 /**
@@ -119,7 +129,6 @@ async function readGroup(act: Act<VgResource>): Promise<VolumeGroup | string> {
     `${argv.join(' ')}: the output does not list the volume group ${name}`
   );
 }
-
 
 async function start(act: Act<VgResource>): Promise<Untimed> {
   const {name} = act.resource;

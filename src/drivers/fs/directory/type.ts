@@ -27,4 +27,6 @@ export const directoryKind: ResourceKind<DirectoryResource> = defineType({
   },
   faultInside: () => null,
   needs: (resource) => ({programs: ['mkdir', ...ownerPrograms(resource)]}),
+  guardReach: 'always',
+  provides: ({path}) => ({folder: path}),
 });

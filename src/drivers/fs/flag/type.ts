@@ -15,4 +15,6 @@ export const flagKind: ResourceKind<FlagResource> = defineType({
   holdsData: false,
   keys: {},
   read: (_, {service, values}) => ({name: deviceName(service, values.name)}),
+  guardReach: 'always',
+  provides: () => null,
 });

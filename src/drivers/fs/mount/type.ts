@@ -109,9 +109,16 @@ export const fsKind: ResourceKind<FsResource> = defineType({
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
   // A standby resource stays up on nodes that do not run the service. That is always safe for
-  // these types. For a file system on a disk see standby.ts.
+  // these types. For a file system on a disk see disk/config/own-disks.ts.
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
+  mount: ({mountPoint, device, fsType, options}) => ({
+    path: mountPoint,
+    device,
+    isBind: fsType === 'bind',
+    isReadOnly: options.includes('ro'),
+  }),
+  provides: ({mountPoint}) => ({folder: mountPoint}),
 });
 
 function programsOf(fsType: FsType, platform: string): readonly string[] {

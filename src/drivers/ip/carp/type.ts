@@ -13,6 +13,8 @@ import {
   type ResourceKind,
 } from '../../../config/resources/kind.ts';
 import {key} from '../../../config/read/key.ts';
+import type {HostFacts} from '../../../config/check/host-facts.ts';
+import type {Report} from '../../../config/findings/findings.ts';
 
 /**
  * The default `advskew` of the active node. On FreeBSD every CARP group begins with `advskew` 0,
@@ -28,7 +30,7 @@ const advskewDefault = 1;
 const advskewMax = 239;
 
 /** Where FreeBSD defines its groups of CARP. */
-export const rcConfPath = '/etc/rc.conf';
+const rcConfPath = '/etc/rc.conf';
 
 const keys = {
   ipname: key.address('The address, the same on all nodes.', {
@@ -83,4 +85,41 @@ export const carpKind: ResourceKind<CarpResource> = defineType({
     programs: facts.platform === 'freebsd' ? ['ifconfig', 'sysctl'] : ['ucarp', 'ip'],
   }),
   digest: ({address, vhid, advbase, prefix}) => [address.text, vhid, advbase, prefix],
+  guardReach: 'always',
+  hostInterface: ({device}) => device,
+  trackedInterface: ({device}) => device,
+  checkHost,
 });
+
+function checkHost(all: readonly CarpResource[], facts: HostFacts, report: Report): void {
+  const rcConf = facts.texts?.get(rcConfPath);
+  for (const resource of all) {
+    if (typeof rcConf === 'string') checkSkew(resource, rcConf, report);
+    const {rid, place, passwordFile} = resource;
+    if (facts.platform === 'freebsd' || passwordFile !== null) continue;
+    const lacks = `[${rid}] lacks the key "password_file": ucarp needs a password`;
+    report('HA_CONF_MISSING_KEY', place, lacks, 'Write password_file = /etc/ha/carp.password.');
+  }
+}
+
+/** Reports an advskew in rc.conf that wins against the active node. */
+function checkSkew(
+  {rid, address, vhid, advskew}: CarpResource,
+  text: string,
+  report: Report,
+): void {
+  const lines = text.split('\n').map((line) => line.replace(/(?:^|\s)#.*/, '').split(/[\s"'/=]+/));
+  const after = (words: readonly string[], word: string): number =>
+    words.includes(word) ? Number(words[words.indexOf(word) + 1]) : 0;
+  // rc.conf is a script, so the last line counts.
+  const index = lines.findLastIndex(
+    (words) => words.includes(address.text) && after(words, 'vhid') === vhid,
+  );
+  const atBoot = index === -1 ? Infinity : after(lines[index]!, 'advskew');
+  if (!(atBoot <= advskew)) return;
+  const message =
+    `${rid}: after a boot ${address.text} has advskew ${atBoot} here, so this node can take ` +
+    `the address from the active one, which has ${advskew}`;
+  const hint = `Write advskew ${advskew < 100 ? 100 : 240} in this line.`;
+  report('HA_CONF_CARP_SKEW', {file: rcConfPath, line: index + 1}, message, hint);
+}

@@ -5,8 +5,7 @@
 
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts} from '../../../../config/check/host-facts.ts';
-import type {DrbdDisk} from '../type.ts';
-import type {ResourceConfig} from '../../../../config/types.ts';
+import type {ResourceBase} from '../../../../config/resources/base.ts';
 
 /**
  * The handler that drbd.conf needs. The kernel calls it through drbdadm, with a PATH that lacks
@@ -15,19 +14,16 @@ import type {ResourceConfig} from '../../../../config/types.ts';
 const handler = 'fence-peer "env PATH=/usr/local/bin:$PATH ha hook drbd fence-peer";';
 const lines = `net { fencing resource-and-stonith; } handlers { ${handler} }`;
 
-export function checkDrbdHost(
-  resources: readonly ResourceConfig[],
-  {drbd}: HostFacts,
-  report: Report,
-): void {
+type Disk = ResourceBase & {readonly name: string};
+
+export function checkHost(resources: readonly Disk[], {drbd}: HostFacts, report: Report): void {
   for (const resource of resources) {
-    if (resource.type !== 'disk.drbd' || resource.disabled) continue;
     const text = drbd?.get(resource.name);
     if (text !== undefined) checkDisk(resource, text, report);
   }
 }
 
-function checkDisk({rid, name, place}: DrbdDisk, text: string, report: Report): void {
+function checkDisk({rid, name, place}: Disk, text: string, report: Report): void {
   const asksUs = optionIn(text, 'fence-peer')?.includes('hook drbd fence-peer') === true;
   if (!asksUs || optionIn(text, 'fencing') !== 'resource-and-stonith') {
     const message =

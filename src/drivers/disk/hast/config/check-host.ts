@@ -2,23 +2,20 @@
 
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts} from '../../../../config/check/host-facts.ts';
-import type {HastDisk} from '../type.ts';
-import type {ResourceConfig} from '../../../../config/types.ts';
 import {namesOfHost, resourceOn} from './on-node.ts';
 import {parseHastConf} from './parse.ts';
 import type {HastFault} from './tokens.ts';
+import type {ResourceBase} from '../../../../config/resources/base.ts';
+import {checkOldFailover} from './old-failover.ts';
 
-export function checkHastHost(
-  resources: readonly ResourceConfig[],
-  facts: HostFacts,
-  report: Report,
-): void {
-  for (const resource of resources) {
-    if (resource.type === 'disk.hast' && !resource.disabled) checkDisk(resource, facts, report);
-  }
+type Disk = ResourceBase & {readonly names: readonly string[]; readonly conf: string};
+
+export function checkHost(disks: readonly Disk[], facts: HostFacts, report: Report): void {
+  for (const disk of disks) checkDisk(disk, facts, report);
+  checkOldFailover(facts, report);
 }
 
-function checkDisk(disk: HastDisk, facts: HostFacts, report: Report): void {
+function checkDisk(disk: Disk, facts: HostFacts, report: Report): void {
   const text = facts.texts?.get(disk.conf);
   if (text === undefined) return;
   const tell = ({line, message, hint}: HastFault): void => {

@@ -1,6 +1,6 @@
 /** Gets the settings of DRBD resources from drbdadm(8), which also reads included files. */
 
-import {run} from '../../base/host/run.ts';
+import {run} from '../../../../../base/host/run.ts';
 
 /**
  * Returns the settings of a resource. Undefined if drbdadm is not installed or does not know the

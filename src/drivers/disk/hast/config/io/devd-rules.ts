@@ -1,9 +1,9 @@
 /** Reads the rules of devd(8) for CARP, with the scripts that they run. It runs none of them. */
 
 import {readdir} from 'node:fs/promises';
-import {carpRulesIn} from '../../drivers/disk/hast/config/old-failover.ts';
-import type {DevdRule} from '../check/host-facts.ts';
-import {readBounded} from './bounded.ts';
+import {carpRulesIn} from '../old-failover.ts';
+import type {DevdRule} from '../../../../../config/check/host-facts.ts';
+import {readBounded} from '../../../../../config/io/bounded.ts';
 
 /** sbin/devd/devd.conf names these folders. */
 const folders = ['/etc/devd', '/usr/local/etc/devd'];
