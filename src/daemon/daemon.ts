@@ -47,8 +47,7 @@ import type {Copies} from './sync/copies.ts';
 import {createCopies} from './sync/create.ts';
 import {tryTransfers} from './sync/try-transfers.ts';
 import {ConfFiles, type ConfFilesPorts} from './config-files/conf-files.ts';
-import {createTasks} from './tasks/create-tasks.ts';
-import type {Tasks} from './tasks/tasks.ts';
+import {createTasks, type NodeTasks} from './tasks/create-tasks.ts';
 import {loadFor, Senses} from './node/system-watch.ts';
 import {endNode} from './node/self-fence.ts';
 import {SideProcesses} from './node/side-processes.ts';
@@ -72,7 +71,7 @@ export class Daemon {
   readonly #arbiter: Arbiter;
   readonly #sideProcesses: SideProcesses;
   readonly #peers: Peers;
-  readonly #tasks: Tasks;
+  readonly #tasks: NodeTasks;
   readonly #copies: Copies;
   readonly #applier: Applier;
   readonly #auth: HmacAuthenticator;
@@ -241,7 +240,7 @@ export class Daemon {
       'starting the guard': () => this.#services.guard.apply(this.#config),
       'configuring the connections to the peers': () => this.#peers.apply(this.#config),
       'following the clients': () => this.#services.wake.apply(),
-      'scheduling the tasks': () => this.#tasks.apply(this.#config),
+      'scheduling the tasks': () => this.#tasks.apply(),
       'configuring the sync resources': () => this.#copies.apply(),
       'comparing the files with the other nodes': () => this.#applier.look(),
       'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
@@ -317,7 +316,7 @@ export class Daemon {
     };
   }
 
-  #createTasks(): Tasks {
+  #createTasks(): NodeTasks {
     const {options, log} = this.#setup;
     return createTasks({
       ...this.#sharedPorts(),

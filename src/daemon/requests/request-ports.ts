@@ -18,7 +18,7 @@ import type {ReaderTurns} from './reader-turns.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
 import type {Copies} from '../sync/copies.ts';
-import type {Tasks} from '../tasks/tasks.ts';
+import type {NodeTasks} from '../tasks/create-tasks.ts';
 import type {Wake} from '../wake/wake.ts';
 
 /** What the request handlers need from other parts of the daemon. */
@@ -49,7 +49,7 @@ export interface RequestPorts {
    * daemon has only just started.
    */
   peer(node: NodeName): PeerClient | null;
-  readonly tasks: Tasks;
+  readonly tasks: NodeTasks;
   readonly wake: Pick<Wake, 'serve'>;
   readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;

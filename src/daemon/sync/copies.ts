@@ -26,26 +26,20 @@ import type {Progress} from '../../base/common/progress.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
-import {
-  groupsFor,
-  runGroups,
-  timedGroups,
-  type ArrayOrder,
-  type ArrayPorts,
-} from './array-copies.ts';
+import type {ArrayOrder, ArrayPorts} from './array-copies.ts';
 import {Compare, type ComparePorts} from './compare.ts';
 import type {KnownHostIds} from './host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
-import {DataCopies, type DataPorts} from './data-copies.ts';
+import type {DataCopies, DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
-import {isFolderCopy} from './folders/ports.ts';
+import {hasReplicas, loaded as code, loadReplicas} from './lazy.ts';
 import type {End} from './ports.ts';
 import {receiveFiles} from './receive-files.ts';
 import {SyncRecords} from './records.ts';
+import type {Replicas} from './replicas.ts';
 import {filesTargets, sendFiles, type FilesOrder} from './send-files.ts';
-import {runTrial} from './trials.ts';
-import {timeCopies, type TimedCopy} from './timed-copies.ts';
+import type {TimedCopy} from './timed-copies.ts';
 
 export type CopyRequest = Extract<
   Request,
@@ -113,8 +107,7 @@ export class Copies {
   readonly #ports: CopiesPorts;
   readonly #records: SyncRecords;
   readonly #compare: Compare;
-  readonly #timed: ReturnType<typeof timeCopies>;
-  readonly #data: DataCopies;
+  #made: Replicas | undefined;
   /** For each service, the checksum of the configuration files that the daemon has loaded. */
   readonly #loaded = new Map<string, string>();
   readonly #turns = new CopyTurns();
@@ -133,31 +126,43 @@ export class Copies {
     this.#records = new SyncRecords(ports.state);
     // The files on disk are those of a proposal, if there is one.
     this.#compare = new Compare({...ports, config: () => ports.proposed?.() ?? ports.config()});
-    this.#data = new DataCopies(ports);
-    this.#timed = timeCopies(ports, (services) => this.#timedIn(services));
+  }
+
+  /** Undefined as long as no configuration has needed them. */
+  get #replicas(): Replicas | undefined {
+    return (this.#made ??= code.createReplicas?.(this.#ports, (all) => this.#timedIn(all)));
+  }
+
+  async #needed(): Promise<Replicas> {
+    if (this.#replicas === undefined) await loadReplicas();
+    return this.#replicas!;
+  }
+
+  async #readReplicas(): Promise<void> {
+    if (this.#ports.config().services.some(hasReplicas)) await (await this.#needed()).read;
   }
 
   async load(): Promise<void> {
     await inTurn({
       'reading the checksums of the copied files': () => this.#records.load(),
-      'reading the history of scheduled transfers': () => this.#timed.timetable.history.load(),
       'reading where services ran last': () => this.#ports.runs.load(),
-      'reading the history of data transfers': () => this.#data.load(),
+      'reading the history of transfers': () => this.#readReplicas(),
     });
   }
 
   rename(names: NewNames): void {
-    this.#timed.timetable.history.rename(names);
-    this.#data.rename(names);
+    this.#replicas?.timetable.history.rename(names);
+    this.#replicas?.data.rename(names);
     this.#ports.runs.rename(names);
   }
 
   /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
     await this.noteLoaded();
+    await this.#readReplicas();
     this.#ports.runs.heard();
-    this.#timed.timetable.changed();
-    await this.#data.noteUse();
+    this.#replicas?.timetable.changed();
+    await this.#replicas?.data.noteUse();
   }
 
   /** Call this when the daemon has accepted the files, also if they are only proposed. */
@@ -174,8 +179,8 @@ export class Copies {
   heard(): void {
     this.#ports.runs.heard();
     this.#compare.heard();
-    this.#timed.timetable.changed();
-    void this.#data.noteUse();
+    this.#replicas?.timetable.changed();
+    void this.#replicas?.data.noteUse();
   }
 
   /** Call this when another node can be reached again. */
@@ -212,17 +217,25 @@ export class Copies {
       const owner = filesCopy === null || isUp ? null : this.#ports.ownerOf(name);
       return filesView({service, node, isUp, owner, ...known});
     });
-    return [...files, ...this.#data.views()];
+    return [...files, ...(this.#replicas?.data.views() ?? [])];
   }
 
   /** Returns the status of the scheduled transfers. */
   schedules(): readonly TaskView[] {
-    return this.#timed.schedules();
+    return this.#replicas?.schedules() ?? [];
   }
 
   /** The part that moves copied data with its service. */
   data(): Pick<DataCopies, 'takeOver' | 'handOver' | 'ready' | 'all' | 'run' | 'views'> {
-    return this.#data;
+    const data = async (): Promise<DataCopies> => (await this.#needed()).data;
+    return {
+      takeOver: async (...order) => (await data()).takeOver(...order),
+      handOver: async (...order) => (await data()).handOver(...order),
+      ready: async (...order) => (await data()).ready(...order),
+      run: async (...order) => (await data()).run(...order),
+      all: () => this.#replicas?.data.all() ?? [],
+      views: () => this.#replicas?.data.views() ?? [],
+    };
   }
 
   lastRun(service: ServiceName): LastRun | null {
@@ -251,7 +264,8 @@ export class Copies {
   /** Cancels the running transfers, except those that a storage array performs itself. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await closeInTurn([this.#data, this.#timed.timetable, this.#compare, this.#ports.runs]);
+    const {data = null, timetable = null} = this.#replicas ?? {};
+    await closeInTurn([data, timetable, this.#compare, this.#ports.runs]);
   }
 
   async #answer(
@@ -270,9 +284,9 @@ export class Copies {
       case 'copy-ready':
       case 'copy-folder':
       case 'copy-done':
-        return this.#data.answer(request, peer);
+        return (await this.#needed()).data.answer(request, peer);
       case 'copy-lags':
-        return done(this.#data.traces(request.service));
+        return done(this.#replicas?.data.traces(request.service) ?? []);
       case 'config-sums':
         return done(await this.#compare.answer(peer, request.seen));
       case 'config-entries':
@@ -293,7 +307,8 @@ export class Copies {
   async #tryOut(request: Extract<CopyRequest, {readonly op: 'trial'}>): Promise<End> {
     const service = this.#ports.config().services.find(({name}) => name === request.service);
     if (service !== undefined) {
-      return runTrial(service, request, {data: this.#data, ports: this.#ports});
+      const {data, runTrial} = await this.#needed();
+      return runTrial(service, request, {data, ports: this.#ports});
     }
     return {exit: exitCodes.noSuch, text: `no service is called ${request.service}`};
   }
@@ -328,6 +343,7 @@ export class Copies {
     const progress = (text: string): void => exchange.reply({kind: 'progress', text});
     const tell = (far: Progress): void => exchange.reply({kind: 'progress', ...far});
     const told = {...order, actor, progress, tell};
+    if (hasReplicas(service)) await this.#needed();
     const meant = this.#actors(service, told).filter((one) => one.isMeant);
     if (meant.length === 0) {
       const among = order.rid === null ? '' : ` (with --rid ${order.rid})`;
@@ -395,6 +411,8 @@ export class Copies {
       run: () =>
         this.#turns.run(() => this.#send({...order, service: loaded, scheduled}, progress)),
     };
+    if (this.#replicas === undefined) return [files];
+    const {data, groupsFor} = this.#replicas;
     const groups = {...order, service, scheduled};
     const arrays: SyncActor = {
       isFiles: false,
@@ -403,26 +421,26 @@ export class Copies {
     };
     // A resync that is meant for a storage array must not discard files in folders as well.
     const sparesFolders = verb === 'resync' && arrays.isMeant;
-    const data = this.#data
+    const copies = data
       .all()
       .filter((copy) => copy.service.name === service.name)
-      .filter((copy) => !(sparesFolders && isFolderCopy(copy)));
+      .filter((copy) => !(sparesFolders && copy.resource.type === 'task.rsync'));
     return [
       files,
       arrays,
-      ...data.map((copy) => ({
+      ...copies.map((copy) => ({
         isFiles: false,
         isMeant:
           !copy.resource.disabled &&
           isSelected(named(copy.resource), rid) &&
-          this.#data.targetsOf(copy, verb).length > 0,
-        run: () => this.#data.run(copy, verb, order),
+          data.targetsOf(copy, verb).length > 0,
+        run: () => data.run(copy, verb, order),
       })),
     ];
   }
 
   #groups(order: ArrayOrder, progress: (text: string) => void): Promise<End> {
-    return runGroups(order, this.#arrays, {progress, signal: this.#closing.signal});
+    return this.#replicas!.runGroups(order, this.#arrays, {progress, signal: this.#closing.signal});
   }
 
   async #send(order: FilesOrder, progress: (text: string) => void): Promise<End> {
@@ -446,16 +464,17 @@ export class Copies {
   }
 
   #timedIn(services: readonly ServiceConfig[]): readonly TimedCopy[] {
-    const run = (order: ArrayOrder): Promise<End> =>
-      this.#turns.run(() => this.#groups(order, () => undefined));
-    const groups = timedGroups(services, run).map((copy) => ({copy, verb: 'update' as const}));
-    const others = [...this.#timedFiles(services), ...this.#timedData()];
-    return [...groups, ...others.map((copy) => ({copy, verb: 'all' as const}))].map(
-      ({copy, verb}) => ({
-        ...copy,
-        run: () => this.#between(copy.service, verb, () => copy.run()),
-      }),
+    const {data, timedGroups} = this.#replicas!;
+    const groups = timedGroups(services, (order) =>
+      this.#turns.run(() => this.#groups(order, () => undefined)),
     );
+    const copies = data.all().flatMap((copy) => {
+      const {rid, schedule, disabled} = copy.resource;
+      return disabled ? [] : [{...copy, rid, schedule, run: () => data.run(copy, 'all')}];
+    });
+    const as = (verb: SyncVerb, all: readonly TimedCopy[]): readonly TimedCopy[] =>
+      all.map((one) => ({...one, run: () => this.#between(one.service, verb, one.run)}));
+    return [...as('update', groups), ...as('all', [...this.#timedFiles(services), ...copies])];
   }
 
   #timedFiles(services: readonly ServiceConfig[]): readonly TimedCopy[] {
@@ -467,15 +486,5 @@ export class Copies {
       const run = (): Promise<End> => this.#turns.run(() => this.#send(order, () => undefined));
       return [{service, rid: filesRid, schedule: filesCopy.schedule, run}];
     });
-  }
-
-  #timedData(): readonly TimedCopy[] {
-    const copies = this.#data.all().filter(({resource}) => !resource.disabled);
-    return copies.map((copy) => ({
-      service: copy.service,
-      rid: copy.resource.rid,
-      schedule: copy.resource.schedule,
-      run: () => this.#data.run(copy, 'all'),
-    }));
   }
 }

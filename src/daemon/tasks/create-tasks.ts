@@ -1,28 +1,68 @@
-/** Creates the task manager, and connects it to the rest of the daemon. */
+/** Connects the tasks to the rest of the daemon. Their code is loaded once there is a task. */
 
-import type {ServiceConfig} from '../../config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {lastLook, runningEpoch, type Engine} from '../../engine/index.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {Tasks, type TaskPorts} from './tasks.ts';
+import type {TaskPorts, Tasks} from './tasks.ts';
 
 export interface TasksSetup extends Pick<
   TaskPorts,
   'node' | 'state' | 'wallMs' | 'driver' | 'log' | 'peer'
 > {
+  readonly config: () => ClusterConfig;
   readonly engine: () => Engine;
   readonly runner: Pick<Runner, 'isQuiet' | 'probe'>;
   /** A task runs under the same name as the rest of its service, so that a stop finds it. */
   readonly asStarted: (service: ServiceConfig) => ServiceConfig;
 }
 
-export function createTasks({engine, runner, asStarted, driver, ...ports}: TasksSetup): Tasks {
+export type NodeTasks = Omit<Tasks, 'apply'> & {apply(): Promise<void>};
+
+let create: ((ports: TaskPorts) => Tasks) | undefined;
+
+async function loadCode(): Promise<void> {
+  const {Tasks: Loaded} = await import('./tasks.ts');
+  create = (ports) => new Loaded(ports);
+}
+
+export async function loadTasks({services}: Pick<ClusterConfig, 'services'>): Promise<void> {
+  const resources = create === undefined ? services.flatMap((one) => one.resources) : [];
+  if (resources.some(({type}) => type === 'task' || type === 'task.container')) await loadCode();
+}
+
+export function createTasks(setup: TasksSetup): NodeTasks {
+  let made: Tasks | undefined;
+  let isRead = false;
+  const tasks = (): Tasks | undefined => (made ??= create?.(portsOf(setup)));
+  const load = async (): Promise<void> => {
+    await loadTasks(setup.config());
+    if (isRead || tasks() === undefined) return;
+    isRead = true;
+    await tasks()!.load();
+  };
+  return {
+    load,
+    apply: () => load().then(() => tasks()?.apply(setup.config())),
+    rename: (names) => tasks()?.rename(names),
+    changed: () => tasks()?.changed(),
+    note: (job, run) => tasks()?.note(job, run),
+    views: () => tasks()?.views() ?? [],
+    async run(...order) {
+      // Without a task, this only serves to refuse the order.
+      if (tasks() === undefined) await loadCode();
+      return tasks()!.run(...order);
+    },
+    close: async () => tasks()?.close(),
+  };
+}
+
+function portsOf({engine, runner, asStarted, driver, ...ports}: TasksSetup): TaskPorts {
   const epochOf = (name: ServiceName): number | null => runningEpoch(engine(), name);
   const hostName = (name: ServiceName) => engine().byName.get(name)?.startedAs?.name ?? name;
-  return new Tasks({
+  return {
     ...ports,
     driver: {
-      ...driver,
       run(task, context, unmet) {
         const service = asStarted(context.service);
         const own = service.resources.find(({rid, type}) => rid === task.rid && type === task.type);
@@ -33,5 +73,5 @@ export function createTasks({engine, runner, asStarted, driver, ...ports}: Tasks
     epochOf: (name) => epochOf(name) ?? 0,
     lastLook: (name) => lastLook(engine(), name),
     look: (service) => runner.probe(asStarted(service)),
-  });
+  };
 }

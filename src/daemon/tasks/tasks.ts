@@ -37,7 +37,7 @@ export interface TaskPorts {
   readonly node: NodeName;
   readonly state: string;
   readonly wallMs: () => number;
-  readonly driver: TaskDriver;
+  readonly driver: Pick<TaskDriver, 'run'>;
   /**
    * True if the service runs on this node, and no start or stop of the service is running or
    * waiting.

@@ -1,0 +1,24 @@
+/** Loads the code of copies and of tasks once a configuration has one. */
+
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {isDataCopy} from '../../drivers/types.ts';
+import {loadTasks} from '../tasks/create-tasks.ts';
+import type {createReplicas} from './replicas.ts';
+
+export const loaded: {createReplicas?: typeof createReplicas} = {};
+
+export async function loadReplicas(): Promise<void> {
+  const {createReplicas: create} = await import('./replicas.ts');
+  loaded.createReplicas = create;
+}
+
+export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
+  const isTimed = filesCopy !== null && filesCopy.schedule.entries.length > 0;
+  return isTimed || resources.some((one) => isDataCopy(one) || one.type.startsWith('sync.'));
+}
+
+/** Call this before the configuration goes in force, so that no takeover waits for code. */
+export async function loadCopies(config: Pick<ClusterConfig, 'services'>): Promise<void> {
+  if (config.services.some(hasReplicas)) await loadReplicas();
+  await loadTasks(config);
+}
