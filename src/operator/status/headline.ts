@@ -1,7 +1,7 @@
 /**
  * The first line of every status, for example `cluster blue: OK - 2/2 nodes, ...`. The word after
  * the cluster name (here `OK`) is the severity level, which tells whether an operator must act.
- * Scripts rely on these words. docs/troubleshooting.md explains each level.
+ * Scripts rely on these words. docs/status.md explains each level.
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
