@@ -1,5 +1,5 @@
 /**
- * Every reason code that a decision can have, with its explanation. A test checks docs/reasons.md
+ * Every reason code that a decision can have, with its explanation. A test checks docs/status.md
  * against this table. The codes never change, because scripts use them.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Types that all modules share: service states (docs/states.md), probe results, and the causes of
+ * Types that all modules share: service states (docs/status.md), probe results, and the causes of
  * decisions.
  */
 
