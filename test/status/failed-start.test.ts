@@ -10,9 +10,7 @@ import {cause, healthy, local, other, own, service} from './views.ts';
 function seen(change: Partial<LocalInstanceView>): {text: string; json: unknown} {
   const failed = own('START_FAILED', {local: local(change)});
   const view = healthy({services: [service('web', {instances: [failed, other('STOPPED')]})]});
-  const {services} = statusJson(view, null) as {
-    services: Record<string, {instances: Record<string, unknown>}>;
-  };
+  const {services} = statusJson(view, null);
   const text = toText(abnormalLines(view), {colour: false});
   return {text, json: services['web']!.instances['node1']};
 }

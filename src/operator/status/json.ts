@@ -16,7 +16,9 @@ import type {Stale} from './model.ts';
 import {treeJson} from './tree-model.ts';
 import {measuredTakeover} from './unguarded.ts';
 
-export function statusJson(view: DaemonView, stale: Stale | null): Record<string, unknown> {
+export type StatusJson = ReturnType<typeof statusJson>;
+
+export function statusJson(view: DaemonView, stale: Stale | null) {
   const line = headline(view, stale);
   return {
     cluster: view.cluster,
@@ -56,7 +58,7 @@ export function statusJson(view: DaemonView, stale: Stale | null): Record<string
   };
 }
 
-function nodeJson(view: DaemonView, node: NodeView): Record<string, unknown> {
+function nodeJson(view: DaemonView, node: NodeView) {
   return {
     state: node.state,
     local: node.local,
@@ -74,7 +76,7 @@ function nodeJson(view: DaemonView, node: NodeView): Record<string, unknown> {
 }
 
 /** Converts one problem to JSON. These are the problems that `ha status` lists below the links. */
-function problemJson(shown: Shown): Record<string, unknown> {
+function problemJson(shown: Shown) {
   const {id, ids, code, service, node, severity, subject, title, ageMs, sentences, commands} =
     shown;
   return {
@@ -92,7 +94,7 @@ function problemJson(shown: Shown): Record<string, unknown> {
   };
 }
 
-function nodeLinks(view: DaemonView, name: string): Record<string, unknown> {
+function nodeLinks(view: DaemonView, name: string) {
   const entries = view.media.flatMap((medium) =>
     medium.peers
       .filter((peer) => peer.node === name)
@@ -101,7 +103,7 @@ function nodeLinks(view: DaemonView, name: string): Record<string, unknown> {
   return Object.fromEntries(entries);
 }
 
-function serviceJson(view: DaemonView, service: ServiceView): Record<string, unknown> {
+function serviceJson(view: DaemonView, service: ServiceView) {
   return {
     class: service.serviceClass,
     owner: service.owner,
@@ -119,8 +121,14 @@ function serviceJson(view: DaemonView, service: ServiceView): Record<string, unk
   };
 }
 
-function instanceJson(view: DaemonView, instance: InstanceView): Record<string, unknown> {
+type InstanceJson = Pick<InstanceView, 'state'> & Partial<ReturnType<typeof knownInstanceJson>>;
+
+function instanceJson(view: DaemonView, instance: InstanceView): InstanceJson {
   if (instance.state === 'UNKNOWN' && instance.local === null) return {state: 'UNKNOWN'};
+  return knownInstanceJson(view, instance);
+}
+
+function knownInstanceJson(view: DaemonView, instance: InstanceView) {
   const {local} = instance;
   return {
     state: instance.state,
