@@ -5,6 +5,7 @@
  * alert.
  */
 
+import {backoff} from '../../base/common/backoff.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import type {Cause} from './causes.ts';
 import {currentCause, isHeir} from './former-keys.ts';
@@ -199,7 +200,7 @@ function absent(entry: Entry, nowMs: number): Entry {
   const goneMs = Math.min(entry.goneMs ?? nowMs, nowMs);
   const isNews = entry.cause.kind === 'DOWN' && entry.returns < promptOutages;
   const returns = isNews ? 0 : entry.returns;
-  const enough = Math.min(awayMs[0] * 2 ** returns, awayMs[1]);
+  const enough = backoff(awayMs[0], returns, awayMs[1]);
   const isOver = nowMs - goneMs >= enough;
   return {...entry, goneMs, overMs: entry.overMs ?? (isOver ? nowMs : null)};
 }

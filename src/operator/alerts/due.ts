@@ -1,5 +1,6 @@
 /** Decides which alerts this node has to send now. */
 
+import {backoff} from '../../base/common/backoff.ts';
 import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {Answer} from './answer.ts';
 import {isEvent, untold, type Entry, type Telling} from './book.ts';
@@ -125,7 +126,7 @@ export function afterTry(entry: Entry, alert: string, outcome: Outcome): Entry {
   const {what, node, answer, nowMs} = outcome;
   const {ok, text, retryAfterMs = 0} = answer;
   const before = entry.tellings[alert] ?? untold;
-  const pause = Math.min(pausesMs[0] * 2 ** before.tries, pausesMs[1]);
+  const pause = backoff(pausesMs[0], before.tries, pausesMs[1]);
   const said = what === 'clear' || what === 'event' ? 'clear' : 'problem';
   const telling: Telling = ok
     ? {...untold, said, by: node, atMs: nowMs, fault: answer.refused === undefined ? '' : text}

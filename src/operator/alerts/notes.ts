@@ -9,7 +9,8 @@
  *     stamp TIME                                        changes while the process works
  */
 
-import {noteCharsMax, requestBytesMax} from '../control/types.ts';
+import {noteCharsMax} from '../control/text-limits.ts';
+import {requestBytesMax} from '../control/types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {printable} from '../status/text.ts';
 import {keptMs, type Entry} from './book.ts';

@@ -5,7 +5,7 @@
 
 import {call, type CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {protocolVersion, type Request} from '../../control/types.ts';
+import {protocolVersion, type Operation, type Request} from '../../control/types.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import {eventLine, isEventRecord, type EventRecord} from '../../status/events.ts';
 import {toText} from '../../status/lines.ts';
@@ -17,11 +17,7 @@ const wholeMs = 30_000;
 const eventsRead = 200;
 const eventsShown = 20;
 
-type Question = Request extends infer Each
-  ? Each extends Request
-    ? Omit<Each, 'v' | 'id' | 'actor'>
-    : never
-  : never;
+type Question = Operation & Pick<Request, 'node'>;
 
 export class DaemonSocket {
   readonly #path: string;

@@ -5,7 +5,7 @@
 
 import {call, type CallEnd} from '../../control/io/client.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
-import {protocolVersion, type Request} from '../../control/types.ts';
+import {protocolVersion, type Operation, type Request} from '../../control/types.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {Result} from '../../../base/common/result.ts';
 import {statusJson} from '../../status/json.ts';
@@ -171,7 +171,7 @@ export class Answerer {
   }: Extract<Question, {readonly kind: 'events'}>): Promise<Answer> {
     // Kept as text, which takes a fraction of the memory.
     const records: string[] = [];
-    const wish = {op: 'events', node, service, sinceSeq, limit, follow: false} as Wish;
+    const wish = {op: 'events', node, service, sinceSeq, limit, follow: false} as Operation;
     const end = await this.#ask(wish, readMs, (record) => records.push(JSON.stringify(record)));
     if (!end.ok) return fault(503, end.error.message);
     const {exit, text} = end.value;
@@ -188,7 +188,7 @@ export class Answerer {
   }
 
   #ask(
-    wish: Wish,
+    wish: Operation,
     silenceMs: number,
     onEvent: (record: unknown) => void = () => undefined,
   ): Promise<Result<CallEnd>> {
@@ -202,12 +202,6 @@ function failureIn({body}: Answer): string {
   const {steps = []} = JSON.parse(body) as {readonly steps?: readonly CallEnd[]};
   return steps.find(({exit}) => exit === exitCodes.failed)?.text.replace(/[\d.]+/g, '') ?? '';
 }
-
-type Wish = Request extends infer Each
-  ? Each extends Request
-    ? Omit<Each, 'v' | 'id' | 'node' | 'actor'>
-    : never
-  : never;
 
 /** Extracts the status view from the daemon's response. Returns an error message if that fails. */
 function viewIn(end: Result<CallEnd>): DaemonView | string {
