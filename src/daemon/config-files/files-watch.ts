@@ -9,7 +9,7 @@ import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {mapBounded} from '../../config/io/bounded.ts';
 import {settled} from '../../base/host/faults.ts';
-import {startServant, type Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startServant, type Servant} from '../../base/host/start-servant.ts';
 import type {Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
@@ -159,7 +159,7 @@ export class FilesWatch {
         judgeMsMax,
       );
       this.#servant = startServant({
-        script: processScript(),
+        script: programUrl(new URL('./judge-files-process.js', import.meta.url)),
         flags: [],
         argument: JSON.stringify({options: {conf, nodeName}, cluster: cluster()}),
         onText: (text) => {
@@ -174,11 +174,6 @@ export class FilesWatch {
 
 function readAnswer(said: string): Judged {
   return JSON.parse(Buffer.from(said, 'latin1').toString('utf8')) as Judged;
-}
-
-function processScript(): URL {
-  const built = new URL('./judge-files-process.js', import.meta.url);
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }
 
 /** Returns a fingerprint that changes when a file changes, and the time of the newest change. */

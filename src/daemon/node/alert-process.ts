@@ -3,6 +3,7 @@
  * slow mail server can not delay a heartbeat.
  */
 
+import {programUrl} from '../../base/host/start-servant.ts';
 import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptServant} from '../../base/host/kept-servant.ts';
@@ -40,7 +41,7 @@ export class AlertProcess {
     const {node, options, log} = this.#ports;
     const {state, run} = options;
     this.#servant = new KeptServant({
-      script: alertScript(),
+      script: programUrl(new URL('../../operator/alerts/io/main.js', import.meta.url)),
       flags,
       argument: JSON.stringify({node, state, run}),
       environment: Object.fromEntries(
@@ -65,9 +66,4 @@ export class AlertProcess {
     this.#servant?.close();
     this.#servant = null;
   }
-}
-
-function alertScript(): URL {
-  const built = new URL('../../operator/alerts/io/main.js', import.meta.url);
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }

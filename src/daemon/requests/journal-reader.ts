@@ -6,7 +6,7 @@
 
 import {LineSplitter} from '../../operator/control/line-splitter.ts';
 import {lineBytesMax} from '../../operator/control/types.ts';
-import {startServant, type Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startServant, type Servant} from '../../base/host/start-servant.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';
 
@@ -107,7 +107,7 @@ export class JournalReader {
   #start(): Life {
     const splitter = new LineSplitter(lineBytesMax);
     const servant = startServant({
-      script: processScript(),
+      script: programUrl(new URL('./journal-reader-process.js', import.meta.url)),
       flags,
       argument: this.#directory,
       onText: (text) => {
@@ -134,9 +134,4 @@ export class JournalReader {
 
 function tell({servant}: Life, order: ReaderOrder): void {
   servant.tell(`${JSON.stringify(order)}\n`);
-}
-
-function processScript(): URL {
-  const built = new URL('./journal-reader-process.js', import.meta.url);
-  return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }
