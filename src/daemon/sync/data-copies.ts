@@ -408,7 +408,8 @@ export class DataCopies {
 
   async #transfer(copy: DataCopy, node: NodeName | null, order: CopyOrder): Promise<End> {
     const {service, resource} = copy;
-    const {context, tell, folders} = order;
+    const {tell, folders} = order;
+    const context = {...order.context, isLast: folders?.isLast === true};
     const name = node ?? 'local';
     const key = `${keyOf(copy)}@${name}`;
     const begunMs = this.#ports.wallMs();

@@ -11,6 +11,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {Result} from '../../base/common/result.ts';
 import type {TrialOrder} from '../../base/common/trial.ts';
+import {confirmEnd} from '../beside/beside.ts';
 import type {DriverHost} from '../kit/call.ts';
 import {callsGrip} from '../kit/calls-grip.ts';
 import {Runs} from '../kit/runs.ts';
@@ -60,12 +61,13 @@ export interface CopyWays<Config> {
   begin?(resource: Config, context: DriverContext): Promise<StepOutcome>;
   /**
    * Transfers the data to `node`, or to a local destination if `node` is null. If `context.forced`
-   * is true, data that exists only at the destination may be deleted.
+   * is true, data that exists only at the destination may be deleted. `isLast` marks the transfer
+   * of a stop, which must not depend on the worker process.
    */
   copy(
     resource: Config,
     node: NodeName | null,
-    context: DriverContext,
+    context: DriverContext & {readonly isLast?: boolean},
     tell?: TellProgress,
   ): Promise<CopyOutcome>;
   /**
@@ -132,7 +134,8 @@ export function createCopier<Config extends CopyConfig>(
     ready: async () => unmeasured('a start does not run it'),
     grip: async (resource, context) => callsGrip(host, resource, context),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
-    stop: (resource, context) => runs.end(keyOf(resource, context), context),
+    stop: async (resource, context) =>
+      confirmEnd({host, resource, context}, await runs.end(keyOf(resource, context), context)),
     within: (resource, context, work) => runs.run(keyOf(resource, context), context, work),
   };
 }

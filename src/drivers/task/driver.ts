@@ -9,6 +9,7 @@ import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import {ok} from '../../base/common/result.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
+import {beside, confirmEnd} from '../beside/beside.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
 import {call, withRest, type DriverHost} from '../kit/call.ts';
 import {outcomeOf} from '../kit/outcome.ts';
@@ -44,7 +45,8 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
     ready: async () => unmeasured('a start does not run it'),
     start: async () => ({...neverStarted, untouched: true}),
     async stop(resource, context) {
-      const ended = await runs.end(keyOf(resource, context), context);
+      const current = await runs.end(keyOf(resource, context), context);
+      const ended = await confirmEnd({host, resource, context}, current);
       if (resource.type === 'task' || ended.kind !== 'done') return ended;
       // A task that an earlier daemon started may still run in its container.
       const fault = await removeContainer({host, resource, context});
@@ -86,31 +88,35 @@ async function runOnce(
   const {onError} = resource;
   const ran =
     resource.type === 'task'
-      ? await callOnce(host, {resource, context, argv: resource.command})
-      : await runContainer({host, resource, context});
+      ? await beside('command', callOnce, {host, resource, context}, {argv: resource.command})
+      : await containerBeside({host, resource, context});
   if (ran.kind === 'done' || onError === null || context.signal.aborted) return ran;
   const rest = withRest(context, sinceMs);
-  const told = await callOnce(host, {resource, context: rest, argv: onError, isReport: true});
+  const told = await callOnce({host, resource, context: rest}, {argv: onError, isReport: true});
   const detail = `${ran.detail}; on_error: ${told.detail}`;
   const lingering = ran.lingering === true || told.lingering === true;
   const durationMs = performance.now() - sinceMs;
   return {...ran, detail, durationMs, ...(lingering ? {lingering} : {})};
 }
 
-async function callOnce(
-  host: DriverHost,
-  order: {
-    readonly resource: AnyTask;
-    readonly context: DriverContext;
-    readonly argv: readonly string[];
-    readonly isReport?: true;
-  },
+async function containerBeside(job: Parameters<typeof runContainer>[0]): Promise<StepOutcome> {
+  const ran = await beside('container', runContainer, job, null);
+  if (ran.code !== 'signalled') return ran;
+  // If it was the worker that was killed, nobody has removed the container.
+  const {signal} = new AbortController();
+  const fault = await removeContainer({...job, context: {...job.context, signal}});
+  return fault === null ? ran : {...ran, detail: `${ran.detail}; ${fault}`, lingering: true};
+}
+
+export async function callOnce(
+  job: {readonly host: DriverHost; readonly resource: AnyTask; readonly context: DriverContext},
+  order: {readonly argv: readonly string[]; readonly isReport?: true},
 ): Promise<StepOutcome> {
-  const {resource} = order;
+  const {host, resource} = job;
   const sinceMs = performance.now();
   const runAs = resource.type === 'task' ? resource.runAs : null;
-  const before = runAs === null ? ok([]) : await wordsBefore(runAs, order.context);
-  const stored = await storedVariables(resource.type === 'task' ? resource : {}, order.context);
+  const before = runAs === null ? ok([]) : await wordsBefore(runAs, job.context);
+  const stored = await storedVariables(resource.type === 'task' ? resource : {}, job.context);
   const durationMs = performance.now() - sinceMs;
   if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
   // Some environment variables are read from files. If such a file can not be read, fail without
@@ -120,9 +126,9 @@ async function callOnce(
     return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
   }
   const variables = withStored(runAs?.environment ?? new Map(), stored);
-  const context = withRest(order.context, sinceMs);
+  const context = withRest(job.context, sinceMs);
   const own = {context, before: before.value, ...variables};
-  const result = await call({host, ...order, ...own, action: 'run'});
+  const result = await call({host, resource, argv: order.argv, ...own, action: 'run'});
   const {deadlineMs} = context;
   return outcomeOf({program: order.argv[0] ?? '', result, deadlineMs});
 }

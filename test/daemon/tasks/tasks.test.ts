@@ -4,6 +4,7 @@ import {existsSync, readFileSync, readdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
+import {system} from '../../../src/base/os/system.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import type {TaskView} from '../../../src/base/common/schedule/types.ts';
@@ -24,7 +25,8 @@ function serviceConf(): string {
   const say = (text: string): string => `/bin/sh -c 'echo ${text} >> ${site.path}/said'`;
   const end = `trap "echo ended >> ${site.path}/said; exit" TERM`;
   const wait = `while [ -d ${site.path} ]; do sleep 0.1; done`;
-  const long = `${end}; echo begun >> ${site.path}/said; ${wait}`;
+  const parent = `echo $PPID > ${site.path}/parent`;
+  const long = `${end}; ${parent}; echo begun >> ${site.path}/said; ${wait}`;
   return `[DEFAULT]
 nodes = node1 node2
 orchestrate = no
@@ -101,8 +103,12 @@ describe('a task', {timeout: 90_000}, () => {
         .join('');
     await eventually(() => expect(lines('said')).toContain('begun'));
     await eventually(() => expect(entries()).toMatch(/"rid":"task#2"[^]*"started":\d+/));
+    const worker = Number(lines('parent')[0]);
+    const {atOnce} = system.processes;
+    expect(atOnce.factsOf(worker)?.parent).toBe(node1.pid);
     await node1.kill();
     await ran;
+    await eventually(() => expect(atOnce.factsOf(worker)?.state ?? 'Z').toBe('Z'));
     await node1.up();
     await node1.reaches('app', 'STARTED');
     await node1.says('terminated run of task#2, which the previous daemon had left running');

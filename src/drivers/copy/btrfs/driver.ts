@@ -8,6 +8,7 @@
 import type {BtrfsCopyResource} from './type.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
 import {planRetention} from '../zfs/rules/plan-retention.ts';
+import {beside} from '../../beside/beside.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {createCopier, type Copier, type CopyOutcome} from '../copier.ts';
@@ -44,7 +45,7 @@ export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResourc
     label: ({src, targets}) => `btrfs of ${src.label}:${src.path} to ${targets.join(', ')}`,
     noteUse: (resource, context) => noteRun(jobOf(resource, context)),
     begin: (resource, context) => timed(() => takeSnapshot(jobOf(resource, context), false)),
-    copy: (resource, node, context) => copyTo(jobOf(resource, context), node),
+    copy: (resource, node, context) => beside('btrfs', copyTo, jobOf(resource, context), node),
     end: (resource, context) => keepHere(jobOf(resource, context)),
     forecast: (resource, node, context) => foresee(jobOf(resource, context), node),
     lossHere: (resource, context) => lossHere(jobOf(resource, context)),

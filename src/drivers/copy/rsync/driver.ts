@@ -8,6 +8,7 @@ import type {RsyncResource} from './type.ts';
 import type {DriverContext, StepOutcome} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
+import {beside} from '../../beside/beside.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf} from '../../kit/outcome.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from '../copier.ts';
@@ -92,8 +93,9 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
     async copy(resource, node, context) {
       const job = jobOf(resource, context);
       const argv = rsyncArguments(resource, node);
-      if (!resource.snap) return copyOnce(job, argv);
-      return copySnapshots(job, await snapshotsOf(job, resource.src).taken, argv);
+      const send = context.isLast === true ? copyOnce : copyBeside;
+      if (!resource.snap) return send(job, argv);
+      return copySnapshots(job, await snapshotsOf(job, resource.src).taken, argv, send);
     },
     async end(resource, context) {
       // A stop of the service may be waiting for this cleanup. So the cleanup gets only half of the
@@ -141,6 +143,7 @@ async function copySnapshots(
   job: PlaceJob,
   taken: Result<Taken, string>,
   argv: readonly string[],
+  send: typeof copyOnce,
 ): Promise<CopyOutcome> {
   const failed = (detail: string): StepOutcome => ({
     kind: 'failed',
@@ -149,7 +152,7 @@ async function copySnapshots(
   });
   if (!taken.ok)
     return failed(`nothing was copied, because no snapshot could be taken: ${taken.error}`);
-  const outcome = await copyOnce(job, onSnapshots(job, taken.value, argv));
+  const outcome = await send(job, onSnapshots(job, taken.value, argv));
   if (outcome.kind === 'unknown') return outcome;
   // A snapshot that fills up during the transfer becomes invalid. So check the snapshot even if
   // rsync has reported success.
@@ -158,7 +161,9 @@ async function copySnapshots(
   return outcome.kind === 'done' ? {...outcome, asOfMs: taken.value.asOfMs} : outcome;
 }
 
-async function copyOnce(job: PlaceJob, argv: readonly string[]): Promise<StepOutcome> {
+const copyBeside: typeof copyOnce = (job, argv) => beside('rsync', copyOnce, job, argv);
+
+export async function copyOnce(job: PlaceJob, argv: readonly string[]): Promise<StepOutcome> {
   const {host, resource} = job;
   const context = withRest(job.context, job.sinceMs);
   const result = await call({host, resource, context, action: 'run', argv});

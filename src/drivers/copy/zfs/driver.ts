@@ -7,6 +7,7 @@
  */
 
 import type {ZfsCopyResource} from './type.ts';
+import {beside} from '../../beside/beside.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {timed} from '../../kit/outcome.ts';
 import {createCopier, type Copier} from '../copier.ts';
@@ -42,7 +43,7 @@ export function createZfsCopyDriver(host: DriverHost): Copier<ZfsCopyResource> {
         return takeSnapshot(job);
       }),
     copy: (resource, node, context, tell) =>
-      copyTo({...jobOf(resource, context), ...(tell === undefined ? {} : {tell})}, node),
+      beside('zfs', copyTo, {...jobOf(resource, context), ...(tell && {tell})}, node),
     end: (resource, context) => keepHere(jobOf(resource, context)),
     forecast: (resource, node, context) => foresee(jobOf(resource, context), node),
     lossHere: (resource, context) => lossHere(jobOf(resource, context)),

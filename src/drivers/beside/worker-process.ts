@@ -1,0 +1,89 @@
+/**
+ * The process that runs a daemon's transfers and tasks. It starts no program that changes anything
+ * before the daemon has recorded it. So the daemon and the guard can end each without this process,
+ * and nothing new begins while the daemon stands still.
+ */
+
+import type {StepOutcome} from '../../failover/types.ts';
+import type {Progress} from '../../base/common/progress.ts';
+import {settled} from '../../base/host/faults.ts';
+import {orLate} from '../../base/host/in-time.ts';
+import {beginPulse} from '../../base/host/kept-servant.ts';
+import {runContainer} from '../container/image/run-once.ts';
+import {copyTo as btrfs} from '../copy/btrfs/driver.ts';
+import {copyOnce as rsync} from '../copy/rsync/driver.ts';
+import {copyTo as zfs} from '../copy/zfs/copy-to.ts';
+import type {DriverHost} from '../kit/call.ts';
+import type {ResourceGroups} from '../kit/resource-groups.ts';
+import {callOnce} from '../task/driver.ts';
+import {lineOf, readLines, type News, type Order, type Question, type ToWorker} from './wire.ts';
+
+const works = {command: callOnce, container: runContainer, rsync, zfs, btrfs};
+const daemon = Number(process.argv[2]);
+const running = new Map<number, AbortController>();
+const asked = new Map<number, (value: string | null) => void>();
+let questionCount = 0;
+
+/** Unlike an exit, this does not wait for a disk. The next daemon ends the programs that run. */
+const end = (): void => void process.kill(process.pid, 'SIGKILL');
+
+function hostOf({host}: Order, say: (news: News) => void): DriverHost {
+  const ask = (question: Question): Promise<string | null> =>
+    new Promise((resolve) => {
+      questionCount += 1;
+      asked.set(questionCount, resolve);
+      say({...question, question: questionCount});
+    });
+  const within: ResourceGroups['within'] = async ({role, obstacle = null}, work) =>
+    work(await ask({type: 'group', role, obstacle}));
+  return {
+    ...host,
+    groups: {within} as ResourceGroups,
+    actions: {
+      async begin(facts, boundMs) {
+        const answer = ask({type: 'record', facts, boundMs});
+        const mark = await orLate({deadlineMs: boundMs, late: null}, answer);
+        if (mark === null) return null;
+        const spawned = (pid: number): void => say({type: 'spawned', mark, pid});
+        return {mark, spawned, ended: () => say({type: 'ended', mark})};
+      },
+    },
+  };
+}
+
+async function carryOut(run: number, order: Order): Promise<void> {
+  const say = (news: News): void => void process.stdout.write(lineOf({...news, run}));
+  const cancel = new AbortController();
+  running.set(run, cancel);
+  const log = (line: string): void => say({type: 'log', line});
+  const job = {
+    host: hostOf(order, say),
+    resource: order.resource,
+    context: {...order.context, signal: cancel.signal, log},
+    sinceMs: performance.now() - order.spentMs,
+    tell: (progress: Progress) => say({type: 'progress', progress}),
+  };
+  const outcome = await settled<StepOutcome>(
+    `a run of ${order.context.service.name}`,
+    () => works[order.work](job as never, order.argument as never),
+    (detail) => ({kind: 'failed', detail, durationMs: performance.now() - job.sinceMs}),
+  );
+  running.delete(run);
+  say({type: 'outcome', outcome});
+}
+
+function hear(message: ToWorker): void {
+  // After a stall, the pipe may still have words of a daemon that is gone.
+  if (process.ppid !== daemon) end();
+  else if (message.type === 'run') void carryOut(message.run, message.order);
+  else if (message.type === 'cancel') running.get(message.run)?.abort();
+  else {
+    asked.get(message.question)?.(message.value);
+    asked.delete(message.question);
+  }
+}
+
+const take = readLines((message) => hear(message as ToWorker));
+process.stdin.setEncoding('latin1').on('data', take).on('error', end).on('end', end);
+beginPulse();
+process.stdout.write('\n');
