@@ -34,6 +34,8 @@ export class FolderRig {
   sites = 'nodes = node1 node2 node3';
   /** The nodes that have asked for a new check of their readiness. */
   readonly rechecks: string[] = [];
+  /** Runs before a receiver hears that a transfer is done. */
+  beforeDone?: () => Promise<unknown>;
   #owner: string | null = null;
   #epoch = 0;
   #reason: ReasonCode | null = null;
@@ -227,6 +229,7 @@ export class FolderRig {
     const answer = async (asked: Request): Promise<End & {readonly data: unknown}> => {
       const copies = await this.#of(to);
       const sender = nodeName(from);
+      if (asked.op === 'copy-done') await this.beforeDone?.();
       if (asked.op === 'copy-ready' || asked.op === 'copy-done')
         return copies.answer(asked, sender);
       if (asked.op !== 'copy-folder' || this.older.includes(to)) {

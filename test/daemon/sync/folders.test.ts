@@ -2,6 +2,7 @@
 
 import {existsSync, mkdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
@@ -258,6 +259,14 @@ describe.skipIf(!hasRsync)('the readiness of a copied folder', {timeout: 60_000}
     expect(copy?.lacks?.ms).toBeGreaterThan(0);
     await rig.stop('node1', 'operator-order');
     expect((await rig.ready('node2')).copy).toEqual({writer: 'node1', isWhole: true, lacks: {}});
+  });
+
+  test('is not unknown while the last word of the first transfer is under way', async () => {
+    await rig.start('node1');
+    let asked: Promise<unknown> | undefined;
+    rig.beforeDone = () => Promise.race([(asked = rig.ready('node2')), sleep(200)]);
+    await sync();
+    expect(await asked).toMatchObject({word: 'ready'});
   });
 
   test('ends when the copy is late, which a planned move mends', async () => {

@@ -1,6 +1,7 @@
 /** Says what the folder on this node has of the service's data. It asks no other node. */
 
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy/origin.ts';
 import type {Held, Scheduled} from '../../../drivers/copy/origin.ts';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
@@ -15,6 +16,10 @@ interface Home {
   readonly path: string;
   readonly folder: FolderRecord | undefined;
 }
+
+/** How long after a transfer its sender may take to say how old the data is, ms. */
+const toldMsMax = 5_000;
+const lookMs = 20;
 
 export class FolderStanding {
   readonly #ports: FolderPorts;
@@ -72,6 +77,10 @@ export class FolderStanding {
     if (status.refusalOf(key) === 'foreign-data') return {kind: 'diverged'};
     if (wasLeft && (await this.#hasUnsent(copy, home, ran))) return {kind: 'diverged'};
     if (!(await this.#isWhole(copy, home, run.node))) return {kind: 'never-whole'};
+    // Between the end of a first transfer and its sender's word, "unknown" would refuse a move.
+    const isRecent = (): boolean => Math.abs(Date.now() - (home.folder?.cleanMs ?? 0)) < toldMsMax;
+    const isUntold = (): boolean => isOwn !== true && status.lastWith(key, run.node) === null;
+    while (isUntold() && isRecent()) await sleep(lookMs);
     const asOfMs = status.lastWith(key, run.node)?.begunMs ?? null;
     return {kind: 'whole', asOfMs, final: home.folder?.whole ?? null};
   }
