@@ -15,6 +15,7 @@ import type {ReasonCode} from '../../src/base/common/reasons.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
 import {treeStates} from '../../src/operator/status/merge.ts';
 import {remediesFor} from '../../src/operator/status/remedies.ts';
+import {sectionOf} from '../docs/pages.ts';
 import {Place} from './cli.ts';
 
 const page = (name: string): string =>
@@ -254,20 +255,19 @@ describe('the documents', () => {
   });
 
   test('list every state', () => {
-    expect(firstColumn(page('states.md')).filter((name) => /^[A-Z_]+$/.test(name))).toEqual([
-      ...serviceStates,
-    ]);
+    const listed = firstColumn(sectionOf('docs/status.md', 'States of a service'));
+    expect(listed).toEqual([...serviceStates]);
   });
 
   test('list every state of the tree', () => {
-    const listed = firstColumn(page('status.md'));
+    const listed = firstColumn(sectionOf('docs/status.md', 'The tree of a service'));
     for (const state of treeStates) expect(listed).toContain(state);
   });
 
   test('name no option and no command that does not exist', () => {
     const known = new Set(Object.keys(options).map((name) => `--${name}`));
     const folder = new URL('../../docs/', import.meta.url);
-    const own = ['commands.md', 'exit-codes.md', 'states.md', 'reasons.md', 'status.md'];
+    const own = ['commands.md', 'exit-codes.md', 'status.md'];
     for (const name of readdirSync(folder).filter((file) => own.includes(file))) {
       for (const [, line] of page(name).matchAll(/(?:^\$ |`)(ha [a-z][^`\n]*)/gm)) {
         const [, word, ...words] = line!.split(' ');
