@@ -91,3 +91,8 @@ function endWord(scan: Scan): void {
   if (scan.word !== null) scan.words.push(scan.word);
   scan.word = null;
 }
+
+/** Splits at blanks. Quotes have no meaning. */
+export function plainWords(text: string | null): readonly string[] {
+  return (text ?? '').split(/\s+/).filter((word) => word !== '');
+}

@@ -3,9 +3,8 @@
  * succeed.
  */
 
-import type {KeyTable} from '../../config/read/key-spec.ts';
 import type {ResourceBase} from '../../config/resources/base.ts';
-import {defineKind} from '../../config/resources/kind.ts';
+import {defineType, type ResourceKind} from '../../config/resources/kind.ts';
 import {isPath} from '../../config/read/value.ts';
 
 export interface ScriptResource extends ResourceBase {
@@ -24,7 +23,7 @@ export interface ScriptResource extends ResourceBase {
 }
 
 /** Resources of type `script` only come from lines of OpenHA's file `services`. */
-export const scriptKind = defineKind<ScriptResource, KeyTable>({
+export const scriptKind: ResourceKind<ScriptResource> = defineType({
   type: 'script',
   sections: [],
   holdsData: false,

@@ -4,24 +4,19 @@
  */
 
 import type {RunAs} from '../../base/common/run-as.ts';
-import type {Schedule} from '../../base/common/schedule/types.ts';
-import {ownOnly, type KeyTable} from '../../config/read/key-spec.ts';
-import {dayMs} from '../../config/read/spans.ts';
+import {ownOnly} from '../../config/read/key-spec.ts';
 import type {commonKeys, ResourceBase} from '../../config/resources/base.ts';
 import {containerOf, runKeys, type ImageContainer} from '../container/image/type.ts';
-import {defineKind, type HostNeeds} from '../../config/resources/kind.ts';
+import {defineType, type HostNeeds, type ResourceKind} from '../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../config/resources/leftovers.ts';
 import {readRunAs, runAsKeys, triedWith} from '../../config/resources/run-as.ts';
 import {readStored, storedKeys, type WithStored} from '../../config/resources/stored.ts';
 import type {Values} from '../../config/resources/values.ts';
+import {key} from '../../config/read/key.ts';
+import type {Settings} from '../../config/read/settings.ts';
+import {reportMissing} from '../../config/resources/missing-key.ts';
 
-interface TaskBase extends ResourceBase {
-  /** A command that runs if the exit code of the task is not 0. Null if there is none. */
-  readonly onError: readonly string[] | null;
-  readonly schedule: Schedule;
-  /** Time limit of one run, ms. */
-  readonly runMs: number;
-}
+type TaskBase = ResourceBase & Settings<typeof whenKeys>;
 
 export interface TaskResource extends TaskBase, WithStored {
   readonly type: 'task';
@@ -44,7 +39,6 @@ export type AnyTask = TaskResource | ContainerTaskResource;
  * time then. The value is tiny because it is added to the start timeout of the whole service.
  */
 const neverMs = 1;
-const runMsDefault = 3_600_000;
 /**
  * The default time limit for ending a task's command if it is still running when the service stops,
  * ms. The limit must cover SIGTERM, a SIGKILL some seconds later if the command ignores SIGTERM,
@@ -59,52 +53,49 @@ const stopMsDefault = 30_000;
 const digestStopMs = 5_000;
 
 const whenKeys = {
-  schedule: {type: 'schedule', fallback: 'never', scoped: true},
-  run_timeout: {type: 'duration', minMs: 100, maxMs: dayMs, fallback: '1h', scoped: true},
-  on_error: {type: 'command', fallback: '-', scoped: true, joins: true},
-} as const satisfies KeyTable;
+  schedule: key.schedule('[When it runs](schedules.md).', {
+    default: {entries: []},
+    otherwise: 'never',
+    scoped: true,
+  }),
+  run_timeout: key.duration(
+    'Timeout of one run, after which it is killed. `timeout` is the same.',
+    {range: ['100ms', '1d'], default: '1h', scoped: true, field: 'runMs'},
+  ),
+  on_error: key.command('Command on the host after a failed run, within the same timeout.', {
+    scoped: true,
+    joins: true,
+  }),
+};
 
 const taskKeys = {
-  type: {type: 'choice', choices: ['host'], fallback: '`host`'},
-  command: {type: 'command', fallback: '-', scoped: true, joins: true},
+  command: key.command(
+    'Program with its arguments. Joined commands, such as `A && B`, run in `/bin/sh`.',
+    {scoped: true, joins: true, otherwise: 'required'},
+  ),
   ...whenKeys,
   // A task does not inherit the user and limits in [DEFAULT]. Those are meant for applications. A
   // task such as a backup may need different settings.
   ...ownOnly(runAsKeys),
   ...storedKeys,
   ...leftoverKeys,
-} as const satisfies KeyTable;
+};
 
-const containerTaskKeys = {...runKeys, ...whenKeys} as const satisfies KeyTable;
+const containerTaskKeys = {...runKeys, ...whenKeys};
 
-export const taskKind = defineKind<TaskResource, typeof taskKeys>({
+export const taskKind: ResourceKind<TaskResource> = defineType({
   type: 'task',
   sections: [{section: 'task', types: ['', 'host']}],
   holdsData: false,
   keys: taskKeys,
   actions: ['stop', 'run'],
-  read(values, base, options) {
-    const {report} = options;
-    const stored = readStored(values, 'program', options);
-    const command = values.get('command');
-    const runAs = readRunAs(values, report);
-    if (command === null) {
-      if (!values.has('command')) {
-        const message = `[${values.name}] lacks the key "command"`;
-        report('HA_CONF_MISSING_KEY', values.place, message, 'Write command = /path/program.');
-      }
-      return null;
-    }
-    if (runAs === null || stored === null) return null;
-    const resource: TaskResource = {
-      ...taskBase(values, base),
-      ...readLeftovers(values),
-      type: 'task',
-      command,
-      runAs,
-      ...stored,
-    };
-    return {resource, startOrder: null, stopOrder: null};
+  read({command}, reading) {
+    const {values} = reading;
+    const stored = readStored(values, 'program', reading);
+    const runAs = readRunAs(values, reading.report);
+    reportMissing(values, 'command', '/path/program', reading);
+    if (command === null || runAs === null || stored === null) return null;
+    return {...taskBase(values), ...readLeftovers(values), type: 'task', command, runAs, ...stored};
   },
   needs({command, onError, runAs}) {
     const {scripts = [], programs = []} = programsOf([
@@ -123,21 +114,15 @@ export const taskKind = defineKind<TaskResource, typeof taskKeys>({
   digest: timesOf,
 });
 
-export const containerTaskKind = defineKind<ContainerTaskResource, typeof containerTaskKeys>({
+export const containerTaskKind: ResourceKind<ContainerTaskResource> = defineType({
   type: 'task.container',
   sections: [{section: 'task', types: ['docker', 'podman', 'oci']}],
   holdsData: false,
   keys: containerTaskKeys,
   actions: ['stop', 'run'],
-  read(values, base, options) {
+  read(_, {values, base, ...options}) {
     const container = containerOf(values, base, options);
-    if (container === null) return null;
-    const resource: ContainerTaskResource = {
-      ...taskBase(values, base),
-      type: 'task.container',
-      container,
-    };
-    return {resource, startOrder: null, stopOrder: null};
+    return container === null ? null : {...taskBase(values), type: 'task.container', container};
   },
   needs: ({container: {engine}, onError}) => ({
     ...(engine === 'oci' ? {anyProgram: ['podman', 'docker']} : {}),
@@ -157,9 +142,8 @@ function programsOf(all: readonly string[]): Pick<HostNeeds, 'scripts' | 'progra
   };
 }
 
-function taskBase(values: Values<typeof whenKeys & typeof commonKeys>, base: ResourceBase) {
+function taskBase(values: Values<typeof whenKeys & typeof commonKeys>) {
   return {
-    ...base,
     neutral: true,
     starts: false,
     startMs: neverMs,
@@ -168,7 +152,7 @@ function taskBase(values: Values<typeof whenKeys & typeof commonKeys>, base: Res
     stopMs: values.get('stop_timeout') ?? stopMsDefault,
     ...(values.get('stop_timeout') === null ? {digestStopMs} : {}),
     onError: values.get('on_error'),
-    schedule: values.get('schedule') ?? {entries: []},
-    runMs: values.get('run_timeout') ?? values.get('timeout') ?? runMsDefault,
+    schedule: values.get('schedule'),
+    runMs: values.written('run_timeout') ?? values.get('timeout') ?? values.get('run_timeout'),
   } as const;
 }

@@ -7,7 +7,7 @@
 import type {RunAs} from '../../../base/common/run-as.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 import {launcherNameFault} from '../../../base/common/launcher-name.ts';
-import type {KeyTable, Verb} from '../../../config/read/key-spec.ts';
+import type {Verb} from '../../../config/read/key-spec.ts';
 import type {ConfigFiles} from '../../../config/config-files.ts';
 import {quote, type Report} from '../../../config/findings/findings.ts';
 import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
@@ -22,10 +22,11 @@ import {
   type Commands,
 } from '../../../config/resources/run-as.ts';
 import {
-  defineKind,
-  type KindParts,
+  defineType,
   type ReadOptions,
   type ResourceDraft,
+  type Fields,
+  type ResourceKind,
 } from '../../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
 import {
@@ -37,6 +38,7 @@ import {
 import type {Values} from '../../../config/resources/values.ts';
 import {isPath} from '../../../config/read/value.ts';
 import {readyCommandOf, readyKeys} from '../../../config/resources/ready-keys.ts';
+import {key} from '../../../config/read/key.ts';
 
 export interface AppResource extends ResourceBase, WithStored {
   readonly type: 'app';
@@ -71,66 +73,88 @@ export const launcherDefaults = {
 } as const;
 
 type AppDraft = ResourceDraft<AppResource>;
-type AppValues = Values<typeof appKeys & typeof commonKeys>;
+type AppValues = Values<typeof keys & typeof commonKeys>;
 
-export const appKeys = {
-  type: {type: 'choice', choices: ['forking'], fallback: '`forking`'},
-  script: {type: 'file', fallback: 'the launchers of SERVICE.d', scoped: true},
-  start: {type: 'verb', fallback: 'no', scoped: true},
-  stop: {type: 'verb', fallback: 'no', scoped: true},
-  check: {type: 'verb', fallback: 'no', scoped: true},
+export const retcodesKey = key.text('Meaning of the exit codes of `check`: `CODE:STATE`.', {
+  otherwise: '`0:up 1:down 3:down`',
+  scoped: true,
+});
+
+const keys = {
+  script: key.file(
+    'Called with `start`, `stop` and `status`. A name without a slash is in `SERVICE.d`.',
+    {otherwise: 'the launchers of SERVICE.d', scoped: true},
+  ),
+  start: key.verb(
+    '`yes`: calls the script with `start`. A number does the same, and sets the order. Or a' +
+      ' command.',
+    {otherwise: 'no', scoped: true},
+  ),
+  stop: key.verb('The same with `stop`.', {otherwise: 'no', scoped: true}),
+  check: key.verb('The same with `status`: exit code 0 up, 1 or 3 down, others unknown.', {
+    otherwise: 'no',
+    scoped: true,
+  }),
   ...readyKeys,
-  copy: {type: 'boolean', fallback: 'no'},
-  retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
+  copy: key.boolean(
+    'Yes: the commands [keep a copy of the data](#copies-that-a-script-keeps) on each node.',
+    {default: false},
+  ),
+  retcodes: retcodesKey,
   ...runAsKeys,
   ...storedKeys,
   ...leftoverKeys,
-} as const satisfies KeyTable;
+};
 
 export const readyInsideFault =
   'the key "ready" is for nodes on which the container does not run. Remove the key';
 
-const appParts: KindParts<AppResource, typeof appKeys> = {
-  type: 'app',
-  sections: [{section: 'app', types: ['', 'forking']}],
-  holdsData: false,
-  keys: appKeys,
-  read: appDraft,
-  mayStandBy: () => true,
-  faultInside({launchers, runAs, readyCommand}) {
-    if (readyCommand !== undefined) return readyInsideFault;
-    if (launchers !== null)
-      return (
-        'the scripts in SERVICE.d can only run on the host. Use the keys "script", "start", ' +
-        '"stop" and "check" instead'
-      );
-    const isHalf = runAs.user !== null && runAs.group === null;
-    return isHalf
-      ? 'ha can not look up the group of the user inside the container. Set the key "group" too'
-      : null;
-  },
-  needs: (resource, files) => ({
-    scripts: scriptsOf(resource, files),
-    programs: namesOf(resource),
-    commands: triedWith(resource.runAs, launchesOf(resource)),
-  }),
-};
+function appType(overrides: Partial<ResourceBase>): ResourceKind<AppResource> {
+  return defineType({
+    type: 'app',
+    sections: [{section: 'app', types: ['', 'forking']}],
+    holdsData: false,
+    keys,
+    read: (_, reading) => readApp(reading.values, {...reading.base, ...overrides}, reading),
+    mayStandBy: () => true,
+    faultInside({launchers, runAs, readyCommand}) {
+      if (readyCommand !== undefined) return readyInsideFault;
+      if (launchers !== null)
+        return (
+          'the scripts in SERVICE.d can only run on the host. Use the keys "script", "start", ' +
+          '"stop" and "check" instead'
+        );
+      const isHalf = runAs.user !== null && runAs.group === null;
+      return isHalf
+        ? 'ha can not look up the group of the user inside the container. Set the key "group" too'
+        : null;
+    },
+    needs: (resource, files) => ({
+      scripts: scriptsOf(resource, files),
+      programs: namesOf(resource),
+      commands: triedWith(resource.runAs, launchesOf(resource)),
+    }),
+  });
+}
 
-export const appKind = defineKind(appParts);
+export const appKind = appType({});
 
 /**
  * An application that has only a `check` command. ha can not stop it, so its state is shown but
  * does not affect the service's state.
  */
-export const checkOnlyKind = defineKind<AppResource, typeof appKeys>({
-  ...appParts,
-  read: (values, base, options) => appDraft(values, {...base, neutral: true}, options),
-});
+export const checkOnlyKind = appType({neutral: true});
 
-function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions): AppDraft | null {
+function readApp(
+  values: AppValues,
+  shared: ResourceBase,
+  options: ReadOptions,
+): Fields<AppResource> | null {
   const base = {...shared, ...readLeftovers(values)};
-  const written = (['script', 'start', 'stop', 'check'] as const).some((key) => values.has(key));
-  const keepsCopy = values.get('copy') === true;
+  const written = (['script', 'start', 'stop', 'check'] as const).some((keyName) =>
+    values.has(keyName),
+  );
+  const keepsCopy = values.get('copy');
   if (keepsCopy && (values.get('check')?.kind ?? 'no') === 'no') {
     const message = `[${values.name}] has copy = yes, but no "check" that could report the copies`;
     options.report('HA_CONF_MISSING_KEY', values.place, message, 'Write check = COMMAND.');
@@ -144,7 +168,7 @@ function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions)
     options.report('HA_CONF_NOT_SUPPORTED', values.place, message, hint);
     return null;
   }
-  if (!written) return launcherDraft(values, base, options);
+  if (!written) return readLaunchers(values, base, options);
   const stored = readStored(values, 'program', options);
   const commands = readCommands(values, options);
   const runAs = readRunAs(values, options.report);
@@ -154,23 +178,12 @@ function appDraft(values: AppValues, shared: ResourceBase, options: ReadOptions)
   const own = {launchers: null, runAs, retcodes, ...stored, ...(keepsCopy && {keepsCopy})};
   const resource: AppResource = {...base, type: 'app', ...verbs, ...own};
   if (!isUseful(values, resource, options)) return null;
-  return {resource, startOrder, stopOrder};
-}
-
-interface TextOf<Type extends 'file' | 'verb' | 'text'> {
-  readonly type: Type;
-  readonly fallback: string;
-  readonly scoped: true;
+  return {...resource, startOrder, stopOrder};
 }
 
 /** Keys that every `[app#N]` has, with and without `type = simple`. The defaults differ. */
-interface CommandKeys extends KeyTable {
-  readonly script: TextOf<'file'>;
-  readonly start: TextOf<'verb'>;
-  readonly stop: TextOf<'verb'>;
-  readonly check: TextOf<'verb'>;
-  readonly ready: TextOf<'verb'>;
-}
+type CommandKeys = Record<'script', {type: 'file'}> &
+  Record<'start' | 'stop' | 'check' | 'ready', {type: 'verb'}>;
 
 /** Returns the commands for start, stop and check, or null if a fault was reported. */
 export function readCommands(
@@ -217,11 +230,11 @@ export function impliedLaunchers(file: string, options: ReadOptions): AppDraft {
   return {resource, startOrder: null, stopOrder: null};
 }
 
-function launcherDraft(
+function readLaunchers(
   values: AppValues,
   base: ResourceBase,
   options: ReadOptions,
-): AppDraft | null {
+): AppResource | null {
   if (options.folder === null) {
     const name = `[${values.name}]`;
     const folder = `or the folder ${options.folderPath}`;
@@ -235,7 +248,7 @@ function launcherDraft(
   const own = {...launcherDefaults, launchers, ...readyCommandOf(verb, '')};
   const resource: AppResource = {...base, type: 'app', ...own};
   noteUnchecked(resource, options);
-  return {resource, startOrder: null, stopOrder: null};
+  return resource;
 }
 
 /**
@@ -267,7 +280,7 @@ function commandOf(verb: Verb, script: string, word: string): readonly string[] 
  * state other than `up` and `down` counts as unknown. Returns undefined if a fault was reported.
  */
 export function readRetcodes(
-  values: Values<{readonly retcodes: TextOf<'text'>}>,
+  values: Values<{readonly retcodes: typeof retcodesKey}>,
   report: Report,
 ): AppResource['retcodes'] | undefined {
   const text = values.get('retcodes');
@@ -307,7 +320,7 @@ function orderOf(verb: Verb): number | null {
 function isUseful(values: AppValues, resource: AppResource, options: ReadOptions): boolean {
   if (resource.start === null && resource.stop === null) {
     const refused = (['start', 'stop'] as const).some(
-      (key) => values.has(key) && values.get(key) === null,
+      (keyName) => values.has(keyName) && values.get(keyName) === null,
     );
     if (resource.neutral && resource.check !== null) return mayOnlyCheck(values, resource, options);
     if (!refused) {

@@ -9,18 +9,28 @@ import {unquote, type IniEntry, type IniSection} from '../../../config/read/ini.
 import {limits} from '../../../base/common/limit-table.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {resourceId} from '../../../base/common/ids.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
+import type {KeyTable, Fault} from '../../../config/read/key-spec.ts';
 import {isResourceKey, resourceKeyFate} from '../../../config/read/known-keys.ts';
 import {readSection, type SectionContext} from '../../../config/read/section.ts';
 import {splitWords} from '../../../config/read/words.ts';
-import {encapsulation, readBase, type ResourceBase} from '../../../config/resources/base.ts';
+import {encapsulation, readBase} from '../../../config/resources/base.ts';
 import {sharedKeys} from '../../../config/resources/common-keys.ts';
-import type {OpenSection, ReadOptions, ResourceKind} from '../../../config/resources/kind.ts';
+import {
+  mustBe,
+  type OpenSection,
+  type ReadOptions,
+  type ResourceKind,
+  type Resource,
+} from '../../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
 import {valuesOn, type Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import {checkedSettings} from '../../../config/read/settings.ts';
 
-export interface OcfResource extends ResourceBase {
-  readonly type: 'app.ocf';
+export interface OcfResource extends Resource<
+  'app.ocf',
+  Pick<typeof keys, 'check_level' | 'unpromoted'>
+> {
   /** Folder of the agent below `resource.d`, such as `heartbeat`. */
   readonly provider: string;
   /** File name of the agent, such as `IPaddr2`. */
@@ -30,26 +40,35 @@ export interface OcfResource extends ResourceBase {
    * them are never shown.
    */
   readonly parameters: ReadonlyMap<string, string>;
-  /** The value of OCF_CHECK_LEVEL for the monitor action. 0 is the fastest check. */
-  readonly checkLevel: number;
-  /**
-   * True if the user allows an agent with a `promote` action (a promotable clone in Pacemaker). By
-   * default such an agent is refused: ha never calls `promote`, and the resource might not work
-   * without that call.
-   */
-  readonly unpromoted: boolean;
 }
 
-export const ocfKeys = {
-  type: {type: 'word', fallback: '-', scoped: true},
-  params: {type: 'text', fallback: 'the other keys', scoped: true, ownOnly: true},
-  check_level: {type: 'integer', min: 0, max: 100, fallback: '0', scoped: true},
-  unpromoted: {type: 'boolean', fallback: 'no'},
+const keys = {
+  type: key.word('The agent: `ocf:heartbeat:IPaddr2`, or `IPaddr2` for one of `heartbeat`.', {
+    scoped: true,
+    required: 'heartbeat:IPaddr2',
+    field: 'agent',
+    check: agentFault,
+  }),
+  params: key.text(
+    'Parameters as `NAME=VALUE`, for names that are keys here, such as `user` or `type`.',
+    {otherwise: 'the other keys', scoped: true, ownOnly: true},
+  ),
+  check_level: key.integer('`OCF_CHECK_LEVEL` of its monitor: 0, 10 or 20.', {
+    range: [0, 100],
+    default: 0,
+    scoped: true,
+  }),
+  // ha never calls `promote`, and a resource might not work without that call.
+  unpromoted: key.boolean(
+    'Yes: an agent that supports promotion is started without it (`pgsql`, `mysql` as a ' +
+      'single instance).',
+    {default: false},
+  ),
   ...leftoverKeys,
-} as const satisfies KeyTable;
+};
 
-const parameterKey = {type: 'text', fallback: '-', scoped: true, ownOnly: true} as const;
-const ownKeys = {...ocfKeys, ...sharedKeys};
+const parameterKey = {type: 'text', scoped: true, ownOnly: true} as const;
+const ownKeys = {...keys, ...sharedKeys};
 type OcfValues = Values<typeof ownKeys>;
 
 /** The maximum number of parameters. It is higher than any known agent needs. */
@@ -86,9 +105,9 @@ export const ocfKind: ResourceKind<OcfResource> = {
   sections: [{section: 'ocf', types: 'any'}],
   holdsData: (section) =>
     section.entries
-      .filter(({key}) => key === 'type')
+      .filter((entry) => entry.key === 'type')
       .some(({raw}) => !harmlessAgents.includes(unquote(raw).split(':').at(-1) ?? '')),
-  keys: ocfKeys,
+  keys,
   open: openOcf,
   // Never allow an OCF resource as a standby resource, which runs on all nodes. The agent might
   // manage a disk, and its metadata does not say whether it does.
@@ -106,20 +125,24 @@ export const ocfKind: ResourceKind<OcfResource> = {
 
 function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfResource> {
   const own = section.entries.filter((entry) => isParameter(entry));
-  const parameters = Object.fromEntries(own.map(({key}) => [key, parameterKey]));
-  const names = new Map(own.map(({key, written}) => [key, written ?? key]));
-  const keys = {...parameters, ...ownKeys};
-  const read = readSection<KeyTable>(section, keys, {...context, fate: resourceKeyFate});
+  const parameters = Object.fromEntries(own.map((entry) => [entry.key, parameterKey]));
+  const names = new Map(own.map((entry) => [entry.key, entry.written ?? entry.key]));
+  const read = readSection<KeyTable>(
+    section,
+    {...parameters, ...ownKeys},
+    {...context, fate: resourceKeyFate},
+  );
   return (options) => {
     const here = valuesOn(section.name, read, options.node);
     const place = encapsulation(here);
     const all = place.encap ? here.on(options.encapNode ?? options.node) : here;
     const values = all as unknown as OcfValues;
-    const agent = agentOf(values, options);
+    const settings = checkedSettings(keys, values, {report: options.report});
     const params = paramsOf(values, options);
-    if (agent === null || params === null) return null;
-    const given = [...names].flatMap(([key, name]) => {
-      const value = all.get(key);
+    if (settings === null || params === null) return null;
+    const [, provider = 'heartbeat', agent = ''] = agentPattern.exec(settings.agent)!;
+    const given = [...names].flatMap(([lowered, name]) => {
+      const value = all.get(lowered);
       return typeof value === 'string' ? [[name, value] as const] : [];
     });
     const together = new Map([...given, ...params]);
@@ -133,10 +156,11 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
       ...place,
       ...readLeftovers(values),
       type: 'app.ocf',
-      ...agent,
+      provider,
+      agent,
       parameters: together,
-      checkLevel: values.get('check_level') ?? 0,
-      unpromoted: values.get('unpromoted') ?? false,
+      checkLevel: settings.checkLevel,
+      unpromoted: settings.unpromoted,
     };
     return {resource, startOrder: null, stopOrder: null};
   };
@@ -146,33 +170,17 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
  * True if the key is a parameter of the agent. All other keys are settings for ha, or keys that
  * OpenSVC has in every resource.
  */
-function isParameter({key}: IniEntry): boolean {
-  return !Object.hasOwn(ownKeys, key) && !isResourceKey(key);
+function isParameter(entry: IniEntry): boolean {
+  return !Object.hasOwn(ownKeys, entry.key) && !isResourceKey(entry.key);
 }
 
-/**
- * Reads the agent from the key `type`. `ocf:heartbeat:IPaddr2`, `heartbeat:IPaddr2` and `IPaddr2`
- * mean the same agent.
- */
-function agentOf(
-  values: OcfValues,
-  options: ReadOptions,
-): Pick<OcfResource, 'provider' | 'agent'> | null {
-  const text = values.get('type');
-  if (text === null) {
-    if (values.has('type')) return null;
-    const message = `[${values.name}] lacks the key "type"`;
-    options.report('HA_CONF_MISSING_KEY', values.place, message, 'Write type = heartbeat:IPaddr2.');
-    return null;
-  }
-  const match = /^(?:ocf:)?(?:([A-Za-z0-9_][\w.-]*):)?([A-Za-z0-9_][\w.-]*)$/.exec(text);
-  if (match !== null && text !== 'ocf') {
-    return {provider: match[1] ?? 'heartbeat', agent: match[2] ?? ''};
-  }
-  const found = `but is ${quote(text)}`;
-  const message = `"type" must be an agent such as ocf:heartbeat:IPaddr2, ${found}`;
-  options.report('HA_CONF_BAD_VALUE', values.placeOf('type'), message, 'Write PROVIDER:AGENT.');
-  return null;
+/** `ocf:heartbeat:IPaddr2`, `heartbeat:IPaddr2` and `IPaddr2` mean the same agent. */
+const agentPattern = /^(?:ocf:)?(?:([A-Za-z0-9_][\w.-]*):)?([A-Za-z0-9_][\w.-]*)$/;
+
+function agentFault(text: string): Fault | null {
+  if (agentPattern.test(text) && text !== 'ocf') return null;
+  const hint = 'Write PROVIDER:AGENT.';
+  return {...mustBe('type', 'an agent such as ocf:heartbeat:IPaddr2', text), hint};
 }
 
 /**

@@ -3,39 +3,27 @@
  * work if the service is not enabled.
  */
 
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface RcResource extends ResourceBase {
-  readonly type: 'app.rc';
-  /** File name below `rc.d`, such as `nginx`. */
-  readonly service: string;
-}
-
-export const rcKeys = {
-  service: {type: 'name', fallback: '-', scoped: true},
+const keys = {
+  service: key.name("A service of FreeBSD's rc.d. It must not be enabled in `rc.conf`.", {
+    scoped: true,
+    required: 'nginx',
+    agree: true,
+  }),
   ...leftoverKeys,
-} as const satisfies KeyTable;
+};
 
-export const rcKind = defineKind<RcResource, typeof rcKeys>({
+export type RcResource = Resource<'app.rc', Pick<typeof keys, 'service'>>;
+
+export const rcKind: ResourceKind<RcResource> = defineType({
   type: 'app.rc',
   sections: [{section: 'rc', types: ['']}],
   holdsData: false,
-  keys: rcKeys,
-  read(values, base, {report}) {
-    const service = values.get('service');
-    if (service === null) {
-      if (values.has('service')) return null;
-      const message = `[${values.name}] lacks the key "service"`;
-      report('HA_CONF_MISSING_KEY', values.place, message, 'Write service = nginx.');
-      return null;
-    }
-    const resource: RcResource = {...base, ...readLeftovers(values), type: 'app.rc', service};
-    return {resource, startOrder: null, stopOrder: null};
-  },
+  keys,
+  read: ({service}, {values}) => ({...readLeftovers(values), type: 'app.rc', service}),
   mayStandBy: () => true,
   needs: () => ({programs: ['service']}),
-  digest: ({service}) => [service],
 });

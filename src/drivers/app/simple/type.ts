@@ -1,16 +1,21 @@
 /** `[app#N]` with `type = simple`: a program in the foreground that the daemon supervises. */
 
 import type {RunAs} from '../../../base/common/run-as.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {namesOf, readCommands, readRetcodes, type AppResource} from '../forking/type.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind} from '../../../config/resources/kind.ts';
+import {
+  namesOf,
+  readCommands,
+  readRetcodes,
+  retcodesKey,
+  type AppResource,
+} from '../forking/type.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {readRunAs, runAsKeys, triedWith, launchesOf} from '../../../config/resources/run-as.ts';
 import {readStored, storedKeys, type WithStored} from '../../../config/resources/stored.ts';
 import {readyKeys} from '../../../config/resources/ready-keys.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface SimpleAppResource extends ResourceBase, WithStored {
-  readonly type: 'app.simple';
+export interface SimpleAppResource
+  extends Resource<'app.simple', Pick<typeof keys, 'kill'>>, WithStored {
   /** The program and its arguments. */
   readonly start: readonly string[];
   /** The command that ends the program. Null if the program gets a signal instead. */
@@ -18,49 +23,55 @@ export interface SimpleAppResource extends ResourceBase, WithStored {
   /** An additional check command. Null if only the process is checked. */
   readonly check: readonly string[] | null;
   readonly retcodes: AppResource['retcodes'];
-  /**
-   * Which processes get the signal that ends the program. `parent`: only the first process. `tree`:
-   * all of them.
-   */
-  readonly kill: 'parent' | 'tree';
   readonly runAs: RunAs;
 }
 
-const simpleKeys = {
-  type: {type: 'choice', choices: ['simple'], fallback: '-'},
-  script: {type: 'file', fallback: '-', scoped: true},
-  start: {type: 'verb', fallback: '-', scoped: true},
-  stop: {type: 'verb', fallback: 'a signal', scoped: true},
-  check: {type: 'verb', fallback: 'its processes', scoped: true},
+const keys = {
+  script: key.file('As in `[app#N]`.', {scoped: true}),
+  start: key.verb('The program with its arguments. Its output is discarded.', {
+    scoped: true,
+    otherwise: 'required',
+  }),
+  stop: key.verb(
+    'Command that ends it. The rest gets SIGTERM, and SIGKILL after three quarters of ' +
+      '`stop_timeout`.',
+    {otherwise: 'a signal', scoped: true},
+  ),
+  check: key.verb('Additional probe, for example for a program that can hang.', {
+    otherwise: 'its processes',
+    scoped: true,
+  }),
   ...readyKeys,
-  retcodes: {type: 'text', fallback: '`0:up 1:down 3:down`', scoped: true},
-  kill: {type: 'choice', choices: ['parent', 'tree'], fallback: '`parent`', scoped: true},
+  retcodes: retcodesKey,
+  kill: key.choice('Who gets SIGTERM: the first process (`parent`) or all (`tree`).', {
+    choices: ['parent', 'tree'],
+    default: 'parent',
+    scoped: true,
+  }),
   ...runAsKeys,
   ...storedKeys,
-} as const satisfies KeyTable;
+};
 
-export const simpleAppKind = defineKind<SimpleAppResource, typeof simpleKeys>({
+export const simpleAppKind: ResourceKind<SimpleAppResource> = defineType({
   type: 'app.simple',
-  sections: [{section: 'app', types: ['simple']}],
   holdsData: false,
-  keys: simpleKeys,
-  read(values, base, options) {
+  keys,
+  read({kill}, options) {
+    const {values} = options;
     const commands = readCommands(values, options);
     const runAs = readRunAs(values, options.report);
     const retcodes = readRetcodes(values, options.report);
     const stored = readStored(values, 'program', options);
     if (commands === null || runAs === null || stored === null || retcodes === undefined)
       return null;
-    const {start, startOrder, stopOrder, ...others} = commands;
+    const {start, ...others} = commands;
     if (start === null) {
       const isRefused = values.has('start') && values.get('start') === null;
       const message = `[${values.name}] needs start = /path/program, because it has type = simple`;
       if (!isRefused) options.report('HA_CONF_NO_START', values.place, message);
       return null;
     }
-    const kill = values.get('kill') ?? 'parent';
-    const own = {start, ...others, retcodes, kill, runAs, ...stored};
-    return {resource: {...base, type: 'app.simple', ...own}, startOrder, stopOrder};
+    return {start, ...others, retcodes, kill, runAs, ...stored};
   },
   mayStandBy: () => true,
   faultInside: () =>

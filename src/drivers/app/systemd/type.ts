@@ -1,22 +1,27 @@
 /** `[systemd#N]`: a systemd unit that ha starts and stops with this service. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind} from '../../../config/resources/kind.ts';
+import type {Fault} from '../../../config/read/key-spec.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
 import {readyInsideFault} from '../forking/type.ts';
 import {isPath} from '../../../config/read/value.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface SystemdResource extends ResourceBase {
-  readonly type: 'app.systemd';
-  /** Unit name with its suffix, such as `nginx.service`. */
-  readonly unit: string;
-}
+const keys = {
+  unit: key.word('[The unit](#units-of-systemd). It must not be enabled.', {
+    scoped: true,
+    required: 'nginx.service',
+    agree: true,
+    check: unitFault,
+  }),
+  ready: key.command('A command that checks [readiness](readiness.md), as in `[app#N]`.', {
+    scoped: true,
+    ownOnly: true,
+  }),
+};
 
-export const systemdKeys = {
-  unit: {type: 'word', fallback: '-', scoped: true},
-  ready: {type: 'command', fallback: '-', scoped: true, ownOnly: true},
-} as const satisfies KeyTable;
+/** `unit` has its suffix, as in `nginx.service`. */
+export type SystemdResource = Resource<'app.systemd', Pick<typeof keys, 'unit'>>;
 
 /** Kinds of units that can be started and stopped (systemd.unit(5)). */
 const kinds = ['service', 'socket', 'mount', 'automount', 'swap', 'target', 'path', 'timer'];
@@ -24,36 +29,28 @@ const unitPattern = new RegExp(`^[\\w:.\\\\-]+(?:@[\\w:.\\\\-]*)?\\.(?:${kinds.j
 /** The maximum length of a unit name (UNIT_NAME_MAX of systemd). */
 const unitCharsMax = 255;
 
-export const systemdKind = defineKind<SystemdResource, typeof systemdKeys>({
+export const systemdKind: ResourceKind<SystemdResource> = defineType({
   type: 'app.systemd',
   sections: [{section: 'systemd', types: ['']}],
   holdsData: false,
-  keys: systemdKeys,
+  keys,
   thing: ({unit}) => unit,
-  read(values, base, {report}) {
-    const written = values.get('unit');
-    if (written === null) {
-      if (values.has('unit')) return null;
-      const message = `[${values.name}] lacks the key "unit"`;
-      report('HA_CONF_MISSING_KEY', values.place, message, 'Write unit = nginx.service.');
-      return null;
-    }
-    const unit = /\.[a-z]+$/.test(written) ? written : `${written}.service`;
-    if (!unitPattern.test(unit) || unit.length > unitCharsMax || unit.startsWith('-')) {
-      const message = `${quote(written)} is not a valid name for a systemd unit`;
-      report('HA_CONF_BAD_VALUE', values.placeOf('unit'), message, 'Write unit = nginx.service.');
-      return null;
-    }
-    const readyCommand = values.get('ready');
-    const own = {unit, ...(readyCommand !== null && {readyCommand})};
-    const resource: SystemdResource = {...base, type: 'app.systemd', ...own};
-    return {resource, startOrder: null, stopOrder: null};
-  },
+  read: ({unit, ready}) => ({unit: withSuffix(unit), ...(ready !== null && {readyCommand: ready})}),
   mayStandBy: () => true,
   faultInside: ({readyCommand}) => (readyCommand === undefined ? null : readyInsideFault),
   needs: ({unit, readyCommand: [program] = []}) => ({
     units: [unit],
     ...(program !== undefined && (isPath(program) ? {scripts: [program]} : {programs: [program]})),
   }),
-  digest: ({unit}) => [unit],
 });
+
+function withSuffix(unit: string): string {
+  return /\.[a-z]+$/.test(unit) ? unit : `${unit}.service`;
+}
+
+function unitFault(written: string): Fault | null {
+  const unit = withSuffix(written);
+  if (unitPattern.test(unit) && unit.length <= unitCharsMax && !unit.startsWith('-')) return null;
+  const message = `${quote(written)} is not a valid name for a systemd unit`;
+  return {message, hint: 'Write unit = nginx.service.'};
+}

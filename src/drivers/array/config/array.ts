@@ -6,29 +6,40 @@
 
 import {quote, type Report} from '../../../config/findings/findings.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
 import {readSection, type Section} from '../../../config/read/section.ts';
 import type {Place} from '../../../config/findings/place.ts';
 import {limits} from '../../../base/common/limit-table.ts';
-
-const secondMs = 1_000;
-const minuteMs = 60 * secondMs;
+import {key} from '../../../config/read/key.ts';
 
 export const arrayKeys = {
-  type: {type: 'word', fallback: '-'},
-  method: {type: 'choice', choices: ['ssh', 'cli', 'proxy'], fallback: '`ssh`'},
-  manager: {type: 'word', fallback: 'NAME'},
-  port: {type: 'integer', min: 1, max: 65_535, fallback: '22; 443'},
-  username: {type: 'word', fallback: '-'},
-  key: {type: 'path', fallback: '-'},
-  hostkey: {type: 'text', fallback: '-'},
-  legacy_algorithms: {type: 'boolean', fallback: 'no'},
-  cli: {type: 'word', fallback: '`cli`'},
-  pwf: {type: 'path', fallback: '-'},
-  uuid: {type: 'word', fallback: '-', scoped: true},
-  ca_file: {type: 'path', fallback: '-'},
-  timeout: {type: 'duration', minMs: secondMs, maxMs: 5 * minuteMs, fallback: '10s'},
-} as const satisfies KeyTable;
+  type: key.word('`hp3par`. Other arrays are not used.', {otherwise: 'required'}),
+  method: key.choice(
+    "`ssh`; `cli`: the array's client on this host; `proxy`: [a " +
+      'proxy](arrays.md#through-a-proxy).',
+    {choices: ['ssh', 'cli', 'proxy'], default: 'ssh'},
+  ),
+  manager: key.word('Name or address of the management port, or of the proxy.', {
+    otherwise: 'NAME',
+  }),
+  port: key.integer('TCP port of ssh or of the proxy.', {range: [1, 65_535], otherwise: '22; 443'}),
+  username: key.word('For `ssh`: a user with the role `super`.'),
+  key: key.path('For `ssh`: its private key without a passphrase, mode 0600.'),
+  hostkey: key.text('For `ssh`: the host key of the array. `ha array check NAME` writes it.'),
+  legacy_algorithms: key.boolean('For `ssh`: permits SHA-1, which old firmware needs.', {
+    default: false,
+  }),
+  cli: key.word('For `cli`: path or name of the client.', {default: 'cli'}),
+  pwf: key.path('For `cli`: password file of `setpassword -saveonly -file`, mode 0600.'),
+  uuid: key.word('For `proxy`: the id of this node in the list of the proxy.', {scoped: true}),
+  ca_file: key.path(
+    'For `proxy`: its certificate, or the one that signed it. Without it only public ' +
+      'authorities count.',
+  ),
+  timeout: key.duration('Longest time for a query. Changes use `start_timeout` of the resource.', {
+    range: ['1s', '5m'],
+    default: '10s',
+  }),
+};
 
 export interface ArrayConfig {
   readonly name: string;
@@ -71,7 +82,6 @@ export type ArrayAccess =
       readonly caFile: string | null;
     };
 
-const questionMsDefault = 10 * secondMs;
 const arraysMax = limits.cluster.arrays.most;
 const hostKeyPattern = /^(?:ssh-ed25519|ssh-rsa|ssh-dss|ecdsa-sha2-\S+) [A-Za-z0-9+/]+=*$/;
 /** A valid array name. Only safe characters are allowed, because the name is used in commands. */
@@ -100,7 +110,7 @@ export function readArrays(
 
 function readOne(section: IniSection, options: ArrayOptions): ArrayConfig | null {
   const {report, nodes} = options;
-  const type = section.entries.find(({key}) => key === 'type')?.raw.trim();
+  const type = section.entries.find((entry) => entry.key === 'type')?.raw.trim();
   if (type !== undefined && type !== 'hp3par') {
     const message = `[${section.name}] has a type that is not supported: ${quote(type)}`;
     report('HA_CONF_NOT_USED', section, message);
@@ -116,15 +126,15 @@ function readOne(section: IniSection, options: ArrayOptions): ArrayConfig | null
   if (type === undefined) missing(values, 'type', 'Write type = hp3par.', report);
   const access = accessOf(name, values, options);
   if (access === null || type === undefined) return null;
-  const questionMs = values.get('timeout') ?? questionMsDefault;
+  const questionMs = values.get('timeout');
   return {name, type: 'hp3par', access, questionMs, place: values.place};
 }
 
 type ArraySection = Section<typeof arrayKeys>;
 type Key = keyof typeof arrayKeys;
 
-function missing(values: ArraySection, key: Key, hint: string, report: Report): void {
-  report('HA_CONF_MISSING_KEY', values.place, `the key "${key}" is missing`, hint);
+function missing(values: ArraySection, keyName: Key, hint: string, report: Report): void {
+  report('HA_CONF_MISSING_KEY', values.place, `the key "${keyName}" is missing`, hint);
 }
 
 /** The keys of each method, besides `type`, `method` and `timeout`. */
@@ -138,25 +148,25 @@ const keysOf: Readonly<Record<ArrayAccess['method'], readonly Key[]>> = {
 
 function accessOf(name: string, values: ArraySection, options: ArrayOptions): ArrayAccess | null {
   const {report, node} = options;
-  const method = values.get('method') ?? 'ssh';
+  const method = values.get('method');
   const foreign = Object.values(keysOf)
     .flat()
-    .filter((key) => !keysOf[method].includes(key));
-  for (const key of new Set(foreign)) {
-    if (!values.has(key, node)) continue;
-    const message = `the key "${key}" is not used with method = ${method}`;
-    report('HA_CONF_NOT_USED', values.placeOf(key, node), message);
+    .filter((keyName) => !keysOf[method].includes(keyName));
+  for (const keyName of new Set(foreign)) {
+    if (!values.has(keyName, node)) continue;
+    const message = `the key "${keyName}" is not used with method = ${method}`;
+    report('HA_CONF_NOT_USED', values.placeOf(keyName, node), message);
   }
   if (method === 'proxy') return proxyOf(values, options);
   return method === 'ssh' ? sshOf(name, values, report) : cliOf(values, report);
 }
 
 function proxyOf(values: ArraySection, {report, node}: ArrayOptions): ArrayAccess | null {
-  for (const key of ['manager', 'uuid'] as const) {
-    if (values.has(key, node)) continue;
+  for (const keyName of ['manager', 'uuid'] as const) {
+    if (values.has(keyName, node)) continue;
     missing(
       values,
-      key,
+      keyName,
       'The keys "manager" and "uuid" are required for the proxy method.',
       report,
     );
@@ -168,20 +178,25 @@ function proxyOf(values: ArraySection, {report, node}: ArrayOptions): ArrayAcces
 }
 
 function sshOf(name: string, values: ArraySection, report: Report): ArrayAccess | null {
-  for (const key of ['username', 'key'] as const) {
-    if (values.has(key)) continue;
-    missing(values, key, 'The keys "username" and "key" are required for the ssh method.', report);
+  for (const keyName of ['username', 'key'] as const) {
+    if (values.has(keyName)) continue;
+    missing(
+      values,
+      keyName,
+      'The keys "username" and "key" are required for the ssh method.',
+      report,
+    );
   }
-  const [username, key] = [values.get('username'), values.get('key')];
-  if (username === null || key === null) return null;
+  const [username, keyFile] = [values.get('username'), values.get('key')];
+  if (username === null || keyFile === null) return null;
   return {
     method: 'ssh',
     manager: values.get('manager') ?? name,
     port: values.get('port') ?? 22,
     username,
-    key,
+    key: keyFile,
     hostKey: hostKeyOf(name, values, report),
-    legacy: values.get('legacy_algorithms') ?? false,
+    legacy: values.get('legacy_algorithms'),
   };
 }
 
@@ -207,7 +222,7 @@ function cliOf(values: ArraySection, report: Report): ArrayAccess | null {
     missing(values, 'pwf', 'The key "pwf" is required for the cli method.', report);
   const passwordFile = values.get('pwf');
   if (passwordFile === null) return null;
-  return {method: 'cli', program: values.get('cli') ?? 'cli', passwordFile};
+  return {method: 'cli', program: values.get('cli'), passwordFile};
 }
 
 /**

@@ -4,13 +4,19 @@
  */
 
 import {groupNamePattern} from '../../../base/common/group-name.ts';
-import type {Schedule} from '../../../base/common/schedule/types.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {hourMs, minuteMs} from '../../../config/read/spans.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import type {commonKeys} from '../../../config/resources/base.ts';
+import {
+  defineType,
+  type ReadOptions,
+  type Fields,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 /** One side of the replication: an array and its remote copy group. */
 export interface CopyEnd {
@@ -23,55 +29,64 @@ export interface CopyEnd {
   readonly node: string;
 }
 
-export interface Hp3parResource extends ResourceBase {
-  readonly type: 'sync.hp3par';
+export interface Hp3parResource extends Resource<
+  'sync.hp3par',
+  Omit<typeof keys, 'array' | 'rcg'>
+> {
   readonly here: CopyEnd;
   /** The arrays of the other nodes, each listed once. */
   readonly others: readonly CopyEnd[];
   readonly mode: 'sync' | 'async';
-  /** The maximum allowed age of the replica, ms. */
-  readonly delayMs: number;
-  /** If true, the replica is updated before the direction of replication is reversed. */
-  readonly forceSync: boolean;
-  /**
-   * If true, the service may start on the replica automatically while the arrays can not reach each
-   * other. Otherwise this needs an operator's command.
-   */
-  readonly autoTakeover: boolean;
-  /** When the daemon updates the replica. */
-  readonly schedule: Schedule;
 }
 
-export const hp3parKeys = {
-  type: {type: 'choice', choices: ['hp3par'], fallback: '-'},
-  array: {type: 'word', fallback: '-', scoped: true, ownOnly: true},
-  rcg: {type: 'word', fallback: '-', scoped: true, ownOnly: true},
-  mode: {type: 'choice', choices: ['async', 'sync'], fallback: '-', ownOnly: true},
-  sync_max_delay: {
-    type: 'duration',
-    minMs: minuteMs,
-    maxMs: 365 * 24 * hourMs,
+const keys = {
+  array: key.word('The `[array#NAME]` of this node.', {
+    scoped: true,
+    ownOnly: true,
+    otherwise: 'required',
+  }),
+  rcg: key.word('Name of the group on that array.', {
+    scoped: true,
+    ownOnly: true,
+    otherwise: 'required',
+  }),
+  mode: key.choice('Expected mode of the group. Another one gives the status `warn`.', {
+    choices: ['async', 'sync'],
+    ownOnly: true,
+    otherwise: 'required; `sync` in a `[disk#N]`',
+  }),
+  sync_max_delay: key.duration('Oldest allowed copy. A bare number is minutes.', {
+    range: ['1m', '365d'],
     bare: 'm',
-    fallback: '1d3h',
-  },
-  force_sync: {type: 'boolean', fallback: 'yes', ownOnly: true},
-  auto_takeover: {type: 'boolean', fallback: 'no', ownOnly: true},
-  schedule: {type: 'schedule', fallback: 'never', scoped: true},
-} as const satisfies KeyTable;
+    default: '1d3h',
+    field: 'delayMs',
+  }),
+  force_sync: key.boolean('The copy is updated before the direction changes, so nothing is lost.', {
+    default: true,
+    ownOnly: true,
+  }),
+  auto_takeover: key.boolean(
+    'Yes: if the arrays do not reach each other, the copy is promoted automatically. The ' +
+      'last writes are lost.',
+    {default: false, ownOnly: true},
+  ),
+  schedule: key.schedule('When the daemon updates the copy. Not for groups with a period.', {
+    default: {entries: []},
+    otherwise: 'never',
+    scoped: true,
+  }),
+};
 
-const delayMsDefault = 27 * hourMs;
-
-export const hp3parKind = defineKind<Hp3parResource, typeof hp3parKeys>({
+export const hp3parKind: ResourceKind<Hp3parResource> = defineType({
   type: 'sync.hp3par',
   sections: [
     {section: 'sync', types: ['hp3par']},
     {section: 'disk', types: ['hp3par']},
   ],
   holdsData: true,
-  keys: hp3parKeys,
+  keys,
   actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break'],
   read: readHp3par,
-  needs: () => ({}),
   digest: ({mode, here, others, forceSync, autoTakeover}) => [
     mode,
     ...[here, ...others].map(({array, group}) => `${array}:${group}`).sort(),
@@ -80,13 +95,12 @@ export const hp3parKind = defineKind<Hp3parResource, typeof hp3parKeys>({
   ],
 });
 
-type Hp3parValues = Values<typeof hp3parKeys & typeof commonKeys>;
+type Hp3parValues = Values<typeof keys & typeof commonKeys>;
 
 function readHp3par(
-  values: Hp3parValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<Hp3parResource> | null {
+  {delayMs, forceSync, autoTakeover, schedule}: Settings<typeof keys>,
+  {values, ...options}: Reading<typeof keys>,
+): Fields<Hp3parResource> | null {
   // If `mode` is not set, a `[disk#N]` section (the form that OpenSVC 3 uses) gets `mode = sync`. A
   // `[sync#N]` section has no default, so a missing `mode` is an error.
   const isDisk = values.name.startsWith('disk');
@@ -99,20 +113,8 @@ function readHp3par(
     .filter((end) => end !== null)
     .filter(({array}) => array !== here.array);
   const others = ends.filter(({array}, at) => ends.findIndex((one) => one.array === array) === at);
-  const resource: Hp3parResource = {
-    ...base,
-    type: 'sync.hp3par',
-    neutral: true,
-    starts: true,
-    here,
-    others,
-    mode,
-    delayMs: values.get('sync_max_delay') ?? delayMsDefault,
-    forceSync: values.get('force_sync') ?? true,
-    autoTakeover: values.get('auto_takeover') ?? false,
-    schedule: values.get('schedule') ?? {entries: []},
-  };
-  return {resource, startOrder: null, stopOrder: null};
+  const own = {here, others, mode, delayMs, forceSync, autoTakeover, schedule};
+  return {neutral: true, starts: true, ...own};
 }
 
 function plainEnd(values: Hp3parValues, node: string): CopyEnd | null {
@@ -135,11 +137,11 @@ function endOf(values: Hp3parValues, options: ReadOptions): CopyEnd | null {
 
 function missing(
   values: Hp3parValues,
-  key: 'array' | 'rcg' | 'mode',
+  keyName: 'array' | 'rcg' | 'mode',
   example: string,
   {node, report}: ReadOptions,
 ): void {
-  const message = `[${values.name}] lacks the key "${key}" for ${node}`;
-  const scope = key === 'mode' ? '' : `@${node}`;
-  report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key}${scope} = ${example}.`);
+  const message = `[${values.name}] lacks the key "${keyName}" for ${node}`;
+  const scope = keyName === 'mode' ? '' : `@${node}`;
+  report('HA_CONF_MISSING_KEY', values.place, message, `Write ${keyName}${scope} = ${example}.`);
 }

@@ -3,13 +3,18 @@
  * service works on the clones, not on the source devices.
  */
 
-import type {Schedule} from '../../../base/common/schedule/types.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/read/spans.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import type {commonKeys} from '../../../config/resources/base.ts';
+import {
+  defineType,
+  type ReadOptions,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import {settingsOf} from '../../../config/read/settings.ts';
+import {plainWords} from '../../../config/read/words.ts';
 
 /**
  * A source device and its clone in the same array. Each is given by its device number, such as
@@ -20,59 +25,67 @@ export interface ClonePair {
   readonly target: string;
 }
 
-export interface SymcloneResource extends ResourceBase {
-  readonly type: 'sync.symclone';
+export interface SymcloneResource extends Resource<'sync.symclone', typeof cloneKeys> {
   /** The array that contains all devices. */
   readonly symid: string;
   /** The pairs of devices. Empty if `group` is used. */
   readonly pairs: readonly ClonePair[];
   /** A device group and its clones. OpenSVC 1.5 uses this instead of `pairs`. */
   readonly group: {readonly name: string; readonly clones: readonly string[]} | null;
-  /** If true, all clones are taken at the same point in time. */
-  readonly consistent: boolean;
-  /** If true, the data is copied before the clones are activated again. */
-  readonly precopy: boolean;
-  /** The longest time that a start waits for clones that are still being updated, ms. */
-  readonly recreateMs: number;
-  /** The time limit for copying the clones back to their sources, ms. */
-  readonly restoreMs: number;
-  /** The maximum allowed age of the clones, ms. */
-  readonly delayMs: number;
-  /** When the daemon updates the clones. */
-  readonly schedule: Schedule;
 }
 
-export const symcloneKeys = {
-  type: {type: 'choice', choices: ['symclone'], fallback: '-'},
-  symid: {type: 'word', fallback: '-', ownOnly: true},
-  pairs: {type: 'text', fallback: '-', scoped: true, ownOnly: true},
-  symdg: {type: 'word', fallback: '-', ownOnly: true},
-  symdevs: {type: 'text', fallback: '-', scoped: true, ownOnly: true},
-  consistent: {type: 'boolean', fallback: 'yes', scoped: true, ownOnly: true},
-  precopy: {type: 'boolean', fallback: 'yes', scoped: true, ownOnly: true},
-  recreate_timeout: {
-    type: 'duration',
-    minMs: 0,
-    maxMs: dayMs,
-    fallback: '5m',
+const cloneKeys = {
+  consistent: key.boolean('All clones show the same moment (`-consistent`).', {
+    default: true,
     scoped: true,
     ownOnly: true,
-  },
-  restore_timeout: {
-    type: 'duration',
-    minMs: 0,
-    maxMs: dayMs,
-    fallback: '5m',
+  }),
+  precopy: key.boolean('Clones are copied before they are activated (`-precopy`).', {
+    default: true,
     scoped: true,
     ownOnly: true,
-  },
-  sync_max_delay: {type: 'duration', minMs: 0, maxMs: 365 * dayMs, bare: 'm', fallback: '1d3h'},
-  schedule: {type: 'schedule', fallback: 'never', scoped: true},
-} as const satisfies KeyTable;
+  }),
+  recreate_timeout: key.duration('How long a start waits for new clones.', {
+    range: [0, '1d'],
+    default: '5m',
+    scoped: true,
+    ownOnly: true,
+    field: 'recreateMs',
+  }),
+  restore_timeout: key.duration('How long `ha sync restore` waits for its end.', {
+    range: [0, '1d'],
+    default: '5m',
+    scoped: true,
+    ownOnly: true,
+    field: 'restoreMs',
+  }),
+  sync_max_delay: key.duration('Oldest allowed clones. A bare number is minutes.', {
+    range: [0, '365d'],
+    bare: 'm',
+    default: '1d3h',
+    field: 'delayMs',
+  }),
+  schedule: key.schedule('When the clones are recreated, if the service is stopped on all nodes.', {
+    default: {entries: []},
+    otherwise: 'never',
+    scoped: true,
+  }),
+};
 
-const recreateMsDefault = 300_000;
-const restoreMsDefault = 300_000;
-const delayMsDefault = 27 * hourMs;
+const keys = {
+  symid: key.word('Number of the array.', {ownOnly: true}),
+  pairs: key.text('`SOURCE:CLONE` for each device: `00B60:00B61 00B62:00B63`.', {
+    scoped: true,
+    ownOnly: true,
+  }),
+  symdg: key.word('Instead of `pairs`: the device group with sources and clones.', {ownOnly: true}),
+  symdevs: key.text('With `symdg`: the clones with their array, `000190300001:04321`.', {
+    scoped: true,
+    ownOnly: true,
+  }),
+  ...cloneKeys,
+};
+
 /**
  * Patterns for array IDs, group names and device numbers. They are strict, because these values are
  * used in commands.
@@ -82,13 +95,16 @@ const groupPattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 const clonePattern = /^(\d{1,12}):([0-9A-Fa-f]{3,5})$/;
 const pairPattern = /^([0-9A-Fa-f]{3,5}):([0-9A-Fa-f]{3,5})$/;
 
-export const symcloneKind = defineKind<SymcloneResource, typeof symcloneKeys>({
+export const symcloneKind: ResourceKind<SymcloneResource> = defineType({
   type: 'sync.symclone',
-  sections: [{section: 'sync', types: ['symclone']}],
   holdsData: true,
-  keys: symcloneKeys,
+  keys,
   actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break', 'sync_restore'],
-  read: readSymclone,
+  read(_, {values, ...options}) {
+    const which = values.has('symdg') ? groupOf(values, options) : namedPairs(values, options);
+    if (which === null) return null;
+    return {neutral: true, starts: true, ...which, ...settingsOf(cloneKeys, values)};
+  },
   needs: ({group}) => ({
     programs: [
       '/usr/symcli/bin/symclone',
@@ -102,30 +118,7 @@ export const symcloneKind = defineKind<SymcloneResource, typeof symcloneKeys>({
   ],
 });
 
-type SymcloneValues = Values<typeof symcloneKeys & typeof commonKeys>;
-
-function readSymclone(
-  values: SymcloneValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<SymcloneResource> | null {
-  const which = values.has('symdg') ? groupOf(values, options) : namedPairs(values, options);
-  if (which === null) return null;
-  const resource: SymcloneResource = {
-    ...base,
-    type: 'sync.symclone',
-    neutral: true,
-    starts: true,
-    ...which,
-    consistent: values.get('consistent') ?? true,
-    precopy: values.get('precopy') ?? true,
-    recreateMs: values.get('recreate_timeout') ?? recreateMsDefault,
-    restoreMs: values.get('restore_timeout') ?? restoreMsDefault,
-    delayMs: values.get('sync_max_delay') ?? delayMsDefault,
-    schedule: values.get('schedule') ?? {entries: []},
-  };
-  return {resource, startOrder: null, stopOrder: null};
-}
+type SymcloneValues = Values<typeof keys & typeof commonKeys>;
 
 type Which = Pick<SymcloneResource, 'symid' | 'pairs' | 'group'>;
 
@@ -142,7 +135,7 @@ function namedPairs(values: SymcloneValues, options: ReadOptions): Which | null 
 function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
   const example = 'symdevs = 000190300001:04321';
   const name = values.get('symdg');
-  const words = (values.get('symdevs') ?? '').split(/\s+/).filter((word) => word !== '');
+  const words = plainWords(values.get('symdevs'));
   if (name === null) return null;
   if (words.length === 0) {
     missing(values, example, options);
@@ -155,7 +148,7 @@ function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
     const clones = found.map((match) => match![2]!.toUpperCase());
     return {symid, pairs: [], group: {name, clones}};
   }
-  const [key, message] =
+  const [keyName, message] =
     odd === undefined
       ? (['symdg', `"symdg" must be the name of a device group, but is ${quote(name)}`] as const)
       : ([
@@ -163,7 +156,7 @@ function groupOf(values: SymcloneValues, options: ReadOptions): Which | null {
           `"symdevs" contains ${quote(odd)}, but each entry must have the form SYMID:CLONE, ` +
             'and all entries must have the same SYMID',
         ] as const);
-  options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${example}.`);
+  options.report('HA_CONF_BAD_VALUE', values.placeOf(keyName), message, `Write ${example}.`);
   return null;
 }
 
@@ -186,7 +179,7 @@ function symidOf(values: SymcloneValues, options: ReadOptions): string | null {
 
 function pairsOf(values: SymcloneValues, options: ReadOptions): readonly ClonePair[] | null {
   const example = 'pairs = 00B60:00B61 00B62:00B63';
-  const words = (values.get('pairs') ?? '').split(/\s+/).filter((word) => word !== '');
+  const words = plainWords(values.get('pairs'));
   if (words.length === 0) {
     missing(values, example, options);
     return null;
@@ -208,7 +201,7 @@ function pairsOf(values: SymcloneValues, options: ReadOptions): readonly ClonePa
 }
 
 function missing(values: SymcloneValues, example: string, {report}: ReadOptions): void {
-  const [key] = example.split(' ');
-  const message = `[${values.name}] lacks the key "${key}"`;
+  const [keyName] = example.split(' ');
+  const message = `[${values.name}] lacks the key "${keyName}"`;
   report('HA_CONF_MISSING_KEY', values.place, message, `Write ${example}.`);
 }

@@ -2,11 +2,16 @@
 
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import type {ResourceBase} from '../../../config/resources/base.ts';
+import {
+  defineType,
+  mustBe,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 export interface SymsrdfsResource extends ResourceBase {
   readonly type: 'sync.symsrdfs';
@@ -19,55 +24,59 @@ export interface SymsrdfsResource extends ResourceBase {
   readonly schedule: Schedule;
 }
 
-export const symsrdfsKeys = {
-  type: {type: 'choice', choices: ['symsrdfs'], fallback: '-'},
-  symid: {type: 'word', fallback: '-', scoped: true, ownOnly: true},
-  symdg: {type: 'word', fallback: '-', ownOnly: true},
-  rdfg: {type: 'integer', min: 1, max: 250, fallback: '-', ownOnly: true},
-} as const satisfies KeyTable;
+const keys = {
+  symid: key.word('Number of the array of each node.', {
+    scoped: true,
+    ownOnly: true,
+    otherwise: 'required',
+  }),
+  symdg: key.word('Device group, with the same name on all nodes.', {
+    ownOnly: true,
+    otherwise: 'required',
+    field: 'group',
+    agree: true,
+  }),
+  rdfg: key.integer('Number of its RDF group.', {
+    range: [1, 250],
+    ownOnly: true,
+    otherwise: 'required',
+    field: 'rdfGroup',
+    agree: true,
+  }),
+};
 
 const symidPattern = /^\d{1,12}$/;
 
-export const symsrdfsKind = defineKind<SymsrdfsResource, typeof symsrdfsKeys>({
+export const symsrdfsKind: ResourceKind<SymsrdfsResource> = defineType({
   type: 'sync.symsrdfs',
-  sections: [{section: 'sync', types: ['symsrdfs']}],
   holdsData: true,
-  keys: symsrdfsKeys,
+  keys,
   actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break'],
   read: readSymsrdfs,
   needs: () => ({programs: ['/usr/symcli/bin/symrdf', '/usr/symcli/bin/symdg']}),
-  digest: ({group, rdfGroup}) => [group, rdfGroup],
 });
 
 function readSymsrdfs(
-  values: Values<typeof symsrdfsKeys & typeof commonKeys>,
-  base: ResourceBase,
-  {report, node}: ReadOptions,
-): ResourceDraft<SymsrdfsResource> | null {
+  {symid, group, rdfGroup}: Settings<typeof keys>,
+  {values, report, refuse, node}: Reading<typeof keys>,
+): Fields<SymsrdfsResource> | null {
   const examples = {symid: '000190300001', symdg: 'DG1', rdfg: '5'} as const;
-  for (const key of ['symid', 'symdg', 'rdfg'] as const) {
-    if (values.has(key)) continue;
-    const message = `[${values.name}] lacks the key "${key}" for ${node}`;
-    report('HA_CONF_MISSING_KEY', values.place, message, `Write ${key} = ${examples[key]}.`);
+  for (const keyName of ['symid', 'symdg', 'rdfg'] as const) {
+    if (values.has(keyName)) continue;
+    const message = `[${values.name}] lacks the key "${keyName}" for ${node}`;
+    report(
+      'HA_CONF_MISSING_KEY',
+      values.place,
+      message,
+      `Write ${keyName} = ${examples[keyName]}.`,
+    );
   }
-  const [symid, group, rdfGroup] = [values.get('symid'), values.get('symdg'), values.get('rdfg')];
   if (symid === null || group === null || rdfGroup === null) return null;
   const odd = !symidPattern.test(symid) ? 'symid' : !groupNamePattern.test(group) ? 'symdg' : null;
   if (odd !== null) {
     const what = odd === 'symid' ? 'the ID of a Symmetrix array' : 'the name of a device group';
-    const message = `"${odd}" must be ${what}, but is ${quote(odd === 'symid' ? symid : group)}`;
-    report('HA_CONF_BAD_VALUE', values.placeOf(odd), message, `Write ${odd} = ${examples[odd]}.`);
-    return null;
+    const hint = `Write ${odd} = ${examples[odd]}.`;
+    return refuse(odd, {...mustBe(odd, what, odd === 'symid' ? symid : group), hint});
   }
-  const resource: SymsrdfsResource = {
-    ...base,
-    type: 'sync.symsrdfs',
-    neutral: true,
-    starts: true,
-    symid,
-    group,
-    rdfGroup,
-    schedule: {entries: []},
-  };
-  return {resource, startOrder: null, stopOrder: null};
+  return {neutral: true, starts: true, symid, group, rdfGroup, schedule: {entries: []}};
 }

@@ -2,17 +2,23 @@
 
 import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
 import {quote, type Report} from '../../../config/findings/findings.ts';
-import {ownOnly, type KeyTable} from '../../../config/read/key-spec.ts';
+import {ownOnly} from '../../../config/read/key-spec.ts';
 import {splitVariables} from '../../../config/language/variables.ts';
 import {splitWords} from '../../../config/read/words.ts';
 import type {commonKeys, Requirement, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  type ReadOptions,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
 import {readStored, storedKeys, type WithStored} from '../../../config/resources/stored.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface ImageContainer extends ResourceBase, WithStored {
-  readonly type: 'container.image';
+export interface ImageContainer
+  extends Resource<'container.image', Pick<typeof keys, 'detach' | 'rm'>>, WithStored {
   /** `oci` means podman if it is installed, else docker. */
   readonly engine: 'docker' | 'podman' | 'oci';
   readonly name: string;
@@ -27,77 +33,101 @@ export interface ImageContainer extends ResourceBase, WithStored {
   /** The command and its arguments, which follow after the image. */
   readonly command: readonly string[];
   /**
-   * If false, a start waits until the container has ended. The exit code of the container is then
-   * the result of the start.
-   */
-  readonly detach: boolean;
-  /** True if the container is removed when it stops. */
-  readonly remove: boolean;
-  /**
    * True if this container uses the network namespace of another container. In that case, this
    * container starts only after the `[ip#N]` resources that add addresses to containers.
    */
   readonly joins?: true;
 }
 
-const word = {type: 'word', fallback: '-', scoped: true} as const;
-const text = {type: 'text', fallback: '-', scoped: true} as const;
-const no = {type: 'boolean', fallback: 'no', scoped: true} as const;
+const scoped = {scoped: true} as const;
+const off = {...scoped, default: false} as const;
 
 /** The keys for running a container. Both `[container#N]` and container tasks accept them. */
 export const runKeys = {
-  type: {type: 'choice', choices: ['docker', 'podman', 'oci'], fallback: '`oci`'},
-  image: word,
-  name: {type: 'name', fallback: '`SERVICE.container.N`', scoped: true},
-  command: text,
-  entrypoint: text,
-  run_args: text,
-  environment: text,
+  type: key.choice('`oci` is podman where it is installed, else docker.', {
+    choices: ['docker', 'podman', 'oci'],
+    otherwise: '`oci`',
+  }),
+  image: key.word('The image.', {scoped: true, otherwise: 'required'}),
+  name: key.name('Name of the container. Nothing else may use it.', {
+    otherwise: '`SERVICE.container.N`',
+    scoped: true,
+  }),
+  command: key.text('Command inside, else that of the image.', scoped),
+  entrypoint: key.text('Program before `command`, else that of the image.', scoped),
+  run_args: key.text('Further options of `docker run`. `--restart` is refused.', scoped),
+  environment: key.text('`NAME=VALUE ...` inside.', scoped),
   ...storedKeys,
-  volume_mounts: text,
-  devices: text,
-  hostname: {type: 'name', fallback: '-', scoped: true},
-  netns: {type: 'word', fallback: '`none`', scoped: true},
-  pidns: word,
-  ipcns: word,
-  utsns: {type: 'choice', choices: ['host'], fallback: '-', scoped: true},
-  userns: {type: 'choice', choices: ['host'], fallback: '-', scoped: true},
+  volume_mounts: key.text(
+    '`/HOST/PATH:/PATH[:ro] ...`. Use file systems of the service for data that must move.',
+    scoped,
+  ),
+  devices: key.text('`/dev/HOST:/dev/NAME ...`', scoped),
+  hostname: key.name('Its host name.', scoped),
+  netns: key.word('`host`, `none`, a network of the engine, or `container#N` of this service.', {
+    otherwise: '`none`',
+    scoped: true,
+  }),
+  pidns: key.word('`host`, or `container#N`.', scoped),
+  ipcns: key.word('`host`, `private`, `shareable`, or `container#N`.', scoped),
+  utsns: key.choice('Shares the host name, or the users, of the host.', {
+    choices: ['host'],
+    scoped: true,
+  }),
+  userns: key.choice('Shares the host name, or the users, of the host.', {
+    choices: ['host'],
+    scoped: true,
+  }),
   // A container does not inherit these keys from [DEFAULT], because `user` and `cwd` there are
   // meant for `[app#N]`. Also, ha 0.1 did not support these keys for containers, so inheriting them
   // would change the containers of existing files.
   ...ownOnly({
-    user: word,
-    cwd: {type: 'path', fallback: 'the working directory of the image', scoped: true},
-    sysctl: text,
-    read_only: no,
-    init: no,
+    user: key.word('User inside, `NAME` or `UID:GID`.', scoped),
+    cwd: key.path('Working directory inside.', {
+      otherwise: 'the working directory of the image',
+      scoped: true,
+    }),
+    sysctl: key.text('`net.ipv4.ip_forward=1 ...` inside.', scoped),
+    read_only: key.boolean('Its root file system is read-only.', off),
+    init: key.boolean(
+      'A small init ends its leftover processes. Podman needs the package `catatonit` for it.',
+      off,
+    ),
   }),
-  privileged: no,
-  interactive: no,
-  tty: no,
-  image_pull_policy: {
-    type: 'choice',
+  privileged: key.boolean('Yes: all rights of root on this host.', off),
+  interactive: key.boolean('As `-i` and `-t` of `docker run`.', off),
+  tty: key.boolean('As `-i` and `-t` of `docker run`.', off),
+  image_pull_policy: key.choice('`always`: pulls the image each time the container is created.', {
     choices: ['once', 'always'],
-    fallback: '`once`',
+    default: 'once',
     scoped: true,
-  },
-} as const satisfies KeyTable;
+  }),
+};
 
-export const imageKeys = {
+const keys = {
   ...runKeys,
-  detach: {type: 'boolean', fallback: 'yes', scoped: true},
-  rm: no,
-} as const satisfies KeyTable;
+  detach: key.boolean(
+    'No: the start waits for its end, and its exit code counts. Not for servers.',
+    {default: true, scoped: true},
+  ),
+  rm: key.boolean('Yes: the container and its data are removed when it stops.', {
+    default: false,
+    scoped: true,
+    field: 'remove',
+  }),
+};
 
-type ImageValues = Values<typeof imageKeys & typeof commonKeys>;
 type RunValues = Values<typeof runKeys & typeof commonKeys>;
 
-export const imageKind = defineKind<ImageContainer, typeof imageKeys>({
+export const imageKind: ResourceKind<ImageContainer> = defineType({
   type: 'container.image',
   sections: [{section: 'container', types: ['docker', 'podman', 'oci', '']}],
   holdsData: false,
-  keys: imageKeys,
-  read: readImage,
+  keys,
+  read({detach, remove}, reading) {
+    const container = containerOf(reading.values, reading.base, reading);
+    return container === null ? null : {...container, detach, remove, neutral: !detach};
+  },
   needs: ({engine}) =>
     engine === 'oci' ? {anyProgram: ['podman', 'docker']} : {programs: [engine]},
   mayStandBy: () => true,
@@ -131,22 +161,6 @@ const flags = {
 } as const;
 const namespaces = {netns: '--network', pidns: '--pid', ipcns: '--ipc'} as const;
 
-function readImage(
-  values: ImageValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<ImageContainer> | null {
-  const container = containerOf(values, base, options);
-  if (container === null) return null;
-  const resource: ImageContainer = {
-    ...container,
-    detach: values.get('detach') ?? true,
-    remove: values.get('rm') ?? false,
-    neutral: values.get('detach') === false,
-  };
-  return {resource, startOrder: null, stopOrder: null};
-}
-
 /**
  * Reads the keys that service containers and task containers share. Returns null if an error was
  * reported. In the result, `detach` and `remove` are set as a task needs them: wait until the
@@ -161,9 +175,9 @@ export function containerOf(
   const image = values.get('image');
   const runArgs = wordsOf(values, 'run_args', options.report);
   const command = wordsOf(values, 'command', options.report);
-  const listed = keysOf(lists).map((key) => {
-    const words = wordsOf(values, key, options.report);
-    return words?.map((one) => `${lists[key]}=${one}`) ?? null;
+  const listed = keysOf(lists).map((keyName) => {
+    const words = wordsOf(values, keyName, options.report);
+    return words?.map((one) => `${lists[keyName]}=${one}`) ?? null;
   });
   const stored = readStored(values, 'engine', options);
   reportMissing(values, 'image', 'docker.io/library/nginx:1.25', options);
@@ -183,11 +197,11 @@ export function containerOf(
     image,
     name: values.get('name') ?? `${options.service}.${base.rid.replace('#', '.')}`,
     options: [
-      ...keysOf(single).flatMap((key) => {
-        const value = values.get(key);
-        return value === null ? [] : [`${single[key]}=${value}`];
+      ...keysOf(single).flatMap((keyName) => {
+        const value = values.get(keyName);
+        return value === null ? [] : [`${single[keyName]}=${value}`];
       }),
-      ...keysOf(flags).flatMap((key) => (values.get(key) === true ? [flags[key]] : [])),
+      ...keysOf(flags).flatMap((keyName) => (values.get(keyName) ? [flags[keyName]] : [])),
       ...own,
       ...(values.get('image_pull_policy') === 'always' ? ['--pull=always'] : []),
       ...listed.flatMap((words) => words ?? []),
@@ -221,10 +235,11 @@ function readNamespaces(
 ): {readonly shared: ReadonlyMap<string, ResourceId>; readonly own: readonly string[]} {
   const shared = new Map<string, ResourceId>();
   const own: string[] = [];
-  for (const key of keysOf(namespaces)) {
-    const value = values.get(key);
-    if (value?.startsWith('container#') === true) shared.set(namespaces[key], resourceId(value));
-    else if (value !== null) own.push(`${namespaces[key]}=${value}`);
+  for (const keyName of keysOf(namespaces)) {
+    const value = values.get(keyName);
+    if (value?.startsWith('container#') === true)
+      shared.set(namespaces[keyName], resourceId(value));
+    else if (value !== null) own.push(`${namespaces[keyName]}=${value}`);
   }
   const hasNetwork =
     values.has('netns') || runArgs.some((one) => /^--net(?:work)?(?:=|$)/.test(one));
@@ -234,17 +249,17 @@ function readNamespaces(
 /** Splits the value of a key into words. Returns null if an error was reported. */
 function wordsOf(
   values: RunValues,
-  key: 'run_args' | 'command' | keyof typeof lists,
+  keyName: 'run_args' | 'command' | keyof typeof lists,
   report: Report,
 ): readonly string[] | null {
-  const written = values.get(key);
-  if (written === null) return values.has(key) ? null : [];
+  const written = values.get(keyName);
+  if (written === null) return values.has(keyName) ? null : [];
   const words = splitWords(written);
-  if (words.ok) return key === 'environment' ? plainOf(words.value) : words.value;
-  const message = `${key} can not be split into words: ${quote(written)}`;
+  if (words.ok) return keyName === 'environment' ? plainOf(words.value) : words.value;
+  const message = `${keyName} can not be split into words: ${quote(written)}`;
   report(
     'HA_CONF_BAD_VALUE',
-    values.placeOf(key),
+    values.placeOf(keyName),
     message,
     'Close every open quote. Put single quotes around any text that contains | & ; < > $ or `.',
   );

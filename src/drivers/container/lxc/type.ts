@@ -1,49 +1,41 @@
 /** `[container#N]` with `type = lxc`: an LXC container. */
 
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {key} from '../../../config/read/key.ts';
 
-export interface LxcResource extends ResourceBase {
-  readonly type: 'container.lxc';
+const keys = {
+  name: key.name('Its name for `lxc-start`.', {
+    otherwise: 'the name of the service',
+    scoped: true,
+    agree: true,
+  }),
+  container_data_dir: key.path('Folder of all containers (`lxc-start -P`).', {
+    otherwise: "LXC's default",
+    scoped: true,
+    field: 'folder',
+  }),
+  cf: key.path('Its configuration file.', {
+    otherwise: '`config` in the folder of the container',
+    scoped: true,
+    field: 'configFile',
+  }),
+  ping: key.name('Address or name that must answer a ping before the start counts.', {
+    scoped: true,
+  }),
+};
+
+export interface LxcResource extends Resource<'container.lxc', typeof keys> {
   readonly name: string;
-  /** The folder that contains the folders of all containers. Null: LXC uses its default folder. */
-  readonly folder: string | null;
-  /**
-   * The configuration file of the container. Null: LXC uses the file `config` in the folder of the
-   * container.
-   */
-  readonly configFile: string | null;
-  /** An address or name that must answer a ping after a start. Null if no ping is needed. */
-  readonly ping: string | null;
 }
-
-export const lxcKeys = {
-  type: {type: 'choice', choices: ['lxc'], fallback: '-'},
-  name: {type: 'name', fallback: 'the name of the service', scoped: true},
-  container_data_dir: {type: 'path', fallback: "LXC's default", scoped: true},
-  cf: {type: 'path', fallback: '`config` in the folder of the container', scoped: true},
-  ping: {type: 'name', fallback: '-', scoped: true},
-} as const satisfies KeyTable;
 
 const programs = ['lxc-info', 'lxc-start', 'lxc-stop', 'lxc-attach'];
 
-export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
+export const lxcKind: ResourceKind<LxcResource> = defineType({
   type: 'container.lxc',
-  sections: [{section: 'container', types: ['lxc']}],
   holdsData: false,
-  keys: lxcKeys,
-  read(values, base, {service}) {
-    if (values.has('name') && values.get('name') === null) return null;
-    const resource: LxcResource = {
-      ...base,
-      type: 'container.lxc',
-      name: values.get('name') ?? service,
-      folder: values.get('container_data_dir'),
-      configFile: values.get('cf'),
-      ping: values.get('ping'),
-    };
-    return {resource, startOrder: null, stopOrder: null};
+  keys,
+  read({name, ...others}, {values, service}) {
+    return name === null && values.has('name') ? null : {name: name ?? service, ...others};
   },
   needs: ({ping, configFile}) => ({
     programs: [...programs, ...(ping === null ? [] : ['ping'])],
@@ -54,5 +46,4 @@ export const lxcKind = defineKind<LxcResource, typeof lxcKeys>({
     // container's root user the owner of its folder, and on the host that user is not always root.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
-  digest: ({name}) => [name],
 });

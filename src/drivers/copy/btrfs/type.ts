@@ -3,25 +3,29 @@
  * snapshots, while the service runs on this node.
  */
 
-import {resourceId} from '../../../base/common/ids.ts';
-import type {KeepRule} from '../../../base/common/retention.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {dayMs} from '../../../config/read/spans.ts';
 import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {
-  copyTimeKeys,
-  keepKeys,
   readCopy,
-  rulesOf,
   targetExample,
   targetKey,
   targetsOf,
+  bandwidthKey,
+  impliedBy,
   type CopyBase,
 } from '../config/copy.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  type ReadOptions,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {mayRunOnCopy, readSending, sendKeys, type Sending} from '../config/sending.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 /**
  * A subvolume: the label of its file system, and its path from the top level of the file system.
@@ -31,48 +35,37 @@ export interface Subvolume {
   readonly path: string;
 }
 
-export interface BtrfsCopyResource extends CopyBase {
+export interface BtrfsCopyResource
+  extends CopyBase, Sending, Settings<Pick<typeof keys, 'bwlimit'>> {
   readonly type: 'task.btrfs';
   /** The source subvolume on this node, and the destination subvolume on the receiver. */
   readonly src: Subvolume;
   readonly dst: Subvolume;
-  /** The bandwidth limit for transfers to each node, KB/s. 0 means no limit. */
-  readonly bandwidth: number;
-  /**
-   * Retention rules for the snapshots on this node, and for those on each receiver. Without a rule,
-   * only the latest snapshot is kept.
-   */
-  readonly keepHere: readonly KeepRule[];
-  readonly keepThere: readonly KeepRule[];
-  /** The commands that run right before and right after each snapshot. */
-  readonly before: readonly string[] | null;
-  readonly after: readonly string[] | null;
 }
 
-const subvolumeKey = {type: 'text', fallback: '-', scoped: true, ownOnly: true} as const;
+const keys = {
+  src: key.text('`LABEL:SUBVOLUME`: the label of the disk, and the path from its top.', {
+    scoped: true,
+    ownOnly: true,
+    otherwise: 'required',
+  }),
+  dst: key.text('The same on the receiver.', {otherwise: '`src`', scoped: true, ownOnly: true}),
+  target: {...targetKey, doc: 'Receivers: `nodes`, `drpnodes`.'},
+  recursive: key.boolean('Yes is refused: write a section for each subvolume.', {
+    default: false,
+    scoped: true,
+  }),
+  bwlimit: bandwidthKey,
+  ...sendKeys,
+};
 
-export const btrfsCopyKeys = {
-  type: {type: 'choice', choices: ['btrfs'], fallback: '-'},
-  src: subvolumeKey,
-  dst: {...subvolumeKey, fallback: '`src`'},
-  target: targetKey,
-  recursive: {type: 'boolean', fallback: 'no', scoped: true},
-  bwlimit: {type: 'integer', min: 0, max: 100_000_000, fallback: '0: none', scoped: true},
-  ...keepKeys,
-  auto_takeover: {type: 'boolean', fallback: 'no', ownOnly: true},
-  presnap_trigger: {type: 'command', fallback: '-', scoped: true},
-  postsnap_trigger: {type: 'command', fallback: '-', scoped: true},
-  ...copyTimeKeys,
-  sync_timeout: {type: 'duration', minMs: 1_000, maxMs: 14 * dayMs, fallback: '1d', scoped: true},
-} as const satisfies KeyTable;
+type BtrfsCopyValues = Values<typeof keys & typeof commonKeys>;
 
-type BtrfsCopyValues = Values<typeof btrfsCopyKeys & typeof commonKeys>;
-
-export const btrfsCopyKind = defineKind<BtrfsCopyResource, typeof btrfsCopyKeys>({
+export const btrfsCopyKind: ResourceKind<BtrfsCopyResource> = defineType({
   type: 'task.btrfs',
   sections: [{section: 'sync', types: ['btrfs']}],
   holdsData: true,
-  keys: btrfsCopyKeys,
+  keys,
   actions: ['stop', 'sync', 'sync_nodes', 'sync_drp', 'sync_update'],
   read: readBtrfsCopy,
   needs: ({bandwidth}) => ({
@@ -82,68 +75,54 @@ export const btrfsCopyKind = defineKind<BtrfsCopyResource, typeof btrfsCopyKeys>
 });
 
 function readBtrfsCopy(
-  values: BtrfsCopyValues,
-  base: ResourceBase,
-  {report, nodes, drpnodes = []}: ReadOptions,
-): ResourceDraft<BtrfsCopyResource> | null {
+  {recursive, bandwidth, autoTakeover, syncTimeoutMs}: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<BtrfsCopyResource> | null {
+  const {values, base, report, refuse} = reading;
   const targets = targetsOf(values, report);
   const src = subvolumeOf('src', values, report);
   const dst = values.has('dst') ? subvolumeOf('dst', values, report) : src;
   if (targets?.includes('local') === true) {
     const message = 'with type = btrfs, target can be "nodes" or "drpnodes", but not "local"';
     const hint = 'To take snapshots on this node, write type = btrfssnap.';
-    report('HA_CONF_BAD_VALUE', values.placeOf('target'), message, hint);
-    return null;
+    return refuse('target', {message, hint});
   }
-  if (values.get('recursive') === true) {
+  if (recursive) {
     const message =
       'recursive = yes is not supported, because btrfs copies one subvolume at a time';
     const hint = 'Write a separate [sync#N] section for each subvolume.';
-    report('HA_CONF_BAD_VALUE', values.placeOf('recursive'), message, hint);
-    return null;
+    return refuse('recursive', {message, hint});
   }
   if (targets === null || src === null || dst === null) {
     reportMissing(values, 'src', 'data:web', {report});
     reportMissing(values, 'target', targetExample, {report});
     return null;
   }
-  const resource: BtrfsCopyResource = {
-    ...readCopy(values, base, {
-      runMs: values.get('sync_timeout') ?? dayMs,
-      stopMs: values.get('stop_timeout'),
-    }),
+  const copy: BtrfsCopyResource = {
+    ...readCopy(reading, syncTimeoutMs),
     type: 'task.btrfs',
     src,
     dst,
     targets,
-    bandwidth: values.get('bwlimit') ?? 0,
-    keepHere: rulesOf('keep_src', values, report),
-    keepThere: rulesOf('keep_dst', values, report),
-    before: values.get('presnap_trigger'),
-    after: values.get('postsnap_trigger'),
+    bandwidth,
+    ...readSending(reading),
   };
-  const draft = {resource, startOrder: null, stopOrder: null};
-  // If the service can fail over to a replica, add a resource (`implied`) that promotes the replica
-  // on start and demotes it on stop. If only the disaster site gets replicas, add this resource
-  // only if the main site has a single node (`isPair`). Several main nodes might share one disk,
-  // and a stop on one of them must not demote the data that the others use.
-  const isPair = drpnodes.length > 0 && nodes.length - drpnodes.length === 1;
-  const mayRunOnCopy = targets.includes('nodes') || (targets.includes('drpnodes') && isPair);
-  if (!mayRunOnCopy) return draft;
-  return {...draft, implied: subvolumeOriginOf(resource, base, values.get('auto_takeover'))};
+  if (!mayRunOnCopy(copy, reading)) return copy;
+  const implied = {...impliedBy(copy, base), type: 'fs.subvolume', copy, autoTakeover} as const;
+  return {...copy, implied: implied satisfies SubvolumeOriginResource};
 }
 
 function subvolumeOf(
-  key: 'src' | 'dst',
+  keyName: 'src' | 'dst',
   values: BtrfsCopyValues,
   report: ReadOptions['report'],
 ): Subvolume | null {
-  const text = values.get(key);
+  const text = values.get(keyName);
   if (text === null) return null;
   const [, label = '', path = ''] = /^([^:/\s]+):([\w.@+-]+(?:\/[\w.@+-]+)*)$/.exec(text) ?? [];
   if (path !== '' && !path.split('/').some((part) => part.startsWith('.'))) return {label, path};
-  const message = `"${key}" must be LABEL:SUBVOLUME, but is ${quote(text)}`;
-  report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = data:web.`);
+  const message = `"${keyName}" must be LABEL:SUBVOLUME, but is ${quote(text)}`;
+  report('HA_CONF_BAD_VALUE', values.placeOf(keyName), message, `Write ${keyName} = data:web.`);
   return null;
 }
 
@@ -162,26 +141,7 @@ export interface SubvolumeOriginResource extends ResourceBase {
   readonly autoTakeover: boolean;
 }
 
-function subvolumeOriginOf(
-  copy: BtrfsCopyResource,
-  base: ResourceBase,
-  autoTakeover: boolean | null,
-): SubvolumeOriginResource {
-  return {
-    ...base,
-    type: 'fs.subvolume',
-    rid: resourceId(`${copy.rid}src`),
-    neutral: true,
-    triggers: [],
-    requires: [],
-    stopRequires: [],
-    workRequires: [],
-    copy,
-    autoTakeover: autoTakeover ?? false,
-  };
-}
-
-export const subvolumeOriginKind = defineKind<SubvolumeOriginResource, Record<string, never>>({
+export const subvolumeOriginKind: ResourceKind<SubvolumeOriginResource> = defineType({
   type: 'fs.subvolume',
   sections: [],
   holdsData: true,

@@ -3,15 +3,13 @@
  * age of a replica.
  */
 
-import {parseRetention, type KeepRule} from '../../../base/common/retention.ts';
 import {parseSchedule} from '../../../base/common/schedule/parse.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/read/spans.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
-import type {ReadOptions} from '../../../config/resources/kind.ts';
+import type {ReadOptions, Reading} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import {resourceId} from '../../../base/common/ids.ts';
 
 export const copyTargets = ['nodes', 'drpnodes', 'local'] as const;
 export type CopyTarget = (typeof copyTargets)[number];
@@ -31,58 +29,78 @@ export interface CopyBase extends ResourceBase {
 
 /** The default schedule, the same as in OpenSVC. */
 const scheduleDefault = '04:00-06:00@121';
-const maxDelayMsDefault = 27 * hourMs;
 /**
  * The start timeout of a replication resource, ms. It is a placeholder, because these resources are
  * never started. It is tiny so that it hardly adds to the service's start timeout, which is the sum
  * of the start timeouts of all resources.
  */
 const neverMs = 1;
-/** The default time limit for ending a running transfer when the service stops, ms. */
-const stopMsDefault = 5_000;
 
 export const copyTimeKeys = {
-  schedule: {type: 'schedule', fallback: '`sync_schedule`', scoped: true, ownOnly: true},
-  sync_schedule: {type: 'schedule', fallback: scheduleDefault, scoped: true},
-  sync_max_delay: {
-    type: 'duration',
-    minMs: 0,
-    maxMs: 365 * dayMs,
-    bare: 'm',
-    fallback: '1d3h',
+  schedule: key.schedule('[When it is copied](schedules.md).', {
+    otherwise: '`sync_schedule`',
     scoped: true,
-  },
-} as const satisfies KeyTable;
+    ownOnly: true,
+  }),
+  sync_schedule: key.schedule('Default for all copies, in `[DEFAULT]`.', {
+    scoped: true,
+    default: nightly(),
+    otherwise: scheduleDefault,
+  }),
+  sync_max_delay: key.duration('Older copies are reported. A bare number is minutes.', {
+    range: [0, '365d'],
+    bare: 'm',
+    default: '1d3h',
+    scoped: true,
+  }),
+};
 
-const ruleKey = {type: 'text', fallback: '-', scoped: true} as const;
-export const keepKeys = {keep_src: ruleKey, keep_dst: ruleKey} as const satisfies KeyTable;
+export const targetKey = key.tags('Receivers: `nodes`, `drpnodes`, or `local` for this node.', {
+  otherwise: 'required',
+  scoped: true,
+});
 
-export const targetKey = {type: 'tags', fallback: '-', scoped: true} as const;
+export const bandwidthKey = key.integer('KB/s to each node. 0 means no limit.', {
+  range: [0, 100_000_000],
+  default: 0,
+  scoped: true,
+  field: 'bandwidth',
+});
 
-type CopyValues = Values<typeof copyTimeKeys>;
-
-interface CopyTimes {
-  readonly runMs: number;
-  /**
-   * The time limit for ending a running transfer when the service stops, ms. Null for the default.
-   */
-  readonly stopMs: number | null;
-}
-
-/** Reads the common replication settings. The required key `target` is read separately. */
+/**
+ * Reads the common replication settings, except `target`. `stopMs` is the default time limit for
+ * ending a running transfer when the service stops.
+ */
 export function readCopy(
-  values: CopyValues,
-  base: ResourceBase,
-  {runMs, stopMs}: CopyTimes,
+  {values, base}: Pick<Reading<typeof copyTimeKeys>, 'values' | 'base'>,
+  runMs: number,
+  stopMs = 5_000,
 ): Omit<CopyBase, 'targets'> {
   return {
     ...base,
     neutral: true,
     startMs: neverMs,
-    stopMs: stopMs ?? stopMsDefault,
-    schedule: values.get('schedule') ?? values.get('sync_schedule') ?? nightly(),
-    maxDelayMs: values.get('sync_max_delay') ?? maxDelayMsDefault,
+    stopMs: values.get('stop_timeout') ?? stopMs,
+    schedule: values.get('schedule') ?? values.get('sync_schedule'),
+    maxDelayMs: values.get('sync_max_delay'),
     runMs,
+  };
+}
+
+/**
+ * The common fields of the resource that is added for a copy. Its timeouts are those of the
+ * section, because those of the copy only allow for ending a transfer.
+ */
+export function impliedBy(copy: CopyBase, base: ResourceBase): ResourceBase {
+  const rid = resourceId(`${copy.rid}src`);
+  return {
+    ...base,
+    rid,
+    neutral: true,
+    triggers: [],
+    requires: [],
+    stopRequires: [],
+    workRequires: [],
   };
 }
 
@@ -105,26 +123,6 @@ export function targetsOf(
     `Write target = ${targetExample}.`,
   );
   return null;
-}
-
-/**
- * Reads the retention rules for snapshots, such as `hourly=24 daily=30`. The latest snapshot is
- * always kept, whatever the rules say.
- */
-export function rulesOf(
-  key: 'keep_src' | 'keep_dst',
-  values: Values<Record<'keep_src' | 'keep_dst', typeof ruleKey>>,
-  report: ReadOptions['report'],
-): readonly KeepRule[] {
-  const text = values.get(key);
-  if (text === null) return [];
-  const rules = parseRetention(text);
-  if (rules.ok) return rules.value;
-  const message =
-    `"${key}" must be a list of snapshot retention rules such as daily=30, ` +
-    `but contains ${quote(rules.error)}`;
-  report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = hourly=24 daily=30.`);
-  return [];
 }
 
 function nightly(): Schedule {

@@ -3,10 +3,7 @@
  * the service runs on this node. When the service stops, a running transfer is ended first.
  */
 
-import {resourceId} from '../../../base/common/ids.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {dayMs, hourMs} from '../../../config/read/spans.ts';
-import {splitWords} from '../../../config/read/words.ts';
+import {splitWords, plainWords} from '../../../config/read/words.ts';
 import type {ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {
@@ -15,60 +12,77 @@ import {
   targetExample,
   targetKey,
   targetsOf,
+  bandwidthKey,
+  impliedBy,
   type CopyBase,
 } from '../config/copy.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
+import {
+  defineType,
+  type ReadOptions,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
-export interface RsyncResource extends CopyBase {
+type PlainKeys = Pick<typeof keys, 'src' | 'dst' | 'dstfs' | 'reset_options' | 'bwlimit' | 'snap'>;
+
+export interface RsyncResource extends CopyBase, Settings<PlainKeys> {
   readonly type: 'task.rsync';
-  /** The absolute source paths. With a trailing slash, only the folder's contents are copied. */
-  readonly src: readonly string[];
-  readonly dst: string;
-  /** A file system that must be mounted on the receiver. Null if this is not checked. */
-  readonly dstfs: string | null;
   /** Additional options for rsync. With `resetOptions` they replace the default options. */
   readonly options: readonly string[];
-  readonly resetOptions: boolean;
   /**
    * Patterns for files that are not copied. As in OpenSVC 1.x, an entry can also be a whole option
    * of rsync, such as `--include=/a`.
    */
   readonly exclude: readonly string[];
-  /** The bandwidth limit for transfers, KB/s. 0 means no limit. */
-  readonly bandwidth: number;
-  /** True if rsync reads from snapshots of the volumes that hold the sources. */
-  readonly snap: boolean;
 }
 
-const runMsDefault = hourMs;
 /** The default stop timeout with `snap = yes`, ms. The stop must also remove the snapshots. */
 const snapStopMsDefault = 60_000;
 /** Matches the options that make rsync follow symbolic links. */
 const followsLinks = /^(?:-[a-zA-Z]*[Lk]|--copy-(?:unsafe-|dir)?links$)/;
 
-export const rsyncKeys = {
-  type: {type: 'choice', choices: ['rsync'], fallback: '`rsync`'},
-  src: {type: 'paths', fallback: '-', scoped: true},
-  dst: {type: 'path', fallback: '-', scoped: true},
+const keys = {
+  src: key.paths(
+    'What is copied. A slash at the end means the content of the folder. Other mounted file' +
+      ' systems are left out.',
+    {scoped: true, required: '/srv/web/'},
+  ),
+  dst: key.path(
+    'Destination. Files that are missing in `src` are deleted there, [if they came from ' +
+      'it](#files-that-did-not-come-from-the-source).',
+    {scoped: true, required: '/srv/web'},
+  ),
   target: targetKey,
-  dstfs: {type: 'path', fallback: '-', scoped: true},
-  options: {type: 'text', fallback: '-', scoped: true},
-  reset_options: {type: 'boolean', fallback: 'no', scoped: true},
-  exclude: {type: 'text', fallback: '-', scoped: true},
-  bwlimit: {type: 'integer', min: 0, max: 100_000_000, fallback: '0: none', scoped: true},
-  snap: {type: 'boolean', fallback: 'no', scoped: true},
+  dstfs: key.path('File system that must be mounted and writable on the receiver.', {scoped: true}),
+  options: key.text('Further options of rsync, after `-HAXpogDtrlx --stats --delete --force`.', {
+    scoped: true,
+  }),
+  reset_options: key.boolean('Yes: `options` replaces these.', {default: false, scoped: true}),
+  exclude: key.text('Patterns of rsync that are neither copied nor deleted.', {scoped: true}),
+  bwlimit: bandwidthKey,
+  snap: key.boolean('Copy [from a snapshot](#copy-from-a-snapshot) of LVM or btrfs.', {
+    default: false,
+    scoped: true,
+  }),
   ...copyTimeKeys,
-  sync_timeout: {type: 'duration', minMs: 1_000, maxMs: dayMs, fallback: '1h', scoped: true},
-} as const satisfies KeyTable;
+  sync_timeout: key.duration('Timeout of one copy to one node.', {
+    range: ['1s', '1d'],
+    default: '1h',
+    scoped: true,
+  }),
+};
 
-export const rsyncKind = defineKind<RsyncResource, typeof rsyncKeys>({
+export const rsyncKind: ResourceKind<RsyncResource> = defineType({
   type: 'task.rsync',
   sections: [{section: 'sync', types: ['', 'rsync']}],
   holdsData: true,
-  keys: rsyncKeys,
+  keys,
   actions: ['stop', 'sync', 'sync_nodes', 'sync_drp', 'sync_update'],
+  check: hasTargets,
   read: readRsync,
   needs: ({targets, snap}) => ({
     programs: [
@@ -81,61 +95,48 @@ export const rsyncKind = defineKind<RsyncResource, typeof rsyncKeys>({
   digest: ({dst, dstfs, targets}) => [dst, dstfs ?? '', targets.join(',')],
 });
 
-type RsyncValues = Values<typeof rsyncKeys & typeof commonKeys>;
+type RsyncValues = Values<typeof keys & typeof commonKeys>;
+
+function hasTargets({values, report}: Reading<typeof keys>): boolean {
+  if (values.has('target')) return targetsOf(values, report) !== null;
+  const message = `[${values.name}] lacks the key "target", which selects the receiving nodes`;
+  const hint =
+    `Write target = ${targetExample} to overwrite dst on all other nodes. ` +
+    'If nothing should be copied, remove the section.';
+  report('HA_CONF_MISSING_KEY', values.place, message, hint);
+  return false;
+}
 
 function readRsync(
-  values: RsyncValues,
-  base: ResourceBase,
-  {report}: ReadOptions,
-): ResourceDraft<RsyncResource> | null {
-  const [src, dst] = [values.get('src'), values.get('dst')];
+  settings: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<RsyncResource> | null {
+  const {src, dst, dstfs, resetOptions, bandwidth, snap} = settings;
+  const {values, base, report} = reading;
   const targets = targetsOf(values, report);
-  if (src === null || dst === null || targets === null) {
-    reportMissing(values, 'src', '/srv/web/', {report});
-    reportMissing(values, 'dst', '/srv/web', {report});
-    if (!values.has('target')) {
-      const message = `[${values.name}] lacks the key "target", which selects the receiving nodes`;
-      const hint =
-        `Write target = ${targetExample} to overwrite dst on all other nodes. ` +
-        'If nothing should be copied, remove the section.';
-      report('HA_CONF_MISSING_KEY', values.place, message, hint);
-    }
-    return null;
-  }
-  const dstfs = values.get('dstfs');
-  if (!isSafeEnd({dst, dstfs}, values, report)) return null;
-  const snap = values.get('snap') ?? false;
-  const options = plainWords(values.get('options'));
+  if (targets === null || !isSafeEnd(settings, values, report)) return null;
+  const options = plainWords(settings.options);
   const following = snap ? options.find((word) => followsLinks.test(word)) : undefined;
   if (following !== undefined) {
     const message = `with the option ${following}, rsync would follow symlinks out of the snapshot`;
-    report(
-      'HA_CONF_BAD_VALUE',
-      values.placeOf('snap'),
-      message,
-      'Write snap = no, or remove the option.',
-    );
-    return null;
+    return reading.refuse('snap', {message, hint: 'Write snap = no, or remove the option.'});
   }
-  const resource: RsyncResource = {
-    ...readCopy(values, base, {
-      runMs: values.get('sync_timeout') ?? runMsDefault,
-      stopMs: values.get('stop_timeout') ?? (snap ? snapStopMsDefault : null),
-    }),
+  const copy: RsyncResource = {
+    ...readCopy(reading, settings.syncTimeoutMs, snap ? snapStopMsDefault : undefined),
     type: 'task.rsync',
     src,
     dst,
     targets,
     dstfs,
     options,
-    resetOptions: values.get('reset_options') ?? false,
-    exclude: filtersOf(values.get('exclude')),
-    bandwidth: values.get('bwlimit') ?? 0,
+    resetOptions,
+    exclude: filtersOf(settings.exclude),
+    bandwidth,
     snap,
   };
-  const draft = {resource, startOrder: null, stopOrder: null};
-  if (targets.every((one) => one === 'local')) return draft;
-  return {...draft, implied: handOverOf(resource, base)};
+  if (targets.every((one) => one === 'local')) return copy;
+  const implied = {...impliedBy(copy, base), type: 'fs.handover', standby: false, copy} as const;
+  return {...copy, implied: implied satisfies HandOverResource};
 }
 
 /**
@@ -147,34 +148,13 @@ export interface HandOverResource extends ResourceBase {
   readonly copy: RsyncResource;
 }
 
-export const handOverKind = defineKind<HandOverResource, Record<string, never>>({
+export const handOverKind: ResourceKind<HandOverResource> = defineType({
   type: 'fs.handover',
   sections: [],
   holdsData: true,
   keys: {},
   read: () => null,
-  needs: () => ({}),
 });
-
-/** The timeouts are those of `base`, because those of `copy` only allow for ending a transfer. */
-function handOverOf(copy: RsyncResource, base: ResourceBase): HandOverResource {
-  return {
-    ...base,
-    type: 'fs.handover',
-    rid: resourceId(`${copy.rid}src`),
-    neutral: true,
-    standby: false,
-    triggers: [],
-    requires: [],
-    stopRequires: [],
-    workRequires: [],
-    copy,
-  };
-}
-
-function plainWords(text: string | null): readonly string[] {
-  return (text ?? '').split(/\s+/).filter((word) => word !== '');
-}
 
 /**
  * Splits the value of `exclude` into words for rsync. An option and its value become one word:

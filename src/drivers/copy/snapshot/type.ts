@@ -4,23 +4,25 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import {hourMs} from '../../../config/read/spans.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
 import {copyTimeKeys, readCopy, type CopyBase} from '../config/copy.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
+import {
+  defineType,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {reportMissing} from '../../../config/resources/missing-key.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
+import {plainWords} from '../../../config/read/words.ts';
 
-export interface SnapshotResource extends CopyBase {
+export interface SnapshotResource extends CopyBase, Settings<Pick<typeof keys, 'keep'>> {
   readonly type: 'task.snapshot';
   readonly fileSystem: 'zfs' | 'btrfs';
   /** The sources of the snapshots: ZFS datasets, or btrfs subvolumes as `LABEL:SUBVOLUME`. */
   readonly sources: readonly string[];
   /** True if the datasets or subvolumes below the sources also get snapshots. */
   readonly recursive: boolean;
-  /** The number of snapshots to keep for each source. */
-  readonly keep: number;
   /**
    * The value of the key `name`, or null. For btrfs it becomes part of the snapshot names. For ZFS
    * it is only used to recognise snapshots that OpenSVC has taken.
@@ -28,27 +30,29 @@ export interface SnapshotResource extends CopyBase {
   readonly word: string | null;
 }
 
-const sourceKey = {type: 'text', fallback: '-', scoped: true, ownOnly: true} as const;
-
-export const snapshotKeys = {
-  type: {type: 'choice', choices: ['btrfssnap', 'zfssnap'], fallback: '-'},
-  dataset: sourceKey,
-  subvol: sourceKey,
-  keep: {type: 'integer', min: 1, max: 10_000, fallback: '3', scoped: true},
-  recursive: {type: 'boolean', fallback: '`yes` for `zfssnap`, else `no`', scoped: true},
-  name: {type: 'name', fallback: '-', scoped: true, ownOnly: true},
+const keys = {
+  type: {type: 'choice', choices: ['btrfssnap', 'zfssnap']} as const,
+  dataset: key.text('With `zfssnap`: the datasets.', {scoped: true, ownOnly: true}),
+  subvol: key.text('With `btrfssnap`: `LABEL:SUBVOLUME ...`', {scoped: true, ownOnly: true}),
+  keep: key.integer('Number of snapshots to keep.', {range: [1, 10_000], default: 3, scoped: true}),
+  recursive: key.boolean('With all datasets or subvolumes below.', {
+    otherwise: '`yes` for `zfssnap`, else `no`',
+    scoped: true,
+  }),
+  name: key.name('A word in the names of the snapshots of btrfs.', {scoped: true, ownOnly: true}),
   ...copyTimeKeys,
-  sync_timeout: {type: 'duration', minMs: 1_000, maxMs: hourMs, fallback: '5m', scoped: true},
-} as const satisfies KeyTable;
+  sync_timeout: key.duration('Timeout of one run.', {
+    range: ['1s', '1h'],
+    default: '5m',
+    scoped: true,
+  }),
+};
 
-const runMsDefault = hourMs / 12;
-const keepDefault = 3;
-
-export const snapshotKind = defineKind<SnapshotResource, typeof snapshotKeys>({
+export const snapshotKind: ResourceKind<SnapshotResource> = defineType({
   type: 'task.snapshot',
   sections: [{section: 'sync', types: ['btrfssnap', 'zfssnap']}],
   holdsData: true,
-  keys: snapshotKeys,
+  keys,
   actions: ['stop', 'sync', 'sync_nodes', 'sync_update'],
   read: readSnapshots,
   needs: ({fileSystem}) => ({programs: [fileSystem]}),
@@ -61,13 +65,13 @@ export const snapshotKind = defineKind<SnapshotResource, typeof snapshotKeys>({
  */
 const forms = {
   zfssnap: {
-    key: 'dataset',
+    keyName: 'dataset',
     pattern: /^[a-z][\w.:-]*(?:\/[\w.:-]+)*$/i,
     called: 'the name of a dataset',
     example: 'tank/web',
   },
   btrfssnap: {
-    key: 'subvol',
+    keyName: 'subvol',
     pattern: /^[^:/]+:(?!\/)(?!.*(?:^|\/)\.\.(?:\/|$)).+$/,
     called: 'LABEL:SUBVOLUME',
     example: 'data:web',
@@ -75,33 +79,29 @@ const forms = {
 } as const;
 
 function readSnapshots(
-  values: Values<typeof snapshotKeys & typeof commonKeys>,
-  base: ResourceBase,
-  {report}: ReadOptions,
-): ResourceDraft<SnapshotResource> | null {
+  settings: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<SnapshotResource> | null {
+  const {values, report} = reading;
   const type = values.get('type');
   if (type === null) return null;
-  const {key, pattern, called, example} = forms[type];
-  const sources = (values.get(key) ?? '').split(/\s+/).filter((word) => word !== '');
-  reportMissing(values, key, example, {report});
+  const {keyName, pattern, called, example} = forms[type];
+  const sources = plainWords(settings[keyName]);
+  reportMissing(values, keyName, example, {report});
   const odd = sources.find((one) => !pattern.test(one));
   if (odd !== undefined) {
-    const message = `each entry of "${key}" must be ${called}, but one is ${quote(odd)}`;
-    report('HA_CONF_BAD_VALUE', values.placeOf(key), message, `Write ${key} = ${example}.`);
+    const message = `each entry of "${keyName}" must be ${called}, but one is ${quote(odd)}`;
+    report('HA_CONF_BAD_VALUE', values.placeOf(keyName), message, `Write ${keyName} = ${example}.`);
   }
   if (sources.length === 0 || odd !== undefined) return null;
-  const resource: SnapshotResource = {
-    ...readCopy(values, base, {
-      runMs: values.get('sync_timeout') ?? runMsDefault,
-      stopMs: values.get('stop_timeout'),
-    }),
+  return {
+    ...readCopy(reading, settings.syncTimeoutMs),
     type: 'task.snapshot',
     targets: ['local'],
     fileSystem: type === 'zfssnap' ? 'zfs' : 'btrfs',
     sources,
-    keep: values.get('keep') ?? keepDefault,
-    recursive: values.get('recursive') ?? type === 'zfssnap',
-    word: values.get('name'),
+    keep: settings.keep,
+    recursive: settings.recursive ?? type === 'zfssnap',
+    word: settings.name,
   };
-  return {resource, startOrder: null, stopOrder: null};
 }

@@ -9,11 +9,16 @@ import {digestText} from '../../../base/common/hash.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {targetPrograms} from '../../../base/common/target-programs.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import {
+  defineType,
+  type Fields,
+  type Reading,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
+import {plainWords} from '../../../config/read/words.ts';
 
 /** The identity of a disk, as clients see it. It must not change. */
 export interface LunIdentity {
@@ -32,41 +37,72 @@ export interface LunIdentity {
 export const iscsiServers = ['tgt', 'lio', 'ctld', 'comstar', 'iscsitgt'] as const;
 export type IscsiServer = (typeof iscsiServers)[number];
 
-export interface IscsiShare extends ResourceBase {
-  readonly type: 'share.iscsi';
-  /** Absolute path of a device or a file. */
-  readonly device: string;
-  /** Name of the target. */
-  readonly iqn: string;
-  readonly lun: number;
+export interface IscsiShare extends Resource<
+  'share.iscsi',
+  Pick<typeof keys, 'dev' | 'iqn' | 'lun' | 'server'>
+> {
   readonly identity: LunIdentity;
   /** The clients that may connect: addresses, initiator names, or `ALL`. */
   readonly clients: readonly string[];
   /** The values of the key `clients` on the service's other nodes. */
   readonly clientsElsewhere: readonly string[];
-  /** The iSCSI server. If null, the server that is installed on this host is used. */
-  readonly server: IscsiServer | null;
   /** Addresses on which the disk is served, or the name of a portal group. Empty: all addresses. */
   readonly portals: readonly string[];
   /** The CHAP user name and password file for client logins. Null if clients need no password. */
   readonly chap: {readonly user: string; readonly file: string} | null;
 }
 
-export const iscsiKeys = {
-  type: {type: 'choice', choices: ['iscsi'], fallback: '-'},
-  dev: {type: 'path', fallback: '-', scoped: true},
-  iqn: {type: 'word', fallback: '-', ownOnly: true},
-  lun: {type: 'integer', min: 0, max: 255, fallback: '1', ownOnly: true},
-  clients: {type: 'text', fallback: '-', scoped: true, ownOnly: true},
-  chap_file: {type: 'path', fallback: '-', scoped: true, ownOnly: true},
-  chap_user: {type: 'word', fallback: 'name of the service', scoped: true, ownOnly: true},
-  portals: {type: 'text', fallback: 'all addresses', scoped: true, ownOnly: true},
-  server: {type: 'choice', choices: iscsiServers, fallback: 'the installed one', scoped: true},
-  naa: {type: 'word', fallback: 'computed', ownOnly: true},
-  serial: {type: 'word', fallback: '`naa` from its 8th digit on', ownOnly: true},
-  vendor: {type: 'word', fallback: '`HA`', ownOnly: true},
-  product: {type: 'word', fallback: '`VOLUME`', ownOnly: true},
-} as const satisfies KeyTable;
+const keys = {
+  dev: key.path('Device or file: `/dev/zvol/tank/lun0`.', {
+    scoped: true,
+    required: '/dev/zvol/tank/lun0',
+    field: 'device',
+  }),
+  iqn: key.word('Name of the target, only for this disk.', {
+    ownOnly: true,
+    required: 'iqn.2026-01.net.example:lun0',
+  }),
+  lun: key.integer(
+    'Number of the disk. VMware needs the number that it was formatted with. `tgt` does not' +
+      ' support 0.',
+    {range: [0, 255], default: 1, ownOnly: true},
+  ),
+  clients: key.text('Who may log in: addresses, initiator names, or `ALL`.', {
+    scoped: true,
+    ownOnly: true,
+    required: '192.0.2.5 192.0.2.6',
+  }),
+  chap_file: key.path(
+    'File with the CHAP secret as its only line, 12 to 255 characters, mode 0600.',
+    {scoped: true, ownOnly: true},
+  ),
+  chap_user: key.word('The CHAP user.', {
+    otherwise: 'name of the service',
+    scoped: true,
+    ownOnly: true,
+  }),
+  portals: key.text(
+    'Where it is served: addresses with `lio`; a portal group with `ctld`, `comstar` and ' +
+      '`iscsitgt`.',
+    {otherwise: 'all addresses', scoped: true, ownOnly: true},
+  ),
+  server: key.choice('The program that serves it.', {
+    choices: iscsiServers,
+    otherwise: 'the installed one',
+    scoped: true,
+  }),
+  naa: key.word(
+    'Identity of the disk: 32 hexadecimal digits that begin with 6, or with 0 if `iscsitgt`' +
+      ' created the disk. VMware needs the same as before.',
+    {otherwise: 'computed', ownOnly: true},
+  ),
+  serial: key.word('Serial number, at most 32 characters.', {
+    otherwise: '`naa` from its 8th digit on',
+    ownOnly: true,
+  }),
+  vendor: key.word('At most 8 characters.', {ownOnly: true, default: 'HA'}),
+  product: key.word('At most 16 characters.', {ownOnly: true, default: 'VOLUME'}),
+};
 
 /**
  * Maximum lengths of the texts that identify a disk. The answer to a SCSI INQUIRY has fixed lengths
@@ -86,11 +122,10 @@ const portalPattern = /^(?:\[[\da-f:]+\](?::\d+)?|[\w.-]+(?::\d+)?)$/i;
 const clientsMax = limits.service.iscsiClients.most;
 const portalsMax = limits.service.iscsiPortals.most;
 
-export const iscsiShareKind = defineKind<IscsiShare, typeof iscsiKeys>({
+export const iscsiShareKind: ResourceKind<IscsiShare> = defineType({
   type: 'share.iscsi',
-  sections: [{section: 'share', types: ['iscsi']}],
   holdsData: true,
-  keys: iscsiKeys,
+  keys,
   read: readIscsi,
   needs: ({server, chap}, {facts: {platform = 'linux'}}) => ({
     secrets: chap === null ? [] : [chap.file],
@@ -109,64 +144,47 @@ const programsOf: Readonly<Record<IscsiServer, readonly string[]>> = {
   iscsitgt: ['iscsitadm', 'svccfg', 'svcadm'],
 };
 
-type IscsiValues = Values<typeof iscsiKeys & typeof commonKeys>;
-
 function readIscsi(
-  values: IscsiValues,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<IscsiShare> | null {
-  const [device, iqn, text] = [values.get('dev'), values.get('iqn'), values.get('clients')];
-  if (device === null) reportMissing(values, 'dev', '/dev/zvol/tank/lun0', options);
-  if (iqn === null) reportMissing(values, 'iqn', 'iqn.2026-01.net.example:lun0', options);
-  if (text === null) reportMissing(values, 'clients', '192.0.2.5 192.0.2.6', options);
-  if (device === null || iqn === null || text === null) return null;
-  const [clients, portals] = [wordsOf(text), wordsOf(values.get('portals'))];
-  const identity = identityOf(values, options);
+  settings: Settings<typeof keys>,
+  reading: Reading<typeof keys>,
+): Fields<IscsiShare> | null {
+  const {device, iqn, lun, server, chapFile: file, chapUser} = settings;
+  const [clients, portals] = [plainWords(settings.clients), plainWords(settings.portals)];
+  const identity = identityOf(settings, reading);
   const fault = faultOf({iqn, clients, portals, identity});
   if (fault !== null) {
-    const message = `"${fault.key}" must ${fault.message}`;
-    options.report('HA_CONF_BAD_VALUE', values.placeOf(fault.key), message, fault.hint);
-    return null;
+    return reading.refuse(fault.key, {...fault, message: `"${fault.key}" must ${fault.message}`});
   }
-  const file = values.get('chap_file');
-  const others = options.nodes.filter((node) => node !== options.node);
-  const resource: IscsiShare = {
-    ...base,
-    type: 'share.iscsi',
+  const others = reading.nodes.filter((node) => node !== reading.node);
+  return {
     device,
     iqn: iqn.toLowerCase(),
-    lun: values.get('lun') ?? 1,
+    lun,
     identity,
     clients,
-    clientsElsewhere: others.flatMap((node) => wordsOf(values.on(node).get('clients'))),
-    server: values.get('server'),
+    clientsElsewhere: others.flatMap((node) => plainWords(reading.values.on(node).get('clients'))),
+    server,
     portals,
-    chap: file === null ? null : {user: values.get('chap_user') ?? options.service, file},
+    chap: file === null ? null : {user: chapUser ?? reading.service, file},
   };
-  return {resource, startOrder: null, stopOrder: null};
 }
 
-const wordsOf = (text: string | null): readonly string[] =>
-  (text ?? '').split(/\s+/).filter((word) => word !== '');
-
-function identityOf(values: IscsiValues, options: ReadOptions): LunIdentity {
-  const written = values.get('naa')?.toLowerCase();
-  const naa = written?.replace(/^naa\./, '') ?? computed(values, options);
+function identityOf(settings: Settings<typeof keys>, reading: Reading<typeof keys>): LunIdentity {
+  const naa = settings.naa?.toLowerCase().replace(/^naa\./, '') ?? computed(reading);
   return {
     naa,
     // The disk must have the same ID (`naa`) on every kind of iSCSI server. The Linux server (LIO)
     // has no setting for the ID: it builds the ID from a 7-digit prefix and the serial number. So
     // the default serial number is `naa` without its first 7 digits, and LIO rebuilds `naa` from
     // it.
-    serial: values.get('serial') ?? (naa.slice(7).replace(/0+$/, '') || '0'),
-    vendor: values.get('vendor') ?? 'HA',
-    product: values.get('product') ?? 'VOLUME',
+    serial: settings.serial ?? (naa.slice(7).replace(/0+$/, '') || '0'),
+    vendor: settings.vendor,
+    product: settings.product,
   };
 }
 
 interface Fault {
-  readonly key: keyof typeof iscsiKeys;
+  readonly key: keyof typeof keys;
   readonly message: string;
   readonly hint: string;
 }
@@ -204,18 +222,19 @@ function faultOf({
     const message = `be 32 hexadecimal digits beginning with 6 or 0, but is ${quote(identity.naa)}`;
     return {key: 'naa', message, hint};
   }
-  for (const key of ['serial', 'vendor', 'product'] as const) {
-    const value = identity[key];
-    if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[key]) continue;
-    const most = charsMax[key];
+  for (const name of ['serial', 'vendor', 'product'] as const) {
+    const value = identity[name];
+    if (/^[\w.:-]+$/.test(value) && value.length <= charsMax[name]) continue;
+    const most = charsMax[name];
     const message = `consist of at most ${most} letters and digits, but is ${quote(value)}`;
     const valid = value.replaceAll(/[^\w.:-]/g, '_').slice(0, most);
-    return {key, message, hint: `Write ${key} = ${valid}. The characters _ . : - are allowed too.`};
+    const hint = `Write ${name} = ${valid}. The characters _ . : - are allowed too.`;
+    return {key: name, message, hint};
   }
   return null;
 }
 
 /** Generates a disk ID (NAA) that is unique within the cluster, and the same on every node. */
-function computed({name}: IscsiValues, {cluster, service}: ReadOptions): string {
+function computed({cluster, service, values: {name}}: Reading<typeof keys>): string {
   return `${organisation}${digestText(`${cluster}/${service}/${name}`)}`.padEnd(32, '0');
 }

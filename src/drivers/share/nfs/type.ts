@@ -1,12 +1,16 @@
 /** `[share#N]` with `type = nfs`: a folder that the kernel's NFS server exports to clients. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {KeyTable} from '../../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
-import {defineKind, type ReadOptions, type ResourceDraft} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import type {ResourceBase} from '../../../config/resources/base.ts';
+import {
+  defineType,
+  type Fields,
+  type Reading,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
+import {key} from '../../../config/read/key.ts';
+import type {Settings} from '../../../config/read/settings.ts';
 
 /** One client of an export, as in exports(5). */
 export interface NfsClient {
@@ -24,20 +28,22 @@ export interface NfsShare extends ResourceBase {
   readonly clients: readonly NfsClient[];
 }
 
-const nfsKeys = {
-  type: {type: 'choice', choices: ['nfs'], fallback: '`nfs`'},
-  path: {type: 'path', fallback: '-', scoped: true},
-  opts: {type: 'text', fallback: '-', scoped: true},
-} as const satisfies KeyTable;
+const keys = {
+  path: key.path('The folder.', {scoped: true, required: '/srv/data'}),
+  opts: key.text('At most 64 clients as in exports(5): `192.0.2.0/24(rw,sync) *(ro)`.', {
+    scoped: true,
+    required: '192.0.2.0/24(rw,sync)',
+  }),
+};
 
 /** The limit for the number of clients. Each one needs a separate command. */
 const clientsMax = limits.service.nfsClients.most;
 
-export const nfsShareKind = defineKind<NfsShare, typeof nfsKeys>({
+export const nfsShareKind: ResourceKind<NfsShare> = defineType({
   type: 'share.nfs',
   sections: [{section: 'share', types: ['nfs', '']}],
   holdsData: false,
-  keys: nfsKeys,
+  keys,
   read: readNfs,
   needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'showmount' : 'exportfs']}),
   digest: ({path, clients}) => [
@@ -47,14 +53,9 @@ export const nfsShareKind = defineKind<NfsShare, typeof nfsKeys>({
 });
 
 function readNfs(
-  values: Values<typeof nfsKeys & typeof commonKeys>,
-  base: ResourceBase,
-  options: ReadOptions,
-): ResourceDraft<NfsShare> | null {
-  const [path, text] = [values.get('path'), values.get('opts')];
-  if (path === null) reportMissing(values, 'path', '/srv/data', options);
-  if (text === null) reportMissing(values, 'opts', '192.0.2.0/24(rw,sync)', options);
-  if (path === null || text === null) return null;
+  {path, opts: text}: Settings<typeof keys>,
+  {refuse}: Reading<typeof keys>,
+): Fields<NfsShare> | null {
   const clients = parseClients(text);
   if (clients === null || clients.length > clientsMax) {
     const found = clients === null ? quote(text) : `${clients.length} entries`;
@@ -62,16 +63,9 @@ function readNfs(
       `"opts" must list up to ${clientsMax} clients as CLIENT(OPTION,...), ` +
       `but contains ${found}`;
     const hint = 'Write opts = 192.0.2.0/24(rw,sync) *(ro). Name each client only once.';
-    options.report('HA_CONF_BAD_VALUE', values.placeOf('opts'), message, hint);
-    return null;
+    return refuse('opts', {message, hint});
   }
-  const resource: NfsShare = {
-    ...base,
-    type: 'share.nfs',
-    path: path.replace(/\/+$/, '') || '/',
-    clients,
-  };
-  return {resource, startOrder: null, stopOrder: null};
+  return {path: path.replace(/\/+$/, '') || '/', clients};
 }
 
 const clientPattern = /^(@?[A-Za-z0-9*?[\]:./_-]+)\(([A-Za-z0-9_=,:./@-]*)\)$/;

@@ -7,32 +7,58 @@
 import {readArrays, type ArrayConfig} from '../array.ts';
 import {collectFindings, quote, type Report} from '../../../../config/findings/findings.ts';
 import {readIni, type IniSection} from '../../../../config/read/ini.ts';
-import type {KeyTable} from '../../../../config/read/key-spec.ts';
 import {nearest} from '../../../../config/read/nearest.ts';
 import {readSection} from '../../../../config/read/section.ts';
-import {minuteMs} from '../../../../config/read/spans.ts';
 import type {Finding, Place} from '../../../../config/findings/place.ts';
+import {key} from '../../../../config/read/key.ts';
+import {settingsOf, type Settings} from '../../../../config/read/settings.ts';
 
 export const proxyFile = 'array-proxy.ini';
 
 export const proxyKeys = {
-  address: {type: 'address', fallback: 'all'},
-  port: {type: 'integer', min: 1, max: 65_535, fallback: '443'},
-  certificate: {type: 'path', fallback: '-'},
-  key: {type: 'path', fallback: '-'},
-  user: {type: 'word', fallback: '-'},
-  access_log: {type: 'path', fallback: '-'},
-  error_log: {type: 'path', fallback: '-'},
-  rate: {type: 'integer', min: 1, max: 100_000, fallback: '600'},
-  command_timeout: {type: 'duration', minMs: 1_000, maxMs: 60 * minuteMs, fallback: '10m'},
-} as const satisfies KeyTable;
+  address: key.address('Address to listen on.', {otherwise: 'all'}),
+  port: key.integer('TCP port. Ports below 1024 need a start as root.', {
+    range: [1, 65_535],
+    default: 443,
+  }),
+  certificate: key.path('Its certificate (PEM), with the chain.', {otherwise: 'required'}),
+  key: key.path('The key, mode 0600. If it belongs to root, a new key needs a restart.', {
+    otherwise: 'required',
+  }),
+  user: key.word(
+    'The user that the proxy runs as after it has opened its port. Required for a start as ' +
+      'root. Password files and logs must belong to this user.',
+  ),
+  access_log: key.path(
+    'A JSON line for each command, and for each error. At 32 MiB the access log is renamed ' +
+      'to NAME.1.',
+    {otherwise: 'required'},
+  ),
+  error_log: key.path(
+    'A JSON line for each command, and for each error. At 32 MiB the access log is renamed ' +
+      'to NAME.1.',
+    {otherwise: 'required'},
+  ),
+  rate: key.integer('Connections per minute from one address.', {
+    range: [1, 100_000],
+    default: 600,
+    field: 'perMinuteMax',
+  }),
+  command_timeout: key.duration('Longest time for a command that changes something.', {
+    range: ['1s', '1h'],
+    default: '10m',
+    field: 'commandMs',
+  }),
+};
 
 export const allowKeys = {
-  service: {type: 'word', fallback: '-'},
-  uuid: {type: 'text', fallback: '-'},
-  array: {type: 'word', fallback: '-'},
-  commands: {type: 'text', fallback: '-'},
-} as const satisfies KeyTable;
+  service: key.word('Name of the service.', {otherwise: 'required'}),
+  uuid: key.text('The ids of its nodes. Keep them secret like passwords.', {otherwise: 'required'}),
+  array: key.word('Name of an `[array#NAME]` of this file.', {otherwise: 'required'}),
+  commands: key.text('The permitted commands, word for word, separated by vertical bars.', {
+    otherwise: 'required',
+  }),
+};
 
 /**
  * The commands that one node may send to one array for one service. One section can list several
@@ -45,27 +71,14 @@ export interface ProxyRule {
   readonly commands: readonly string[];
 }
 
-export interface ProxyConfig {
-  /** The address to listen on. Null for all addresses of this host. */
-  readonly address: string | null;
-  readonly port: number;
+export interface ProxyConfig extends Settings<typeof proxyKeys> {
   readonly certificate: string;
   readonly key: string;
-  /** The user that the proxy switches to if it was started as root. Null: it does not switch. */
-  readonly user: string | null;
   readonly accessLog: string;
   readonly errorLog: string;
-  /** Maximum number of requests per minute from one address. */
-  readonly perMinuteMax: number;
-  /** Time limit of a command that changes something, ms. */
-  readonly commandMs: number;
   readonly arrays: readonly ArrayConfig[];
   readonly rules: readonly ProxyRule[];
 }
-
-const portDefault = 443;
-const perMinuteDefault = 600;
-const commandMsDefault = 10 * minuteMs;
 
 export interface ProxyOutcome {
   /** The settings of the proxy. Null if a finding is an error. */
@@ -104,22 +117,10 @@ function draft(sections: readonly IniSection[], report: Report): ProxyConfig | n
   }
   const rules = named('allow').flatMap((section) => readRules(section, arrays, report));
   demand(['certificate', 'key', 'access_log', 'error_log'], values, report);
-  const [certificate, key] = [values.get('certificate'), values.get('key')];
-  const [accessLog, errorLog] = [values.get('access_log'), values.get('error_log')];
-  if (certificate === null || key === null || accessLog === null || errorLog === null) return null;
-  return {
-    address: values.get('address'),
-    port: values.get('port') ?? portDefault,
-    certificate,
-    key,
-    user: values.get('user'),
-    accessLog,
-    errorLog,
-    perMinuteMax: values.get('rate') ?? perMinuteDefault,
-    commandMs: values.get('command_timeout') ?? commandMsDefault,
-    arrays,
-    rules,
-  };
+  const settings = settingsOf(proxyKeys, values);
+  const {certificate, key: file, accessLog, errorLog} = settings;
+  if (certificate === null || file === null || accessLog === null || errorLog === null) return null;
+  return {...settings, certificate, key: file, accessLog, errorLog, arrays, rules};
 }
 
 /** Reports each of the required `keys` that is missing. Invalid values are reported elsewhere. */
@@ -128,8 +129,8 @@ function demand<Key extends string>(
   values: {readonly place: Place; has(key: Key): boolean},
   report: Report,
 ): void {
-  for (const key of keys.filter((one) => !values.has(one))) {
-    report('HA_CONF_MISSING_KEY', values.place, `the key "${key}" is missing`);
+  for (const name of keys.filter((one) => !values.has(one))) {
+    report('HA_CONF_MISSING_KEY', values.place, `the key "${name}" is missing`);
   }
 }
 
@@ -144,8 +145,7 @@ function readRules(
 ): readonly ProxyRule[] {
   const values = readSection(section, allowKeys, {report, nodes: []});
   demand(['service', 'uuid', 'array', 'commands'], values, report);
-  const [service, uuid] = [values.get('service'), values.get('uuid')];
-  const [array, text] = [values.get('array'), values.get('commands')];
+  const {service, uuid, array, commands: text} = settingsOf(allowKeys, values);
   if (service === null || uuid === null || array === null || text === null) return [];
   const names = arrays.map(({name}) => name);
   if (!names.includes(array)) {
