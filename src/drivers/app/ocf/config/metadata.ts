@@ -5,7 +5,7 @@
 
 import {durationMsMax} from '../../../../base/common/duration.ts';
 import {err, ok, type Result} from '../../../../base/common/result.ts';
-import {readXml, type XmlElement} from '../../../../base/common/xml.ts';
+import {readXml, within, type XmlElement} from '../../../../base/common/xml.ts';
 
 export interface OcfParameter {
   /**
@@ -98,12 +98,6 @@ export function advisedMs({actions}: OcfMetadata, name: string): number | null {
 
 export function hasAction({actions}: OcfMetadata, name: string): boolean {
   return actions.some((action) => action.name === name);
-}
-
-function within(root: XmlElement, list: string, item: string): readonly XmlElement[] {
-  return root.children
-    .filter(({name}) => name === list)
-    .flatMap(({children}) => children.filter(({name}) => name === item));
 }
 
 function first(element: XmlElement | undefined, name: string): XmlElement | undefined {
