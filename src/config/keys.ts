@@ -199,7 +199,7 @@ export const diskKeys = {
  */
 export const retryKeys = {
   start_retries: key.integer(
-    'Immediate [retries](states.md#retries-after-a-failed-start) of a failed start, before ' +
+    'Immediate [retries](status.md#retries-after-a-failed-start) of a failed start, before ' +
       'other nodes try. Like `max_restart` of Proxmox, and `migration-threshold` - 1 of ' +
       'Pacemaker.',
     {range: [0, 100], default: retryDefaults.startRetries},

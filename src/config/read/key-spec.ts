@@ -22,7 +22,6 @@ interface KeyBase {
   readonly default?: unknown;
   /** For the manual: what applies if the key is missing, where that is no fixed value. */
   readonly otherwise?: string;
-  readonly fallback?: string;
   /** Set if the key must be written. It is an example of a value, for the error message. */
   readonly required?: string;
   /** A further check of a value that has the right type. */
