@@ -3,7 +3,7 @@
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {Reply} from '../../operator/control/io/session.ts';
-import {protocolVersion, type Request} from '../../operator/control/types.ts';
+import {protocolVersion, type Operation, type Request} from '../../operator/control/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -35,12 +35,6 @@ export interface End {
   readonly text: string;
 }
 
-type Question = Request extends infer Each
-  ? Each extends Request
-    ? Omit<Each, 'v' | 'id' | 'actor' | 'node'>
-    : never
-  : never;
-
 type ReplyEnd = Extract<Reply, {readonly kind: 'end'}>;
 
 /**
@@ -50,7 +44,7 @@ type ReplyEnd = Extract<Reply, {readonly kind: 'end'}>;
 export function askPeer(
   {node: own, peer}: Pick<SyncPorts, 'node' | 'peer'>,
   node: NodeName,
-  question: Question,
+  question: Operation,
   deadlineMs: number,
 ): Promise<ReplyEnd> {
   const client = peer(node);

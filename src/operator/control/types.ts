@@ -12,8 +12,6 @@ import {limits} from '../../base/common/limit-table.ts';
 import type {OneOf} from './fields.ts';
 import type {operations} from './operations.ts';
 
-export {aboutCharsMax, noteCharsMax, runDetailCharsMax} from './text-limits.ts';
-
 /** The version of the protocol. A request with another version is refused with an error message. */
 export const protocolVersion = 1;
 /** The longest line of an answer. A longer answer is compressed and sent in several lines. */
