@@ -8,8 +8,8 @@ import type {createReplicas} from './replicas.ts';
 export const loaded: {createReplicas?: typeof createReplicas} = {};
 
 export async function loadReplicas(): Promise<void> {
-  const {createReplicas: create} = await import('./replicas.ts');
-  loaded.createReplicas = create;
+  // Only once, because an upgrade may have removed the file since.
+  loaded.createReplicas ??= (await import('./replicas.ts')).createReplicas;
 }
 
 export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
