@@ -34,7 +34,7 @@ export function serviceDigest(
     // Version 0.2 has no hand-over, and must compute the same checksum from the same file.
     ...variants.flatMap(({node, resources}) =>
       resources
-        .filter(({type}) => type !== 'fs.handover')
+        .filter((one) => kindOf(one).handsOver !== true)
         .map((resource) => `${node} ${resourceLine(resource)}`),
     ),
   ];

@@ -26,7 +26,7 @@ import {flagKind} from './fs/flag/type.ts';
 import {ipKind} from './ip/address/type.ts';
 import {carpKind} from './ip/carp/type.ts';
 import {containerAddressKind} from './ip/netns/type.ts';
-import type {HostNeeds, ResourceKind} from '../config/resources/kind.ts';
+import {defineType, type HostNeeds, type ResourceKind} from '../config/resources/kind.ts';
 import {ocfKind} from './app/ocf/type.ts';
 import {rcKind} from './app/rc/type.ts';
 import {scriptKind} from './script/type.ts';
@@ -43,6 +43,7 @@ import {zfsCopyKind, zfsOriginKind, type ZfsCopyResource} from './copy/zfs/type.
 import {systemdKind} from './app/systemd/type.ts';
 import {containerTaskKind, taskKind} from './task/type.ts';
 import {volumeKind} from './fs/volume/type.ts';
+import {familyOf, resourceFamilies} from '../base/common/families.ts';
 
 export const resourceKinds = {
   'script': scriptKind,
@@ -114,8 +115,12 @@ export type ResourceOf<Type extends ResourceConfig['type']> = Extract<
 
 export const kindList = Object.values(resourceKinds) as readonly ResourceKind[];
 
-export function kindOf(resource: ResourceConfig): ResourceKind<ResourceConfig> {
-  return resourceKinds[resource.type];
+const kinds = new Map(kindList.map((kind) => [kind.type, kind]));
+
+/** Another version may have stored a resource whose type this one lacks. It has no traits. */
+export function kindOf({type}: Pick<ResourceConfig, 'type'>): ResourceKind<ResourceConfig> {
+  return (kinds.get(type) ??
+    defineType({type, holdsData: true, keys: {}})) as ResourceKind<ResourceConfig>;
 }
 
 /**
@@ -152,4 +157,18 @@ export function needsOf(resource: ResourceConfig, files: ConfigFiles): Required<
     scripts: [...needs.scripts, ...scripts],
     programs: [...needs.programs, ...programs],
   };
+}
+
+/**
+ * Returns a resource's position in the start order, from 0. That is the order of the families, but:
+ * - A type may start after all others of a family, as an address in a container does.
+ * - A container that joins another container's network starts after those addresses.
+ * - Resources inside a container start after all resources outside of it.
+ */
+export function startRank(resource: ResourceConfig): number {
+  const {startsAfter} = kindOf(resource);
+  if (startsAfter !== undefined) return resourceFamilies.indexOf(startsAfter) + 0.3;
+  if ('joins' in resource && resource.joins) return resourceFamilies.indexOf('container') + 0.6;
+  const rank = resourceFamilies.indexOf(familyOf(resource.type));
+  return resource.encap ? resourceFamilies.length + rank : rank;
 }

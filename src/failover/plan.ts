@@ -8,17 +8,17 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {formatDuration} from '../base/common/duration.ts';
 import {actionMsMax} from '../base/common/ending.ts';
-import {familyOf, startRank} from '../base/common/families.ts';
+import {familyOf} from '../base/common/families.ts';
 import {resourceId, type ResourceId} from '../base/common/ids.ts';
 import {plural} from '../base/common/plural.ts';
-import {err, ok} from '../base/common/result.ts';
-import type {HaError, Result} from '../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
 import type {PlanErrorCode} from './errors.ts';
 import {groundsOf, type Grounds} from './grounds.ts';
 import {selectResources} from './selection.ts';
 import {stagesOf} from './stages.ts';
 import type {ActionPlan, PlanStep} from './types.ts';
+import {startRank, kindOf} from '../drivers/types.ts';
 
 /** Maximum number of steps. A service with more resources must be split into several ones. */
 export const planStepsMax = 64;
@@ -220,12 +220,8 @@ function budgetMs(resource: ResourceConfig, {action, requires, owesStop}: PlanSt
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
   // A resource in a failed state is stopped before it is started, so allow time for that stop.
-  const clearMs = owesStop || mayBreak(resource) ? stopMs : 0;
+  const clearMs = owesStop || kindOf(resource).mayBreak === true ? stopMs : 0;
   return lookMs + clearMs + actionMsMax(resource.startMs) + probeMs + probeMs + stopMs;
-}
-
-function mayBreak({type}: ResourceConfig): boolean {
-  return type === 'app.ocf' || type === 'app.systemd';
 }
 
 function faultOf(

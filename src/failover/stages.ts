@@ -6,10 +6,9 @@
  */
 
 import type {ResourceConfig} from '../config/types.ts';
-import {startRank} from '../base/common/families.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 import type {PlanStep} from './types.ts';
-import {kindOf} from '../drivers/types.ts';
+import {kindOf, startRank} from '../drivers/types.ts';
 
 /** Assigns each resource to a stage, numbered from 0. `ordered` must be in start order. */
 export function stagesOf(ordered: readonly ResourceConfig[]): ReadonlyMap<ResourceId, number> {

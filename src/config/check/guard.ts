@@ -4,6 +4,7 @@ import {lastStepsMs} from '../../base/common/ending.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {leasesOf, waitMarginMs} from '../times/inequalities.ts';
 import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../types.ts';
+import {kindOf} from '../../drivers/types.ts';
 
 /**
  * - `always`: the guard can end the resource.
@@ -12,40 +13,14 @@ import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../typ
  */
 export type Reach = 'always' | 'measured' | 'never';
 
-const reaches: Readonly<Partial<Record<ResourceConfig['type'], Reach>>> = {
-  'ip': 'always',
-  'ip.carp': 'always',
-  'fs.flag': 'always',
-  'fs.directory': 'always',
-  'fs.volume': 'always',
-  'fs.handover': 'always',
-  'fs.origin': 'always',
-  'fs.subvolume': 'always',
-  'task': 'always',
-  'task.rsync': 'always',
-  'task.zfs': 'always',
-  'task.btrfs': 'always',
-  'task.snapshot': 'always',
-  'app.simple': 'always',
-  'container.image': 'always',
-  'container.lxc': 'always',
-  'ip.netns': 'measured',
-  'script': 'measured',
-  'app': 'measured',
-  'app.ocf': 'measured',
-  'app.rc': 'measured',
-  'app.systemd': 'measured',
-};
-
-/** The `measured` types whose processes the daemon knows only from their cgroup. */
-const groupedTypes: ReadonlySet<string> = new Set(['script', 'app', 'app.ocf', 'app.rc']);
-
-export function needsCgroup({type}: ResourceConfig): boolean {
-  return groupedTypes.has(type);
+/** True if the daemon knows its processes only from their cgroup. */
+export function needsCgroup(resource: ResourceConfig): boolean {
+  return kindOf(resource).guardReach === 'cgroup';
 }
 
-export function reachOf({type, leftovers}: ResourceConfig): Reach {
-  return leftovers === 'keep' ? 'never' : (reaches[type] ?? 'never');
+export function reachOf(resource: ResourceConfig): Reach {
+  const reach = resource.leftovers === 'keep' ? undefined : kindOf(resource).guardReach;
+  return reach === 'cgroup' ? 'measured' : (reach ?? 'never');
 }
 
 /**

@@ -11,7 +11,6 @@ import type {Steps} from '../../base/common/steps.ts';
 import {checkArrayHost} from '../../drivers/array/config/array-host.ts';
 import {checkArbiterHost} from '../cluster/arbitrator.ts';
 import {refuseLacking} from './lacks.ts';
-import {checkNfsHost} from '../../drivers/share/nfs/config/check-host.ts';
 import {checkStored} from './stored.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
@@ -23,11 +22,9 @@ import {secretBytesMin} from '../read/limits.ts';
 import {checkHolds} from '../service/held-clients.ts';
 import type {HostFacts} from './host-facts.ts';
 import {nearest} from '../read/nearest.ts';
-import {checkOcfHost} from '../../drivers/app/ocf/config/check-host.ts';
 import type {Place} from '../findings/place.ts';
 import type {Launch} from '../resources/run-as.ts';
 import {needsOf, kindList, kindOf} from '../../drivers/types.ts';
-import {checkUnits} from '../../drivers/app/systemd/config/check-host.ts';
 import {checkWatchdogHost} from '../cluster/watchdog.ts';
 import type {ResourceConfig} from '../types.ts';
 
@@ -229,14 +226,11 @@ function* checkNeeds(
   }
   yield;
   const resources = services.flat();
-  checkOcfHost(resources, files.facts, report);
   for (const kind of kindList) {
     const isIts = ({type, disabled}: ResourceConfig): boolean => type === kind.type && !disabled;
     kind.checkHost?.(resources.filter(isIts), files.facts, report);
   }
-  checkNfsHost(resources, files.facts, report);
   checkHolds(services, files.facts, report);
-  checkUnits(resources, files.facts, report);
 }
 
 function checkLaunches(

@@ -10,6 +10,7 @@
 import type {ServiceName} from '../../base/common/ids.ts';
 import {asText, fromText} from '../as-text.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
+import {kindOf} from '../../drivers/types.ts';
 
 export interface Rename {
   readonly from: ServiceName;
@@ -130,10 +131,6 @@ function withDefaultsMoved(resource: ResourceConfig, {from, to}: Pick<Rename, 'f
   return fromText(namedSections.reduce(move, asText(resource)));
 }
 
-/** These keep the name of the service on the storage, in snapshots or in files. */
-const namedOnStorage = new Set(['task.zfs', 'task.btrfs', 'task.snapshot', 'sync.symclone']);
-const toldTheName = new Set(['script', 'app', 'app.simple', 'app.ocf']);
-
 function hazardsOf({old, next}: Pair): Pick<Rename, 'obstacles' | 'warnings'> {
   const [from, to] = [old.name, next.name];
   const [obstacles, warnings] = [new Set<string>(), new Set<string>()];
@@ -143,12 +140,12 @@ function hazardsOf({old, next}: Pair): Pick<Rename, 'obstacles' | 'warnings'> {
   for (const [at, resource] of variantsOf(old).flat().entries()) {
     const {rid, type} = resource;
     const [was, is] = [withFolderMoved(resource, theirs[at]!, {from, to}), theirs[at]!];
-    if (namedOnStorage.has(type)) {
+    if (kindOf({type}).storesName === true) {
       obstacles.add(
         `${rid} has marked its copies with the name ${from}: ${to} would not find them`,
       );
     }
-    if (toldTheName.has(type)) {
+    if (kindOf({type}).isToldName === true) {
       warnings.add(`from their next start on, the programs of ${to} get HA_SERVICE=${to}`);
     }
     if (isSameSettings(was, is)) continue;

@@ -1,18 +1,18 @@
 /** Reads all resources of one service for one node, and sorts them by start order. */
 
-import {startRank} from '../../base/common/families.ts';
 import {silent, type Report} from '../findings/findings.ts';
-import {impliedLaunchers, type AppResource} from '../../drivers/app/forking/type.ts';
+import {impliedLaunchers, appKind} from '../../drivers/app/forking/type.ts';
 import {heedTags} from './base.ts';
 import {isSettings, withReservationsSettled} from '../../drivers/disk/scsireserv/config/implied.ts';
 import {checkEncapsulated, disabledWithContainer} from './encapsulated.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
-import {withPlugs} from './plugs.ts';
+import {withPlugs, reportSharedNames} from '../../drivers/container/image/config/plugs.ts';
 import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {withStandbyChecked} from './standby.ts';
-import type {ResourceConfig} from '../../drivers/types.ts';
+import {startRank, type ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
+import {reportTwins} from '../../drivers/app/forking/config/twins.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {
@@ -51,9 +51,12 @@ export function draftsOf(source: DraftSource, options: ReadOptions): readonly Re
   const settings = read.map(({resource}) => resource).filter((one) => isSettings(one));
   const drafts = read.filter(({resource}) => !isSettings(resource));
   drafts.unshift(...impliedBy(drafts, settings, options.report));
-  const hasApp = source.opened.some(({kind}) => kind.type === 'app');
+  const hasApp = source.opened.some(({kind}) => kind.type === appKind.type);
   if (!hasApp && options.folder !== null) drafts.push(impliedLaunchers(source.file, options));
-  reportTwins(drafts, options.report);
+  reportTwins(
+    drafts.map(({resource}) => resource),
+    options.report,
+  );
   drafts.sort(compareDrafts);
   reportStopOrder(
     withSourcesFirst(drafts, ({resource}) => resource),
@@ -134,43 +137,6 @@ function compareOrder(left: Draft['startOrder'], right: Draft['startOrder']): nu
 
 function orderClass(order: Draft['startOrder']): number {
   return order === null ? 2 : typeof order === 'string' ? 1 : 0;
-}
-
-function reportTwins(drafts: readonly Draft[], report: Report): void {
-  const withLaunchers = drafts
-    .map(({resource}) => resource)
-    .filter((one): one is AppResource => one.type === 'app' && one.launchers !== null);
-  const [first, ...others] = withLaunchers;
-  for (const {rid, place} of others) {
-    const message =
-      `${first!.rid} and ${rid} would both run the scripts in the folder SERVICE.d, ` +
-      'but only one section is allowed to run them';
-    report(
-      'HA_CONF_LAUNCHERS_TWICE',
-      place,
-      message,
-      `Give ${rid} its own script with the key "script", or remove ${first!.rid}.`,
-    );
-  }
-}
-
-/**
- * Reports two containers with the same name, which docker and podman do not allow. Two kinds of
- * containers are skipped: disabled ones, which are never created, and nested ones, which run on a
- * separate engine inside the outer container.
- */
-function reportSharedNames(resources: readonly ResourceConfig[], report: Report): void {
-  const owners = new Map<string, ResourceConfig>();
-  for (const resource of resources.filter((one) => !one.disabled && !one.encap)) {
-    const image = resource.type === 'task.container' ? resource.container : resource;
-    if (image.type !== 'container.image') continue;
-    const owner = owners.get(image.name);
-    owners.set(image.name, owner ?? resource);
-    if (owner === undefined) continue;
-    const message = `${owner.rid} and ${resource.rid} have the same container name, ${image.name}`;
-    const hint = `Give the container in ${resource.rid} a different name.`;
-    report('HA_CONF_CONTAINER_NAME', resource.place, message, hint);
-  }
 }
 
 function reportStopOrder(drafts: readonly Draft[], report: Report): void {

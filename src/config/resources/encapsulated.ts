@@ -12,7 +12,7 @@ export function checkEncapsulated(
   refused: readonly string[],
   report: Report,
 ): void {
-  const containers = resources.filter(({type}) => type === 'container.lxc');
+  const containers = resources.filter((one) => kindOf(one).encloses === true);
   for (const resource of resources.filter(({encap}) => encap)) {
     const {rid, place, standby} = resource;
     const tell = (message: string, hint: string): void =>
@@ -48,7 +48,7 @@ function listed(containers: readonly ResourceConfig[]): string {
 export function disabledWithContainer(
   resources: readonly ResourceConfig[],
 ): readonly ResourceConfig[] {
-  const off = resources.filter(({type, disabled}) => type === 'container.lxc' && disabled);
+  const off = resources.filter((one) => kindOf(one).encloses === true && one.disabled);
   if (off.length === 0) return resources;
   const isOff = ({encap, inside}: ResourceConfig): boolean =>
     encap && (inside === undefined || off.some(({rid}) => rid === inside));

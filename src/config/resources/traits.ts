@@ -8,7 +8,10 @@ import type {ResourceFamily} from '../../base/common/families.ts';
 import type {HostFacts} from '../check/host-facts.ts';
 import type {Report} from '../findings/findings.ts';
 
-export type Traits<Config> = StorageTraits<Config> & GeneralTraits<Config>;
+export type Traits<Config> = StorageTraits<Config> &
+  ProgramTraits<Config> &
+  CopyTraits<Config> &
+  GeneralTraits<Config>;
 
 interface StorageTraits<Config> {
   /** What it is stored on. The physical disks are looked up from there. */
@@ -24,6 +27,36 @@ interface StorageTraits<Config> {
    * has missed writes, so the daemon keeps track of which replicas are out of date.
    */
   readonly mirrors?: true;
+}
+
+interface ProgramTraits<Config> {
+  /** The action whose processes the daemon tracks, in a cgroup if it can. */
+  readonly tracked?: 'start' | 'run';
+  /** Set if messages call its command a script. */
+  readonly isScript?: true;
+  /** Set if its commands get the name of the service, and may depend on it. */
+  readonly isToldName?: true;
+  /** Set if its process is only known under the name of the service that started it. */
+  readonly isKnownByService?: true;
+  /** Set if a probe may find it broken. It is then stopped before its start. */
+  readonly mayBreak?: true;
+  /** Set if other resources can run inside of it. */
+  readonly encloses?: true;
+  /** The ports at which clients of a share are held back during a start or stop. */
+  sharePorts?(resource: Config): readonly number[];
+}
+
+interface CopyTraits<Config> {
+  /** Set if it copies data, or arranges a copy, under the current name of its service. */
+  readonly isCopy?: true;
+  /** Set if it keeps the name of the service on the storage, in snapshots or in files. */
+  readonly storesName?: true;
+  /** Set if it only sends the last changes at a stop. A stop that can not wait leaves it out. */
+  readonly handsOver?: true;
+  /** True if the user's commands keep a copy of the data on each node. */
+  keepsCopy?(resource: Config): boolean;
+  /** True if a takeover loses the writes since the last copy, and only an operator may do so. */
+  needsOrder?(resource: Config): boolean;
 }
 
 interface GeneralTraits<Config> {

@@ -5,20 +5,14 @@ import type {Report} from '../findings/findings.ts';
 import type {HostFacts} from '../check/host-facts.ts';
 import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts';
 import type {ResourceConfig} from '../types.ts';
-
-/** The server, and rpcbind, which a client of version 3 asks before it mounts. */
-const nfsPorts = [111, 2049];
-const iscsiPort = 3260;
+import {kindOf} from '../../drivers/types.ts';
 
 export interface HeldAddress extends HeldPorts {
   readonly resource: IpResource;
 }
 
 function portsOf(resource: ResourceConfig): readonly number[] {
-  if (resource.type === 'share.nfs') return nfsPorts;
-  if (resource.type !== 'share.iscsi') return [];
-  const ports = resource.portals.map((one) => Number(/:(\d+)$/.exec(one)?.[1] ?? iscsiPort));
-  return ports.length === 0 ? [iscsiPort] : ports;
+  return kindOf(resource).sharePorts?.(resource) ?? [];
 }
 
 /** `resources` are those of one service. */

@@ -7,7 +7,7 @@
 import {quote, type Report} from '../findings/findings.ts';
 import {key} from '../read/key.ts';
 import {isInterface} from '../../drivers/ip/address/type.ts';
-import type {ResourceConfig} from '../../drivers/types.ts';
+import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import type {Section} from '../read/section.ts';
 
 /** The interfaces and ping targets that must work for clients to reach the service. */
@@ -111,16 +111,10 @@ function writtenDevices(
   return null;
 }
 
-/** OCF agents that manage an address, and have the parameter `nic` for its interface. */
-const addressAgents = ['IPaddr', 'IPaddr2', 'IPv6addr'];
-
 /** Returns the interface of an address that clients use. */
 function deviceOf(resource: ResourceConfig): readonly string[] {
   const {disabled, optional, encap, standby} = resource;
   if (disabled || optional || encap || standby) return [];
-  if (resource.type === 'ip') return resource.checkCarrier ? [resource.device] : [];
-  if (resource.type === 'ip.carp') return [resource.device];
-  if (resource.type !== 'app.ocf' || !addressAgents.includes(resource.agent)) return [];
-  const [device = ''] = (resource.parameters.get('nic') ?? '').split(':');
-  return isInterface(device) ? [device] : [];
+  const device = kindOf(resource).trackedInterface?.(resource) ?? null;
+  return device === null ? [] : [device];
 }

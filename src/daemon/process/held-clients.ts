@@ -12,12 +12,13 @@ import {orLate} from '../../base/host/in-time.ts';
 import {filter} from '../../base/host/packet-filter.ts';
 import type {RunnerOptions} from '../../failover/io/runner.ts';
 import type {ActionPlan, Driver, DriverContext} from '../../failover/types.ts';
-import {familyOf, startRank} from '../../base/common/families.ts';
+import {familyOf, resourceFamilies} from '../../base/common/families.ts';
 import {holdsAny, type Hold} from '../../base/common/hold.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {parseAddress} from '../../base/common/ip-address.ts';
 import type {Holds} from '../../base/os/parts/holds.ts';
 import {system} from '../../base/os/system.ts';
+import {startRank} from '../../drivers/types.ts';
 
 interface HoldPorts {
   readonly holds: Holds | null;
@@ -29,7 +30,7 @@ interface HoldPorts {
 }
 
 const ofHost: HoldPorts = {holds: system.network.holds, filter, lastsMs: 15_000, waitMsMax: 3_000};
-const shareRank = startRank({type: 'share', encap: false});
+const shareRank = resourceFamilies.indexOf('share');
 const holding = 'holding the clients back';
 
 /** Adds the holds to the ports of a runner. A service without any gets no wait and no process. */

@@ -9,6 +9,7 @@ import type {DriverContext} from '../../failover/types.ts';
 import type {ProcessSet} from '../../base/common/grip.ts';
 import {Cgroups} from '../../base/host/cgroups.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
+import {kindOf} from '../types.ts';
 
 const roles = ['main', 'trigger', 'stop'] as const;
 export type Role = (typeof roles)[number];
@@ -24,11 +25,9 @@ export interface MarkedNode {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-const trackedTypes = new Set(['script', 'app', 'app.simple', 'app.ocf', 'app.rc', 'task']);
-
 /** What runs in a container belongs to that container. */
 export function isTracked({type, encap}: ResourceConfig): boolean {
-  return trackedTypes.has(type) && !encap;
+  return kindOf({type}).tracked !== undefined && !encap;
 }
 
 /** The variables of the processes of a start or a task. A probe or a stop has others. */

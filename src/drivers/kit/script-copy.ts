@@ -5,6 +5,7 @@ import {copyReadiness} from '../../base/common/copy-readiness.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {weakestOf, type CopyOrigin, type Readiness} from '../../base/common/readiness.ts';
 import {printable} from '../../base/host/output.ts';
+import {kindOf} from '../types.ts';
 
 const prefix = 'copy: ';
 const quotedCharsMax = 100;
@@ -12,7 +13,7 @@ const originField = /^(?:writer=\w[\w.-]{0,62}|(?:whole|diverged)=(?:yes|no)|lac
 
 export function copyVariables(context: DriverContext): Readonly<Record<string, string>> {
   const {service, alone = false, forced = false, gone = []} = context;
-  if (!service.resources.some((one) => one.type === 'app' && one.keepsCopy === true)) return {};
+  if (!service.resources.some((one) => kindOf(one).keepsCopy?.(one) === true)) return {};
   const isAlone = alone || gone.length === service.nodes.length - 1;
   return {...(isAlone && {HA_ALONE: '1'}), ...(forced && {HA_FORCE: '1'})};
 }

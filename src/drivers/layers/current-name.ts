@@ -5,11 +5,10 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext} from '../../failover/types.ts';
-
-const copies = /^(?:task\.(?:rsync|zfs|btrfs|snapshot)|fs\.(?:handover|origin|subvolume)|sync\.)/;
+import {kindOf} from '../types.ts';
 
 export function withCurrentName(driver: Driver, {type}: ResourceConfig): Driver {
-  if (!copies.test(type)) return driver;
+  if (kindOf({type}).isCopy !== true) return driver;
   return {
     ...driver,
     probe: (resource, context) => driver.probe(resource, current(context)),

@@ -45,7 +45,7 @@ export function withReadyAction(host: DriverHost, driver: Driver, config: Resour
 async function ask(order: Order): Promise<Readiness> {
   const sinceMs = performance.now();
   const {resource, argv} = order;
-  const app = resource.type === 'app' || resource.type === 'app.simple' ? resource : null;
+  const app = 'runAs' in resource ? resource : null;
   const program = await programReady(order, argv[0] ?? '');
   if (program.word === 'n/a') return program;
   // A working directory that only the start provides must not keep the command from being asked.

@@ -20,6 +20,7 @@ import {
   type Subject,
 } from '../kit/resource-groups.ts';
 import {answer} from '../kit/verdict.ts';
+import {kindOf} from '../types.ts';
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -87,7 +88,7 @@ export class TrackedDrivers {
   async #grip(order: Order): Promise<Grip> {
     const groups = this.#groups.setsOf(order);
     // A run may begin at any time.
-    if (order.resource.type === 'task') {
+    if (kindOf(order.resource).tracked === 'run') {
       return {processes: [...groups, ...this.#outside(order)], isWhole: true};
     }
     const key = keyOf(order);
@@ -119,7 +120,7 @@ export class TrackedDrivers {
 
   #outside(order: Order): readonly ProcessSet[] {
     if (this.#groups.isContained(order)) return [];
-    const action = order.resource.type === 'task' ? 'run' : 'start';
+    const action = kindOf(order.resource).tracked ?? 'start';
     return [{marks: marksOf(this.#host, order, action), leader: null}];
   }
 

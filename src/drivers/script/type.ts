@@ -36,4 +36,8 @@ export const scriptKind: ResourceKind<ScriptResource> = defineType({
       programs: asked.filter((program) => !isPath(program)),
     };
   },
+  guardReach: 'cgroup',
+  tracked: 'start',
+  isScript: true,
+  isToldName: true,
 });

@@ -112,6 +112,8 @@ export const taskKind: ResourceKind<TaskResource> = defineType({
     };
   },
   digest: timesOf,
+  guardReach: 'always',
+  tracked: 'run',
 });
 
 export const containerTaskKind: ResourceKind<ContainerTaskResource> = defineType({

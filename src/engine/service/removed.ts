@@ -78,9 +78,8 @@ export function hiddenByRemoved(
 ): Cause | null {
   if (config.removed === true || probe.state === 'up') return null;
   for (const {config: removed, plan} of removedOf(engine)) {
-    // The process of an `app.simple` is only known under the name of the service that started it.
     const isHidden = (one: ResourceConfig): boolean =>
-      plan !== null || !probe.verifiable || one.type === 'app.simple';
+      plan !== null || !probe.verifiable || kindOf(one).isKnownByService === true;
     const shared = config.resources.find(
       (one) => canRun(one) && isHidden(one) && has(removed, one),
     );

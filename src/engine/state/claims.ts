@@ -9,13 +9,12 @@ import type {ServiceClaim} from '../../heartbeat/types.ts';
 import {mix32} from '../../base/common/hash.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
-import type {ServiceState} from '../../base/common/words.ts';
-import {serviceStates} from '../../base/common/words.ts';
+import {serviceStates, type ServiceState} from '../../base/common/words.ts';
 import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {OwnClaim, ServiceRuntime} from './service.ts';
-import {announceCopies, claimOf} from './state.ts';
-import type {Engine} from './state.ts';
+import {announceCopies, claimOf, type Engine} from './state.ts';
+import {kindOf} from '../../drivers/types.ts';
 
 /** The parts of a report that the checksum covers. */
 export type Said = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
@@ -160,5 +159,5 @@ export function copiesLack({state, probe, config, shared}: ServiceRuntime): bool
 }
 
 export function isCopyScript(resource: ResourceConfig): boolean {
-  return resource.type === 'app' && resource.keepsCopy === true && !resource.disabled;
+  return kindOf(resource).keepsCopy?.(resource) === true && !resource.disabled;
 }

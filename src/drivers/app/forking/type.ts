@@ -134,6 +134,11 @@ function appType(overrides: Partial<ResourceBase>): ResourceKind<AppResource> {
       programs: namesOf(resource),
       commands: triedWith(resource.runAs, launchesOf(resource)),
     }),
+    guardReach: 'cgroup',
+    tracked: 'start',
+    isScript: true,
+    isToldName: true,
+    keepsCopy: ({keepsCopy}) => keepsCopy === true,
   });
 }
 

@@ -26,6 +26,8 @@ import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.t
 import {valuesOn, type Values} from '../../../config/resources/values.ts';
 import {key} from '../../../config/read/key.ts';
 import {checkedSettings} from '../../../config/read/settings.ts';
+import {checkOcfHost} from './config/check-host.ts';
+import {isInterface} from '../../ip/address/type.ts';
 
 export interface OcfResource extends Resource<
   'app.ocf',
@@ -121,6 +123,16 @@ export const ocfKind: ResourceKind<OcfResource> = {
       .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
       .sort(),
   ],
+  guardReach: 'cgroup',
+  checkHost: checkOcfHost,
+  // These agents manage an address, and have the parameter `nic` for its interface.
+  trackedInterface({agent, parameters}) {
+    const [device = ''] = (parameters.get('nic') ?? '').split(':');
+    return ['IPaddr', 'IPaddr2', 'IPv6addr'].includes(agent) && isInterface(device) ? device : null;
+  },
+  tracked: 'start',
+  isToldName: true,
+  mayBreak: true,
 };
 
 function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfResource> {

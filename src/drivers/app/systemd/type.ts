@@ -6,6 +6,7 @@ import {defineType, type Resource, type ResourceKind} from '../../../config/reso
 import {readyInsideFault} from '../forking/type.ts';
 import {isPath} from '../../../config/read/value.ts';
 import {key} from '../../../config/read/key.ts';
+import {checkUnits} from './config/check-host.ts';
 
 const keys = {
   unit: key.word('[The unit](#units-of-systemd). It must not be enabled.', {
@@ -42,6 +43,9 @@ export const systemdKind: ResourceKind<SystemdResource> = defineType({
     units: [unit],
     ...(program !== undefined && (isPath(program) ? {scripts: [program]} : {programs: [program]})),
   }),
+  guardReach: 'measured',
+  checkHost: checkUnits,
+  mayBreak: true,
 });
 
 function withSuffix(unit: string): string {

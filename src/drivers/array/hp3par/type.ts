@@ -93,6 +93,7 @@ export const hp3parKind: ResourceKind<Hp3parResource> = defineType({
     forceSync,
     autoTakeover,
   ],
+  isCopy: true,
 });
 
 type Hp3parValues = Values<typeof keys & typeof commonKeys>;

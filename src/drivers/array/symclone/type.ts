@@ -116,6 +116,8 @@ export const symcloneKind: ResourceKind<SymcloneResource> = defineType({
     ...pairs.map(({source, target}) => `${source}:${target}`),
     ...(group === null ? [] : [group.name, ...group.clones]),
   ],
+  isCopy: true,
+  storesName: true,
 });
 
 type SymcloneValues = Values<typeof keys & typeof commonKeys>;

@@ -132,6 +132,8 @@ export const imageKind: ResourceKind<ImageContainer> = defineType({
     engine === 'oci' ? {anyProgram: ['podman', 'docker']} : {programs: [engine]},
   mayStandBy: () => true,
   digest: ({engine, name, image}) => [engine, name, image],
+  guardReach: 'always',
+  provides: () => null,
 });
 
 /**

@@ -46,4 +46,6 @@ export const lxcKind: ResourceKind<LxcResource> = defineType({
     // container's root user the owner of its folder, and on the host that user is not always root.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
+  guardReach: 'always',
+  encloses: true,
 });

@@ -72,6 +72,9 @@ export const btrfsCopyKind: ResourceKind<BtrfsCopyResource> = defineType({
     programs: ['btrfs', 'ssh', ...(bandwidth > 0 ? ['mbuffer'] : [])],
   }),
   digest: ({targets}) => [targets.join(',')],
+  guardReach: 'always',
+  isCopy: true,
+  storesName: true,
 });
 
 function readBtrfsCopy(
@@ -149,4 +152,7 @@ export const subvolumeOriginKind: ResourceKind<SubvolumeOriginResource> = define
   read: () => null,
   needs: () => ({programs: ['btrfs', 'ssh']}),
   digest: ({autoTakeover}) => [autoTakeover],
+  guardReach: 'always',
+  isCopy: true,
+  needsOrder: ({autoTakeover}) => !autoTakeover,
 });

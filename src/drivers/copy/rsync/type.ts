@@ -93,6 +93,8 @@ export const rsyncKind: ResourceKind<RsyncResource> = defineType({
     ],
   }),
   digest: ({dst, dstfs, targets}) => [dst, dstfs ?? '', targets.join(',')],
+  guardReach: 'always',
+  isCopy: true,
 });
 
 type RsyncValues = Values<typeof keys & typeof commonKeys>;
@@ -154,6 +156,10 @@ export const handOverKind: ResourceKind<HandOverResource> = defineType({
   holdsData: true,
   keys: {},
   read: () => null,
+  guardReach: 'always',
+  startsAfter: 'fs',
+  isCopy: true,
+  handsOver: true,
 });
 
 /**

@@ -13,6 +13,8 @@ import {isWithin} from '../../fs/mount-table.ts';
 import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {isFault, statMs, unmeasured, type Asking} from './answers.ts';
+import type {Provided} from '../../../config/resources/traits.ts';
+import {kindOf} from '../../types.ts';
 
 export interface Need {
   /** A name without a folder is that of a program in our PATH. */
@@ -24,22 +26,18 @@ export interface Need {
 interface Provider {
   readonly name: string;
   readonly type?: ResourceConfig['type'];
-  /** What it makes: the content of a folder, block devices, or things that ha does not know. */
-  readonly makes: {readonly folder: string} | 'devices' | 'anything';
+  readonly makes: Provided;
 }
 
 const linksMax = 8;
 const systemFolders = fixedPath.split(':');
 
-function madeBy(resource: ResourceConfig): Provider['makes'] | null {
-  const {type} = resource;
-  if (type === 'fs') return {folder: resource.mountPoint};
-  if (type === 'fs.directory' || type === 'fs.volume') return {folder: resource.path};
-  if (['fs.flag', 'disk.raw', 'disk.scsireserv', 'container.image'].includes(type)) return null;
-  const family = familyOf(type);
+function madeBy(resource: ResourceConfig): Provided | null {
+  const own = kindOf(resource).provides?.(resource);
+  if (own !== undefined) return own;
+  const family = familyOf(resource.type);
   if (family === 'ip' || family === 'share' || family === 'task') return null;
-  // A pool mounts its file systems where their properties say.
-  return (family === 'disk' && type !== 'disk.zpool') || family === 'sync' ? 'devices' : 'anything';
+  return family === 'disk' || family === 'sync' ? 'devices' : 'anything';
 }
 
 function earlierOf({resource, context: {service}}: Asking): readonly ResourceConfig[] {
@@ -112,8 +110,10 @@ export async function unlessProvided(
 
 /** The answer for a path on a file system that the start mounts. What is there now is covered. */
 export function onOwnStorage(asking: Asking, path: string): Readiness | null {
-  const isAround = (one: ResourceConfig): boolean =>
-    one.type === 'fs' && !one.standby && !one.encap && isWithin(path, one.mountPoint);
+  const isAround = (one: ResourceConfig): boolean => {
+    const mount = kindOf(one).mount?.(one);
+    return mount !== undefined && !one.standby && !one.encap && isWithin(path, mount.path);
+  };
   const by = earlierOf(asking).findLast(isAround);
   return by === undefined ? null : unmeasured(`${path} is on ${by.rid}, which the start mounts`);
 }

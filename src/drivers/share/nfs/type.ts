@@ -11,6 +11,7 @@ import {
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import {checkNfsHost} from './config/check-host.ts';
 
 /** One client of an export, as in exports(5). */
 export interface NfsClient {
@@ -50,6 +51,9 @@ export const nfsShareKind: ResourceKind<NfsShare> = defineType({
     path,
     ...clients.map(({client, options}) => `${client}(${options.join(',')})`),
   ],
+  checkHost: checkNfsHost,
+  // The server, and rpcbind, which a client of version 3 asks before it mounts.
+  sharePorts: () => [111, 2049],
 });
 
 function readNfs(

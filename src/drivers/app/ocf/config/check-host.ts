@@ -6,25 +6,30 @@
 import {formatDuration} from '../../../../base/common/duration.ts';
 import {quote, type Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts, AgentFact} from '../../../../config/check/host-facts.ts';
-import type {OcfResource} from '../type.ts';
-import type {ResourceConfig} from '../../../../config/types.ts';
 import {checkParameters, type ParameterFault} from './check-parameters.ts';
 import {advisedMs, hasAction, type OcfMetadata} from './metadata.ts';
+import type {ResourceBase} from '../../../../config/resources/base.ts';
+
+interface Agent extends ResourceBase {
+  readonly provider: string;
+  readonly agent: string;
+  readonly parameters: ReadonlyMap<string, string>;
+  readonly unpromoted: boolean;
+}
 
 export function checkOcfHost(
-  resources: readonly ResourceConfig[],
+  resources: readonly Agent[],
   {agents}: HostFacts,
   report: Report,
 ): void {
   if (agents === undefined) return;
   for (const resource of resources) {
-    if (resource.type !== 'app.ocf' || resource.disabled) continue;
     const fact = agents.get(`${resource.provider}/${resource.agent}`);
     if (fact !== undefined) checkAgent(resource, fact, report);
   }
 }
 
-function checkAgent(resource: OcfResource, fact: AgentFact, report: Report): void {
+function checkAgent(resource: Agent, fact: AgentFact, report: Report): void {
   const {place, rid} = resource;
   if (fact.fault !== '') {
     const message = `${rid}: its agent can not be run: ${fact.fault}`;
@@ -47,11 +52,11 @@ function checkAgent(resource: OcfResource, fact: AgentFact, report: Report): voi
   checkTimeouts(resource, metadata, report);
 }
 
-function nameOf({provider, agent}: OcfResource): string {
+function nameOf({provider, agent}: Agent): string {
   return `${provider}:${agent}`;
 }
 
-function tellParameter(resource: OcfResource, fault: ParameterFault, report: Report): void {
+function tellParameter(resource: Agent, fault: ParameterFault, report: Report): void {
   const {place, rid} = resource;
   const agent = nameOf(resource);
   switch (fault.type) {
@@ -84,7 +89,7 @@ function tellParameter(resource: OcfResource, fault: ParameterFault, report: Rep
  * Reports each configured timeout that is shorter than the agent recommends. Such a timeout could
  * abort a slow action that would have succeeded.
  */
-function checkTimeouts(resource: OcfResource, metadata: OcfMetadata, report: Report): void {
+function checkTimeouts(resource: Agent, metadata: OcfMetadata, report: Report): void {
   const {place, rid, startMs, stopMs, probeMs} = resource;
   const rows = [
     ['start', 'start_timeout', startMs],

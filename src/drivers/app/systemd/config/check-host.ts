@@ -3,8 +3,7 @@
 import {durationMsMax, formatDuration} from '../../../../base/common/duration.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts, UnitFact} from '../../../../config/check/host-facts.ts';
-import type {SystemdResource} from '../type.ts';
-import type {ResourceConfig} from '../../../../config/types.ts';
+import type {ResourceBase} from '../../../../config/resources/base.ts';
 
 export const unitProperties = [
   'Id',
@@ -62,13 +61,10 @@ export function spanMs(text: string): number | null {
   return totalMs <= durationMsMax ? Math.round(totalMs) : null;
 }
 
-export function checkUnits(
-  resources: readonly ResourceConfig[],
-  {units}: HostFacts,
-  report: Report,
-): void {
+type Unit = ResourceBase & {readonly unit: string};
+
+export function checkUnits(resources: readonly Unit[], {units}: HostFacts, report: Report): void {
   for (const resource of resources) {
-    if (resource.type !== 'app.systemd' || resource.disabled) continue;
     const fact = units?.get(resource.unit);
     if (fact !== undefined) checkUnit(resource, fact, report);
   }
@@ -77,7 +73,7 @@ export function checkUnits(
 /** In these states of the unit file, systemd starts the unit at boot (systemctl(1), is-enabled). */
 const enabled = ['enabled', 'enabled-runtime', 'linked-runtime-enabled'];
 
-function checkUnit(resource: SystemdResource, fact: UnitFact, report: Report): void {
+function checkUnit(resource: Unit, fact: UnitFact, report: Report): void {
   const {unit, place, rid} = resource;
   if (fact.load === 'masked') {
     const message = `${rid}: ${unit} is masked, so it can not start`;
@@ -107,7 +103,7 @@ function checkUnit(resource: SystemdResource, fact: UnitFact, report: Report): v
 }
 
 function checkTimeout(
-  {rid, unit, place}: SystemdResource,
+  {rid, unit, place}: Unit,
   [verb, theirMs, ourMs]: readonly ['start' | 'stop', number | null, number],
   report: Report,
 ): void {

@@ -3,15 +3,14 @@
 import {exportLines} from '../../../../base/common/mountd-exports.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts} from '../../../../config/check/host-facts.ts';
-import type {ResourceConfig} from '../../../../config/types.ts';
+import type {ResourceBase} from '../../../../config/resources/base.ts';
 
 export function checkNfsHost(
-  resources: readonly ResourceConfig[],
+  shares: readonly (ResourceBase & Parameters<typeof exportLines>[0])[],
   {platform, mountd}: HostFacts,
   report: Report,
 ): void {
   if (platform !== 'freebsd') return;
-  const shares = resources.filter((one) => one.type === 'share.nfs').filter((one) => !one.disabled);
   for (const share of shares) {
     const lines = exportLines(share);
     if (lines.ok) continue;

@@ -3,10 +3,9 @@
  * service: the host paths of `[volume#N]`, and the networks and ports of `[ip#N]`.
  */
 
-import type {Report} from '../findings/findings.ts';
-import {quote} from '../findings/findings.ts';
-import type {ImageContainer} from '../../drivers/container/image/type.ts';
-import type {ResourceConfig, ResourceOf} from '../../drivers/types.ts';
+import {quote, type Report} from '../../../../config/findings/findings.ts';
+import type {ImageContainer} from '../type.ts';
+import type {ResourceConfig, ResourceOf} from '../../../types.ts';
 
 export function withPlugs(
   resources: readonly ResourceConfig[],
@@ -129,4 +128,23 @@ function reportLost(
   const what = joined === null ? 'a container' : 'a docker or podman container';
   const message = `${rid} has netns = ${container}, but that is not ${what} of this service`;
   report('HA_CONF_BAD_VALUE', place, message, `The containers are: ${named.join(' ') || 'none'}.`);
+}
+
+/**
+ * Reports two containers with the same name, which docker and podman do not allow. Two kinds of
+ * containers are skipped: disabled ones, which are never created, and nested ones, which run on a
+ * separate engine inside the outer container.
+ */
+export function reportSharedNames(resources: readonly ResourceConfig[], report: Report): void {
+  const owners = new Map<string, ResourceConfig>();
+  for (const resource of resources.filter((one) => !one.disabled && !one.encap)) {
+    const image = resource.type === 'task.container' ? resource.container : resource;
+    if (image.type !== 'container.image') continue;
+    const owner = owners.get(image.name);
+    owners.set(image.name, owner ?? resource);
+    if (owner === undefined) continue;
+    const message = `${owner.rid} and ${resource.rid} have the same container name, ${image.name}`;
+    const hint = `Give the container in ${resource.rid} a different name.`;
+    report('HA_CONF_CONTAINER_NAME', resource.place, message, hint);
+  }
 }
