@@ -358,7 +358,7 @@ export const defaultKeys = {
 /** `[service#NAME]` of cluster.conf: settings that the services file of OpenHA can not express. */
 export const serviceOverrideKeys = {
   probe: key.choice(
-    '`status`: the script understands `status` (exit code 0 up, 1 or 3 down). `none`: it has ' +
+    '`status`: the script understands `status` (0 is up, 1 or 3 down). `none`: it has ' +
       'no probe, and the last action counts.',
     {choices: ['none', 'status'], default: 'none'},
   ),

@@ -173,16 +173,16 @@ const companions = [
 ] as const;
 
 function reportIdleKeys(values: Values, report: Report): void {
-  for (const [key, needed] of companions) {
-    if (!values.has(key) || needed.some((other) => values.has(other))) continue;
-    const message = `the key "${key}" has no effect without the key "${needed[0]}"`;
-    report('HA_CONF_UNKNOWN_KEY', values.placeOf(key), message, 'Remove this line.');
+  for (const [name, needed] of companions) {
+    if (!values.has(name) || needed.some((other) => values.has(other))) continue;
+    const message = `the key "${name}" has no effect without the key "${needed[0]}"`;
+    report('HA_CONF_UNKNOWN_KEY', values.placeOf(name), message, 'Remove this line.');
   }
 }
 
 function wayOf(values: Values, report: Report): AlertConfig['way'] | null {
   const ways = ['mail', 'webhook', 'webhook_file', 'command'] as const;
-  const written = ways.filter((key) => values.has(key));
+  const written = ways.filter((name) => values.has(name));
   const [kind] = written;
   if (kind === undefined || written.length > 1) {
     const found = kind === undefined ? 'none of them' : written.join(' and ');

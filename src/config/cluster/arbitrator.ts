@@ -86,11 +86,11 @@ export function readArbitrator(
     report('HA_CONF_BAD_VALUE', first, message, 'Write [arbitrator#1].');
   }
   const values = readSection(first, arbitratorKeys, {report, nodes});
-  for (const key of ['type', 'endpoints'] as const) {
-    if (values.has(key)) continue;
-    const message = `[${first.name}] lacks the required key "${key}"`;
+  for (const name of ['type', 'endpoints'] as const) {
+    if (values.has(name)) continue;
+    const message = `[${first.name}] lacks the required key "${name}"`;
     const hint =
-      key === 'type' ? 'Write type = etcd.' : 'Write endpoints = https://192.0.2.1:2379 ...';
+      name === 'type' ? 'Write type = etcd.' : 'Write endpoints = https://192.0.2.1:2379 ...';
     report('HA_CONF_MISSING_KEY', first, message, hint);
   }
   const endpoints = values.get('endpoints') ?? [];

@@ -53,7 +53,7 @@ export const fenceKeys = {
     {
       range: [0, '10m'],
       otherwise:
-        '`beat` + `delay` + `stall` from `[cluster]`, plus the longest `timeout` of the other nodes',
+        '`beat` + `delay` + `stall` of `[cluster]`, plus the longest `timeout` of the other nodes',
       agree: true,
     },
   ),
@@ -123,8 +123,8 @@ function targetOf(section: IniSection, nodes: readonly string[], report: Report)
 }
 
 function readOne(section: IniSection, target: Target, report: Report): FenceConfig | null {
-  const ours = section.entries.filter(({key}) => Object.hasOwn(fenceKeys, key));
-  const theirs = section.entries.filter(({key}) => !Object.hasOwn(fenceKeys, key));
+  const ours = section.entries.filter((one) => Object.hasOwn(fenceKeys, one.key));
+  const theirs = section.entries.filter((one) => !Object.hasOwn(fenceKeys, one.key));
   const values = readSection({...section, entries: ours}, fenceKeys, {report, nodes: []});
   const method = methodOf(values, theirs, report);
   if (method === null || isUnfit(method, values, report)) return null;
@@ -263,29 +263,29 @@ function refuseKeys(
   keys: readonly (keyof typeof fenceKeys)[],
   report: Report,
 ): void {
-  for (const key of keys) {
-    if (!values.has(key)) continue;
-    const other = values.has('agent') ? 'agent' : key === 'status' ? 'verify = exit' : 'command';
-    const message = `"${key}" and "${other}" can not be used in the same section`;
-    report('HA_CONF_FENCE_METHOD', values.placeOf(key), message, `Remove ${key}.`);
+  for (const name of keys) {
+    if (!values.has(name)) continue;
+    const other = values.has('agent') ? 'agent' : name === 'status' ? 'verify = exit' : 'command';
+    const message = `"${name}" and "${other}" can not be used in the same section`;
+    report('HA_CONF_FENCE_METHOD', values.placeOf(name), message, `Remove ${name}.`);
   }
 }
 
 function readParameters(entries: readonly IniEntry[], report: Report): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>();
   for (const entry of entries) {
-    const {key, scope} = entry;
+    const {key: name, scope} = entry;
     if (scope !== null) {
-      const message = `${quote(`${key}@${scope}`)} is ignored: ${key} can not be set per node`;
+      const message = `${quote(`${name}@${scope}`)} is ignored: ${name} can not be set per node`;
       report('HA_CONF_NOT_SCOPABLE', entry, message);
-    } else if (reserved.has(key)) {
+    } else if (reserved.has(name)) {
       report(
         'HA_CONF_FENCE_METHOD',
         entry,
-        `"${key}" is not allowed here: ha itself tells the fence agent which action to run`,
-        `Remove ${key}.`,
+        `"${name}" is not allowed here: ha itself tells the fence agent which action to run`,
+        `Remove ${name}.`,
       );
-    } else parameters.set(key, unquote(entry.raw));
+    } else parameters.set(name, unquote(entry.raw));
   }
   return parameters;
 }

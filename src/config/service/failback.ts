@@ -50,10 +50,10 @@ export function readFailback(
 ): {readonly failback?: FailbackConfig} {
   const mode = values.written('failback');
   if (mode !== 'auto') {
-    for (const key of ['failback_delay', 'failback_window'] as const) {
-      if (mode !== null || values.written(key) === null) continue;
-      const message = `${key} has no effect without failback = auto`;
-      report('HA_CONF_NOT_USED', values.placeOf(key), message);
+    for (const name of ['failback_delay', 'failback_window'] as const) {
+      if (mode !== null || values.written(name) === null) continue;
+      const message = `${name} has no effect without failback = auto`;
+      report('HA_CONF_NOT_USED', values.placeOf(name), message);
     }
     return {};
   }

@@ -62,7 +62,7 @@ export function readTrackChecks(
   }
   const trackChecks = sections.slice(0, trackChecksMax).flatMap((section): TrackCheck[] => {
     const values = readSection(section, trackCheckKeys, context);
-    if (!section.entries.some(({key}) => key === 'check')) {
+    if (!section.entries.some((entry) => entry.key === 'check')) {
       const message = `[${section.name}] lacks the key "check"`;
       context.report('HA_CONF_MISSING_KEY', section, message, 'Write check = COMMAND.');
     }

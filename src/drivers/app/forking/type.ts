@@ -91,7 +91,7 @@ const keys = {
     {otherwise: 'no', scoped: true},
   ),
   stop: key.verb('The same with `stop`.', {otherwise: 'no', scoped: true}),
-  check: key.verb('The same with `status`: exit code 0 up, 1 or 3 down, others unknown.', {
+  check: key.verb('The same with `status`: code 0 is up, 1 or 3 down, others unknown.', {
     otherwise: 'no',
     scoped: true,
   }),
