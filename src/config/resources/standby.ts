@@ -2,7 +2,7 @@
  * Checks resources with `standby = yes`, which stay up on nodes where their service does not run.
  * There are two rules:
  * - A standby resource must be safe to run on two nodes at once. Storage is, if each node has its
- *   own. The file must show a sign of that, and the nodes measure it (drivers/layers/own-storage.ts).
+ *   own. The file must show a sign of that, and the nodes measure it (layers/own-storage.ts).
  * - The service needs at least one non-standby resource, to show which node is active.
  */
 

@@ -93,7 +93,7 @@ const keys = {
     scoped: true,
   }),
   expose: key.text(
-    'With `type = cni`: published ports, `443/tcp:8443`. The second one is that of the host; ' +
+    'With `type = cni`: published ports, `443/tcp:8443`. The second port is that of the host; ' +
       'without it nothing is published.',
     {scoped: true},
   ),
