@@ -120,7 +120,7 @@ const kinds = new Map(kindList.map((kind) => [kind.type, kind]));
 /** Another version may have stored a resource whose type this one lacks. It has no traits. */
 export function kindOf({type}: Pick<ResourceConfig, 'type'>): ResourceKind<ResourceConfig> {
   return (kinds.get(type) ??
-    defineType({type, holdsData: true, keys: {}})) as ResourceKind<ResourceConfig>;
+    defineType({type, sections: [], holdsData: true, keys: {}})) as ResourceKind<ResourceConfig>;
 }
 
 /**

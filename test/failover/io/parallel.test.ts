@@ -132,7 +132,14 @@ describe('a parallel subset', () => {
     ];
     expect([...stagesOf(list).values()]).toEqual([0, 1, 1]);
     const fs = (rid: string, mountPoint: string): ResourceConfig =>
-      app(rid, {...together, type: 'fs', fsType: 'ext4', device: '/dev/x', mountPoint} as never);
+      app(rid, {
+        ...together,
+        type: 'fs',
+        fsType: 'ext4',
+        device: '/dev/x',
+        mountPoint,
+        options: [],
+      } as never);
     const tree = [fs('f1', '/srv'), fs('f2', '/srv/a'), fs('f3', '/srv/b'), fs('f4', '/srva')];
     expect([...stagesOf(tree).values()]).toEqual([0, 1, 1, 1]);
   });
