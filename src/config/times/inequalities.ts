@@ -15,7 +15,6 @@ import type {
   ServiceConfig,
   Timing,
 } from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
 
 export const ruleIds = [
   ...(['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8'] as const),
@@ -171,7 +170,7 @@ export function stopReserveMs(
  */
 export function stopBudgetMs(service: Pick<ServiceConfig, 'resources'>): number {
   return service.resources
-    .filter((one) => !one.disabled && kindOf(one).handsOver !== true)
+    .filter(({disabled, type}) => !disabled && type !== 'fs.handover')
     .reduce((sumMs, one) => sumMs + one.stopMs, 0);
 }
 
