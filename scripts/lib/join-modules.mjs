@@ -3,7 +3,7 @@
 // saves memory by it. All other commands load their modules one by one.
 
 import {readFileSync} from 'node:fs';
-import {dirname, join, relative} from 'node:path';
+import {basename, dirname, join, relative} from 'node:path';
 
 /** What the first file holds beside the modules that `cli/main.js` always needs. */
 const joined = ['cli/verbs/status.js', 'operator/status/json.js'];
@@ -40,13 +40,35 @@ export function keepPlaces(folder) {
   };
 }
 
+/**
+ * Lets each module that is loaded later import `entry`. esbuild makes one file for each set of
+ * importers, and would otherwise cut what is always loaded into a hundred files.
+ */
+function keepCoreWhole(entry) {
+  const namespace = 'later';
+  return {
+    name: 'keep-core-whole',
+    setup({onResolve, onLoad}) {
+      const folder = dirname(entry);
+      onResolve({filter: /^\./}, ({kind, path, resolveDir}) => {
+        if (kind !== 'dynamic-import') return undefined;
+        return {path: relative(folder, join(resolveDir, path)), namespace};
+      });
+      onLoad({filter: /./, namespace}, ({path}) => ({
+        contents: `import './${basename(entry)}'; export * from './${path}';`,
+        resolveDir: folder,
+      }));
+    },
+  };
+}
+
 /** Replaces `file` by a bundle of it and of the modules that it imports. */
-async function joinInto(file, plugin) {
+async function joinInto(file, options) {
   // Not at the top: the first command in a fresh clone runs before anything is installed.
   const {build} = await import('esbuild');
   await build({
     entryPoints: [file],
-    outfile: file,
+    outdir: dirname(file),
     allowOverwrite: true,
     bundle: true,
     packages: 'external',
@@ -54,15 +76,24 @@ async function joinInto(file, plugin) {
     target: 'node24',
     format: 'esm',
     sourcemap: true,
-    plugins: [plugin],
     logLevel: 'warning',
+    ...options,
   });
 }
 
 export async function joinModules(dist) {
-  await joinInto(join(dist, 'cli/main.js'), keepOthers(dist));
-  for (const program of ['daemon/boot.js', 'guard/io/main.js', 'daemon/guard/stopper-main.js']) {
+  await joinInto(join(dist, 'cli/main.js'), {plugins: [keepOthers(dist)]});
+  const daemon = join(dist, 'daemon/boot.js');
+  await joinInto(daemon, {
+    plugins: [keepCoreWhole(daemon), keepPlaces(dirname(daemon))],
+    splitting: true,
+    // The hash keeps a running daemon from loading a part of another version.
+    chunkNames: 'part-[hash]',
+    absWorkingDir: dist,
+  });
+  // The stopper stays one file: once it has said that it is ready, it needs the disk for no code.
+  for (const program of ['guard/io/main.js', 'daemon/guard/stopper-main.js']) {
     const file = join(dist, program);
-    await joinInto(file, keepPlaces(dirname(file)));
+    await joinInto(file, {plugins: [keepPlaces(dirname(file))]});
   }
 }

@@ -1,5 +1,6 @@
 /** Starts the daemon from its command line, and handles signals. */
 
+import {flushCompileCache} from 'node:module';
 import {performance} from 'node:perf_hooks';
 import {isatty} from 'node:tty';
 import type {ClusterConfig} from '../config/types.ts';
@@ -55,6 +56,8 @@ export async function boot(): Promise<void> {
     fail(prepared.error);
     return;
   }
+  // As in main.ts, now for the drivers.
+  flushCompileCache();
   const {incarnation} = prepared.value.facts;
   const version = readVersion();
   log.info(

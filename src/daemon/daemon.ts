@@ -478,7 +478,7 @@ export class Daemon {
       this.#applier,
       this.#tasks,
       this.#copies,
-      this.#services.registry.arrays,
+      this.#services.registry,
       this.#senses,
     ]);
     await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#arbiter, this.#media]);

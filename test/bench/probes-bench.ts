@@ -5,7 +5,7 @@
 
 import {readdirSync, readFileSync} from 'node:fs';
 import {serviceName} from '../../src/base/common/ids.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from '../drivers/all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {makeRig} from '../failover/io/rig.ts';

@@ -12,7 +12,7 @@ import {
   type ArrayOrder,
   type ArrayPorts,
 } from '../../src/daemon/sync/array-copies.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from '../drivers/all-drivers.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {parseSchedule} from '../../src/base/common/schedule/parse.ts';

@@ -15,7 +15,7 @@ import {Copies, type CopiesPorts} from '../../src/daemon/sync/copies.ts';
 import {DataCopies} from '../../src/daemon/sync/data-copies.ts';
 import {LastRuns} from '../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../src/daemon/sync/late-copies.ts';
-import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry, type DriverRegistry} from '../drivers/all-drivers.ts';
 import {createRsyncDriver, rsyncArguments} from '../../src/drivers/copy/rsync/driver.ts';
 import type {ServiceProbe} from '../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

@@ -153,6 +153,8 @@ esac
 }
 
 export interface DaemonPlace {
+  /** Default: the source of the daemon. */
+  readonly program?: string;
   readonly node: string;
   readonly conf: string;
   readonly state: string;
@@ -180,7 +182,7 @@ export class TestDaemon {
   spawn(): this {
     const {node, conf, state, run, env} = this.place;
     const directories = ['--conf', conf, '--state', state, '--run', run];
-    const argv = [program, ...directories, '--nodename', node];
+    const argv = [this.place.program ?? program, ...directories, '--nodename', node];
     this.stdout = '';
     this.stderr = '';
     const child = spawn(process.execPath, argv, {

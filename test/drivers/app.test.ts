@@ -3,7 +3,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {formatElapsed} from '../../src/drivers/kit/call.ts';
 import {createAppDriver} from '../../src/drivers/app/forking/driver.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import type {AppResource} from '../../src/drivers/app/forking/type.ts';
 import type {ProbeOutcome, StepOutcome} from '../../src/failover/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';

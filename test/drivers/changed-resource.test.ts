@@ -5,7 +5,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {FlagResource} from '../../src/drivers/fs/flag/type.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {makeRig, type Rig} from '../failover/io/rig.ts';
 import {naming} from '../naming.ts';

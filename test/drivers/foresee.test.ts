@@ -2,7 +2,7 @@
 
 import {execFileSync} from 'node:child_process';
 import {describe, expect, it} from 'vitest';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {canEmulate} from './emulated-host.ts';

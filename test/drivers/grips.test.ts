@@ -4,9 +4,9 @@ import {describe, expect, test} from 'vitest';
 import {reachOf} from '../../src/config/check/guard.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {IpResource} from '../../src/drivers/ip/address/type.ts';
-import {resourceKinds, type ResourceConfig} from '../../src/drivers/types.ts';
+import {resourceTypes, type ResourceConfig} from '../../src/drivers/types.ts';
 import {call} from '../../src/drivers/kit/call.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {emptyGrip, noGrip} from '../../src/base/common/grip.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {parseAddress} from '../../src/base/common/ip-address.ts';
@@ -88,7 +88,7 @@ test('a grip that throws is none', async () => {
 
 test('a type that the configuration calls out of reach has no grip', () => {
   const {driverFor} = registry();
-  const types = Object.keys(resourceKinds) as ResourceConfig['type'][];
+  const types = Object.keys(resourceTypes) as ResourceConfig['type'][];
   const all = types.map((type) => ({...ip('192.0.2.10'), type}) as ResourceConfig);
   const gripped = all.filter((one) => driverFor(one).grip !== undefined);
   expect(gripped.filter((one) => reachOf(one) === 'never').map(({type}) => type)).toEqual([]);

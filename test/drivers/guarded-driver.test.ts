@@ -1,9 +1,9 @@
 /** Every driver of the registry, given a resource that throws wherever it is looked into. */
 
 import {afterEach, describe, expect, test} from 'vitest';
-import {resourceKinds, type ResourceConfig} from '../../src/drivers/types.ts';
+import {resourceTypes, type ResourceConfig} from '../../src/drivers/types.ts';
 import {onFault} from '../../src/base/host/faults.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {scriptResource, serviceOf} from './scripts.ts';
@@ -40,7 +40,7 @@ describe('a driver that throws', () => {
   const leave = onFault(({place}) => places.push(place));
   afterEach(() => void places.splice(0));
 
-  test.each(Object.keys(resourceKinds) as ResourceConfig['type'][])('%s', async (type) => {
+  test.each(Object.keys(resourceTypes) as ResourceConfig['type'][])('%s', async (type) => {
     const resource = poisoned(type);
     const driver = driverFor(resource);
     expect(typeof driver.label(resource)).toBe('string');

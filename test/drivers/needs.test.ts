@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {needsOf} from '../../src/drivers/types.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, filesOf, twoLinks} from '../config/support.ts';
 

@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ServiceConfig} from '../../src/config/types.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';

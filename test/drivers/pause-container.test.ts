@@ -2,7 +2,7 @@
 
 import {readlink} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry, type DriverRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accepted} from '../config/opensvc/read.ts';
 import {canRunImages, makePodmanStore, type PodmanStore} from './podman-store.ts';

@@ -3,7 +3,7 @@
 import {chmod, mkdir, rm, symlink} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {DriverHost} from '../../src/drivers/kit/call.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {Check} from '../../src/base/common/readiness.ts';
 import {accept, twoLinks} from '../config/support.ts';

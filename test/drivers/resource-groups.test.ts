@@ -12,7 +12,7 @@ import type {ResourceConfig} from '../../src/config/types.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
 import {findBase, findTracking} from '../../src/base/host/cgroup-place.ts';
 import {killAll, membersOf} from '../../src/base/host/process-set.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {keyOf} from '../../src/drivers/kit/resource-groups.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';

@@ -1,6 +1,6 @@
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ResourceConfig} from '../../src/config/types.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {Readiness} from '../../src/base/common/readiness.ts';
 import {accept, parse, twoLinks} from '../config/support.ts';

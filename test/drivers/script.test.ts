@@ -1,5 +1,5 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import type {ScriptResource} from '../../src/drivers/script/type.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';

@@ -4,7 +4,7 @@ import {chmod, mkdir, readFile, rm, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest';
 import {parseConfig} from '../../src/config/parse.ts';
-import {createRegistry, type DriverRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry, type DriverRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {filesOf, render, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';

@@ -2,7 +2,7 @@
 
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {heedTags} from '../../src/config/resources/base.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {makeRig, statefulScript, type Rig} from '../failover/io/rig.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from './scripts.ts';

@@ -1,6 +1,6 @@
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Trigger} from '../../src/config/resources/base.ts';
-import {createRegistry} from '../../src/drivers/registry.ts';
+import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {DriverContext} from '../../src/failover/types.ts';
 import {contextFor, fsResource, makeFolder, scriptResource, type Folder} from './scripts.ts';

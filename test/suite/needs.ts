@@ -7,7 +7,7 @@ import {existsSync, globSync, readFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import {codeOnly} from '../tidy/code-only.ts';
 import {projectRoot} from '../tidy/files.ts';
-import {importsOf} from '../tidy/imports.ts';
+import {usedImportsOf} from '../tidy/imports.ts';
 
 /**
  * - pure: computes and uses files, and may share a process with others of its kind
@@ -37,7 +37,7 @@ function moduleAt(path: string): Module {
   const known = modules.get(path);
   if (known !== undefined) return known;
   const text = textOf(path);
-  const named = importsOf(text)
+  const named = usedImportsOf({path, text})
     .filter(({typeOnly}) => !typeOnly)
     .map(({specifier}) => specifier);
   const files = named.filter((one) => one.startsWith('.')).map((one) => join(dirname(path), one));

@@ -33,6 +33,11 @@ export function importsOf(text: string): readonly Import[] {
   return found.sort((left, right) => left.line - right.line);
 }
 
+/** The list of types only says where each driver is. It is `drivers/load.ts` that loads them. */
+export function usedImportsOf({path, text}: Pick<TextFile, 'path' | 'text'>): readonly Import[] {
+  return importsOf(text).filter(({lazy}) => !lazy || path !== 'src/drivers/types.ts');
+}
+
 /** `src/base/host/run.ts` -> `host`, `run.ts`. A group only sorts modules, and has no rules. */
 const partsOf = (path: string): readonly string[] =>
   path.replace(/^src\/(?:base\/|operator\/)?/, '').split('/');
@@ -312,6 +317,7 @@ function complaint(file: TextFile, one: Import): string | null {
     if (!/\.tsx?$/.test(target)) return `${one.specifier} lacks its .ts`;
     if (readsState(from, target) || listsCarried(file.path, target)) return null;
     if (asksType(from, target)) return null;
+    if (file.path === 'src/drivers/load.ts' && target === 'src/drivers/types.ts') return null;
     const to = roomOf(target);
     if (!roomAllowed(from, to, one)) return `${from} may not import ${to} (${one.specifier})`;
     if (!isAgainstOrder(file.path, target)) return null;
@@ -326,7 +332,7 @@ export const checkImports: Check = (files) =>
   files
     .filter((file) => isTypeScript(file) && file.path.startsWith('src/'))
     .flatMap((file) =>
-      importsOf(file.text).flatMap((one) => {
+      usedImportsOf(file).flatMap((one) => {
         const text = complaint(file, one);
         return text === null ? [] : [`${file.path}:${one.line}: ${text}`];
       }),

@@ -12,6 +12,7 @@ import type {Change, Contents} from './marks.ts';
 import {alikeFolders, movesFor, type Move, type Sides} from './moves.ts';
 import {refusal, type ApplyPorts, type Refusal} from './ports.ts';
 import {stagedRoot, type Place} from './stage.ts';
+import {loadCode} from '../config-files/load-code.ts';
 
 export interface Checked {
   readonly config: ClusterConfig;
@@ -63,6 +64,8 @@ async function checkWith(
   }
   const {name} = ports.config();
   if (config.name !== name) return err(refusal('HA_APPLY_INVALID', otherName(name, config.name)));
+  const unloaded = await loadCode([config]);
+  if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.lines));
   const lines = ports.barrier(config);
   if (lines !== null) return err(refusal('HA_APPLY_UNSAFE', ...lines));
   const known = new Set(ports.inForce().findings.map(({message}) => message));

@@ -23,6 +23,7 @@ import {otherName} from './judge-files.ts';
 import {readConf, type Conf} from './read-conf.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
 import type {StartFailure} from '../process/start-failure.ts';
+import {loadCode} from './load-code.ts';
 
 export interface ReloadPorts {
   readonly options: DaemonOptions;
@@ -168,6 +169,8 @@ export class Reload {
       return this.#refuse(actor, conf.error, conf.error.findings);
     }
     const {config, findings} = conf.value;
+    const unloaded = await loadCode([config]);
+    if (unloaded !== null) return this.#refuse(actor, unloaded);
     const {name, digest} = inForce();
     if (config.name !== name) {
       const found = otherName(name, config.name);

@@ -5,6 +5,7 @@
  */
 
 import {urgency} from '../../base/os/urgency.ts';
+import {loadDrivers} from '../../drivers/load.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {buildPlan} from '../../failover/plan.ts';
@@ -44,6 +45,8 @@ async function stop({config, epoch}: StopOrder): Promise<void> {
   const plan = buildPlan(config, {kind: 'stop', epoch, ranHere: true, count: 0});
   if (!plan.ok) return say({service, isClean: false});
   plans.set(service, plan.value.id);
+  // The stop of a resource without its driver fails, and says so.
+  for (const one of config.resources) await loadDrivers([one]).catch(() => undefined);
   const state = setup.environment?.['HA_STATE'];
   if (state === undefined || (await endStarts(state, service))) doubtful.delete(service);
   else doubtful.add(service);

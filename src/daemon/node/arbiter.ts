@@ -2,13 +2,14 @@
 
 import {performance} from 'node:perf_hooks';
 import type {ArbiterAnswer, ArbiterQuestion} from '../../arbitration/arbiter.ts';
-import {EtcdArbiter} from '../../arbitration/io/etcd.ts';
+import type {EtcdArbiter} from '../../arbitration/io/etcd.ts';
 import {createSeal} from '../../arbitration/io/seal.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {etcdCode} from '../process/optional-code.ts';
 
 export interface ArbiterOptions {
   readonly node: NodeName;
@@ -37,7 +38,7 @@ export class Arbiter {
     const {node, keys} = this.#options;
     const files = arbiter?.files.get(node);
     if (arbiter === null || files === undefined) return;
-    this.#client = new EtcdArbiter({
+    this.#client = new (etcdCode.get().EtcdArbiter)({
       config: arbiter,
       files,
       cluster: name,

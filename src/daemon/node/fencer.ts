@@ -3,11 +3,12 @@
 import {isBlind, SeenOn} from '../../config/cluster/fence-seen.ts';
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {fenceNode, powerOf, type Fenced, type FencePorts} from '../../drivers/fence/fence.ts';
+import type {Fenced, FencePorts} from '../../drivers/fence/fence.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import type {Input} from '../../engine/state/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {fenceCode} from '../process/optional-code.ts';
 
 export interface FencerPorts {
   readonly config: () => Pick<ClusterConfig, 'fences'>;
@@ -79,7 +80,7 @@ export class Fencer {
     const device = known ? powerDeviceOf(config, node) : null;
     if (device !== null) this.#seenOn.note(device, 'on');
     const levels = config.fences.filter((fence) => fence.node === node);
-    return fenceNode(levels, this.#portsUntil(this.#closing.signal));
+    return fenceCode.get().fenceNode(levels, this.#portsUntil(this.#closing.signal));
   }
 
   async #look(node: NodeName, level: number, signal: AbortSignal): Promise<PowerReport> {
@@ -88,7 +89,7 @@ export class Fencer {
       .fences.find((one) => one.node === node && one.level === level);
     if (device === undefined || isBlind(device))
       return {state: 'unknown', detail: 'it has no status'};
-    return powerOf(device, this.#portsUntil(signal));
+    return fenceCode.get().powerOf(device, this.#portsUntil(signal));
   }
 
   #portsUntil(signal: AbortSignal): FencePorts {

@@ -8,7 +8,7 @@ import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts
 import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
 import type {Input} from '../../engine/state/types.ts';
 import {apart, attempt} from '../../base/host/faults.ts';
-import {DiskClient} from '../../heartbeat/io/disk-client.ts';
+import type {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {DrillOrder} from '../../base/common/drill.ts';
@@ -16,6 +16,7 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey} from '../guard/watch-order.ts';
 import {beginDrill, Outages} from './drills.ts';
 import type {Log} from '../log/log.ts';
+import {diskCode} from '../process/optional-code.ts';
 
 export interface MediaOptions {
   readonly node: NodeName;
@@ -229,7 +230,7 @@ export class Media {
   #openDisk(config: DiskConfig): OpenDisk {
     const {give, node, log} = this.#options;
     const {id} = config;
-    const disk = new DiskClient({
+    const disk = new (diskCode.get().DiskClient)({
       disk: config,
       node,
       nowMs: () => performance.now(),

@@ -35,6 +35,7 @@ import type {InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {readConf, refusedUnread} from '../config-files/read-conf.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
+import {loadCode} from '../config-files/load-code.ts';
 
 export interface Prepared extends StartConf {
   readonly node: NodeName;
@@ -75,8 +76,12 @@ export async function prepare(
   if (!entered.ok) return entered;
   const {services, nodeFacts} = memory.value.facts;
   const saved = {facts: {services, node: nodeFacts}, bootId: bootId.value};
+  const start = await withAccepted(options, conf.value, saved);
+  const configs = [start.config, start.proposed?.config, start.before].flatMap((one) => one ?? []);
+  const unloaded = await loadCode(configs, [...services.values()]);
+  if (unloaded !== null) return err(unloaded);
   return ok({
-    ...(await withAccepted(options, conf.value, saved)),
+    ...start,
     ...memory.value,
     ...entered.value,
     node,

@@ -1,6 +1,7 @@
 /** Trials of what the configuration names: the drivers' own probes, and the arrays. */
 
 import type {ClusterConfig} from '../../config/types.ts';
+import {loadDrivers} from '../../drivers/load.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {askReplica, type Subject} from './replicas.ts';
@@ -12,6 +13,7 @@ const probed = /^(?:ip|fs|app\.systemd|(?:disk|share)\..+)$/;
 const understood = new Set(['mismatch', 'busy', 'degraded', 'diverged', 'held-elsewhere']);
 
 async function probe({node, service, resource}: Subject): Promise<Verdict> {
+  await loadDrivers([resource]);
   const driver = createRegistry({node}).driverFor(resource);
   const {state, code = '', unfit, detail} = await driver.probe(resource, contextOf(service));
   const isRead = state !== 'unknown' || understood.has(code) || unfit === true;

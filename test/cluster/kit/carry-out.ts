@@ -6,6 +6,7 @@ import {parseConfig} from '../../../src/config/parse.ts';
 import {isDataCopy, type DataCopyResource} from '../../../src/drivers/types.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {DriverHost} from '../../../src/drivers/kit/call.ts';
+import {loadDrivers} from '../../../src/drivers/load.ts';
 import {createRegistry} from '../../../src/drivers/registry.ts';
 import type {Copier} from '../../../src/drivers/copy/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
@@ -70,6 +71,7 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
     ...order.host,
     ...recording,
   };
+  await loadDrivers(service.resources);
   const {driverFor, copierOf} = createRegistry(host);
   const answers: Answer[] = [];
   for (const step of steps) {

@@ -1,12 +1,12 @@
 import {describe, expect, it} from 'vitest';
 import {commonKeys} from '../../../src/config/resources/common-keys.ts';
 import type {KeySpec} from '../../../src/config/read/key-spec.ts';
-import {kindList, resourceKinds} from '../../../src/drivers/types.ts';
+import {kindList, resourceTypes} from '../../../src/drivers/types.ts';
 import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';
 
 describe('the kinds of resources', () => {
   it('stand in the table under their own type, each of a family that has an order', () => {
-    for (const [type, kind] of Object.entries(resourceKinds)) {
+    for (const [type, [kind]] of Object.entries(resourceTypes)) {
       expect(kind.type).toBe(type);
       expect(resourceFamilies).toContain(familyOf(kind.type));
     }

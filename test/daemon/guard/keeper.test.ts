@@ -9,7 +9,7 @@ import {describe, expect, it, onTestFinished} from 'vitest';
 import {GuardKeeper} from '../../../src/daemon/guard/keeper.ts';
 import {ActionRecords, markName} from '../../../src/base/host/action-records.ts';
 import {readBootId} from '../../../src/base/host/boot-id.ts';
-import {createRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry} from '../../drivers/all-drivers.ts';
 import type {GuardReport, Term} from '../../../src/guard/types.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {clusterConfig, node1, serviceConfig, web} from '../../engine/rig.ts';

@@ -8,6 +8,9 @@ import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeFolder, type Folder} from '../../drivers/scripts.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
+import {fenceCode} from '../../../src/daemon/process/optional-code.ts';
+
+await fenceCode.load();
 
 const node = nodeName('node2');
 let folder: Folder;

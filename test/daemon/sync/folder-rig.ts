@@ -13,7 +13,7 @@ import {DataCopies} from '../../../src/daemon/sync/data-copies.ts';
 import {LastRuns} from '../../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';
 import type {End} from '../../../src/daemon/sync/ports.ts';
-import {createRegistry, type DriverRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry, type DriverRegistry} from '../../drivers/all-drivers.ts';
 import type {Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';

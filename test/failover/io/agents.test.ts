@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {OcfResource} from '../../../src/drivers/app/ocf/type.ts';
-import {createRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry} from '../../drivers/all-drivers.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {makeFolder, serviceOf, until, type Folder} from '../../drivers/scripts.ts';
 import {naming} from '../../naming.ts';

@@ -4,7 +4,7 @@
  * port).
  */
 
-import {createRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry} from '../../drivers/all-drivers.ts';
 import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {createRunner} from '../../../src/failover/io/runner.ts';
 import type {

@@ -3,7 +3,7 @@
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import type {Trigger} from '../../../src/config/resources/base.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
-import {createRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry} from '../../drivers/all-drivers.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {parse, twoLinks} from '../../config/support.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';

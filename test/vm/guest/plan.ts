@@ -2,7 +2,7 @@
 
 import {readFileSync} from 'node:fs';
 import {withHolds} from '../../../src/daemon/process/held-clients.ts';
-import {createRegistry} from '../../../src/drivers/registry.ts';
+import {createRegistry} from '../../drivers/all-drivers.ts';
 import {createRunner} from '../../../src/failover/io/runner.ts';
 import {buildPlan} from '../../../src/failover/plan.ts';
 import type {PlanOutcome} from '../../../src/failover/types.ts';

@@ -7,7 +7,7 @@
 import {groupIn} from '../rules/find-group.ts';
 import {reconcile, type Reconciled} from '../io/reconcile.ts';
 import {roundMs} from '../io/array-questions.ts';
-import type {ArrayPool} from '../io/array-pool.ts';
+import {createArrayPool, type ArrayPool} from '../io/array-pool.ts';
 import {copyCommand} from '../rules/copy-commands.ts';
 import type {CopyIntent, GroupSight} from '../rules/copy-types.ts';
 import {judgeCopy} from '../rules/judge-copy.ts';
@@ -40,6 +40,7 @@ export interface CopyRun {
 
 export interface CopyDriver extends Driver<Hp3parResource> {
   run(resource: Hp3parResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
+  close(): void;
 }
 
 export interface CopyHost extends Pick<DriverHost, 'lastRun'> {
@@ -48,11 +49,14 @@ export interface CopyHost extends Pick<DriverHost, 'lastRun'> {
   readonly pauseMs?: number;
 }
 
-export function createHp3parDriver(host: CopyHost): CopyDriver {
+export function createHp3parDriver(given: Partial<CopyHost & DriverHost>): CopyDriver {
+  const pool = given.pool ?? createArrayPool({find: given.findArray ?? (() => null)});
+  const host = {...given, pool};
   return {
     type: 'sync.hp3par',
     label: ({mode, here}) => `hp3par ${mode} ${here.group}`,
     describe,
+    close: () => pool.close(),
     probe: (resource, context) => probe(host, resource, context),
     ready: (resource, context) => ready(host, resource, context),
     start: (resource, context) => timed(() => start(host, resource, context)),

@@ -22,11 +22,31 @@ import {isAlone, judgeDrbd} from './judge.ts';
 import {decidePromotion, type PromotionFacts} from './promotion.ts';
 import {drbdReadiness} from './ready.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
+import {outdate, type CopyMark} from './outdate.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
 const pauseMs = 500;
 
-export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
+/** What the daemon needs when DRBD asks it to fence a peer. */
+export interface ReplicaFencing {
+  /**
+   * Marks this node's DRBD replica as outdated, because another node keeps writing and this replica
+   * does not get the changes.
+   */
+  readonly outdateCopy: (resource: DrbdDisk, context: DriverContext) => Promise<CopyMark>;
+  /**
+   * Returns what kind of DRBD peer a host is: a node that can run the service, a host that only
+   * keeps a replica, or a diskless client. Null if this is unknown.
+   */
+  readonly copyPart: (
+    resource: DrbdDisk,
+    about: {readonly name: string; readonly context: DriverContext},
+  ) => Promise<PeerPart | null>;
+  /** Returns whether the disk is primary on this node, according to DRBD. */
+  readonly isCopyWritten: (resource: DrbdDisk, context: DriverContext) => Promise<boolean>;
+}
+
+export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> & ReplicaFencing {
   const progress = new SyncProgress();
   /** The resources for which DRBD has reported a split brain. Its status does not show one. */
   const splits = new Set<string>();
@@ -38,6 +58,9 @@ export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> {
   });
   return {
     type: 'disk.drbd',
+    outdateCopy: (...asked) => outdate(host, ...asked),
+    copyPart: (...asked) => partOf(host, ...asked),
+    isCopyWritten: (...asked) => isWritten(host, ...asked),
     label: ({name}) => `drbd ${name}`,
     describe,
     probe: (resource, context) => probe(order(resource, context), progress, splits),
@@ -114,7 +137,7 @@ export async function partOf(
  * True if the local replica can be written to, that is, if this node is the DRBD primary. False if
  * it is not primary, or if DRBD does not report its role.
  */
-export async function isWritten(
+async function isWritten(
   host: DriverHost,
   resource: DrbdDisk,
   context: DriverContext,

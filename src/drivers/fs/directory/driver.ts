@@ -29,16 +29,9 @@ interface Order {
   readonly context: DriverContext;
 }
 
-export function createDirectoryDriver(host: DriverHost): Driver<DirectoryResource> {
-  return {type: 'fs.directory', ...folderDriver(host)};
-}
-
-export function createVolumeDriver(host: DriverHost): Driver<VolumeResource> {
-  return {type: 'fs.volume', ...folderDriver(host)};
-}
-
-function folderDriver(host: DriverHost): Omit<Driver<Folder>, 'type'> {
+export function createDirectoryDriver(host: DriverHost): Driver<Folder> {
   return {
+    type: 'fs.directory',
     label: ({path}) => path,
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),

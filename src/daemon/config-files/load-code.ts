@@ -1,0 +1,51 @@
+/**
+ * Loads the code that a configuration needs, before it can go in force: no takeover waits for code.
+ *
+ * An upgrade can not mix versions here. Each part of a built daemon is named after a hash of its
+ * content and of all that it imports, so the file is either the right one or missing.
+ */
+
+import {fromText} from '../../config/as-text.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {loadDrivers} from '../../drivers/load.ts';
+import type {ServiceFacts} from '../../engine/state/saved-state.ts';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
+import type {StartFailure} from '../process/start-failure.ts';
+import {loadCopies} from '../sync/lazy.ts';
+
+const remedy = [
+  'If understudy was upgraded while this daemon ran, type "ha daemon stop --keep" and start it ' +
+    'again. The services keep running.',
+  'Otherwise install understudy again.',
+];
+
+/** Resolves to null if all is loaded. `saved` may have resources that no configuration has. */
+export async function loadCode(
+  configs: readonly ClusterConfig[],
+  saved: readonly ServiceFacts[] = [],
+): Promise<StartFailure | null> {
+  const former = saved.flatMap(formerResources);
+  try {
+    for (const config of configs) await loadParts(config);
+    await loadDrivers(former);
+  } catch (error) {
+    return {exit: exitCodes.failed, lines: [(error as Error).message, ...remedy]};
+  }
+  return null;
+}
+
+async function loadParts(config: ClusterConfig): Promise<void> {
+  if (config.arbiter !== null) await etcdCode.load();
+  if (config.disks.length > 0) await diskCode.load();
+  if (config.fences.length > 0) await fenceCode.load();
+  await loadDrivers(config.services.flatMap(({resources}) => resources));
+  await loadCopies(config);
+}
+
+/** What may still run of a service that was removed or renamed. */
+function formerResources({removed, startedAs}: ServiceFacts): ServiceConfig['resources'] {
+  return [removed, startedAs].flatMap((text) =>
+    text === undefined ? [] : (fromText(text) as Pick<ServiceConfig, 'resources'>).resources,
+  );
+}
