@@ -4,9 +4,8 @@
  * loop.
  */
 
-import type {ApplyRequest} from '../../operator/control/apply-types.ts';
+import {isApplyOp, type ApplyRequest} from '../../operator/control/apply-types.ts';
 import type {PatchRequest} from '../../operator/control/parse-patch.ts';
-import {isApplyOp} from '../../operator/control/parse-apply.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {answering} from '../../operator/control/io/session.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';

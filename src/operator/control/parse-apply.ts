@@ -1,1 +1,0 @@
-export {isApplyOp} from './apply-types.ts';
