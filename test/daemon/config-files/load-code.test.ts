@@ -22,7 +22,7 @@ const at = (name: string): string => join(site.path, name);
 async function pairFrom(home: string): Promise<readonly [TestDaemon, TestDaemon]> {
   const up = (node: string) => site.daemon(node, {program: `${home}/dist/daemon/main.js`}).up();
   const nodes = await Promise.all([up('node1'), up('node2')]);
-  await nodes[0].reaches('web', 'STARTED');
+  await nodes[0].reaches('web', 'FROZEN_STOP', 'node2');
   return nodes;
 }
 
@@ -64,16 +64,18 @@ test('a daemon whose files an upgrade has removed refuses a new type, and works 
   for (const name of ['node_modules', 'package.json']) {
     symlinkSync(join(projectRoot, name), at(name));
   }
+  addApp();
   const [node1] = await pairFrom(site.path);
+  await node1.reaches('db', 'STARTED');
   for (const part of globSync(at('dist/daemon/part-*'))) rmSync(part);
   expect((await node1.ask(reload)).exit).toBe(0);
 
-  addApp();
+  site.writeConf('new.conf', '[DEFAULT]\nnodes = node1 node2\nclass = none\n[fs#1]\ntype = flag\n');
   expect(await node1.ask(reload)).toMatchObject({
     exit: exitCodes.failed,
-    text: naming('app', at('dist/daemon'), 'ha daemon stop --keep'),
+    text: naming('fs.flag', at('dist/daemon'), 'ha daemon stop --keep'),
   });
-  expect((await node1.view()).services.map(({name}) => name)).toEqual(['web']);
-  expect((await node1.command({verb: 'stop', service: serviceName('web')})).exit).toBe(0);
-  expect(site.calls()).toContain('stop by node1');
+  expect((await node1.view()).services.map(({name}) => name).toSorted()).toEqual(['db', 'web']);
+  expect((await node1.command({verb: 'stop', service: serviceName('db')}, 'node1')).exit).toBe(0);
+  expect(existsSync(at('db.up'))).toBe(false);
 });
