@@ -29,10 +29,12 @@ type Graph = ReadonlyMap<string, ReadonlySet<string>>;
 function edgesBetween(folderOf: (file: string) => string): Graph {
   const counts = new Map<string, number>();
   for (const file of sources) {
-    for (const {specifier, typeOnly} of importsOf(file.text)) {
+    for (const {specifier, typeOnly, lazy} of importsOf(file.text)) {
       const target = posix.join(posix.dirname(file.path), specifier);
       const isShared = target.startsWith('src/base/');
       if (typeOnly || isShared || !specifier.startsWith('.')) continue;
+      // The list of types only names each driver. Its callers load it.
+      if (lazy && file.path === 'src/drivers/types.ts') continue;
       const edge = `${folderOf(file.path)} ${folderOf(target)}`;
       counts.set(edge, (counts.get(edge) ?? 0) + 1);
     }
