@@ -9,9 +9,7 @@ import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {noForwarding} from '../no-forwarding.ts';
 
 const canUnshare = spawnSync('unshare', ['--net', 'true']).status === 0;
-const module = fileURLToPath(
-  new URL('../../src/base/host/remove-address.ts', import.meta.url),
-);
+const module = fileURLToPath(new URL('../../src/base/host/remove-address.ts', import.meta.url));
 
 interface Removed {
   readonly before: readonly boolean[];
