@@ -40,6 +40,13 @@ test('an outage is not over while the service only starts', () => {
   expect(views.map((view) => isHidden(view, down, []))).toEqual([true, false, false]);
 });
 
+test('a restart in place is over when it leaves the list, also on a new daemon', () => {
+  const view = healthy({nodes: [node({stateAgeMs: 0}), peerNode()]});
+  const lasts = (code: string): boolean =>
+    isHidden(view, {code, service: 'web', node: 'node1'}, []);
+  expect(['RESTARTING', 'IMPAIRED'].map(lasts)).toEqual([false, true]);
+});
+
 test.each([
   ['vanishes', peerNode({state: 'dead'}), other('UNKNOWN'), true],
   ['is drained', peerNode({drained: true}), checked([missing]), true],
