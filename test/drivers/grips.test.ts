@@ -1,6 +1,6 @@
 /** What the drivers of the registry give the guard, through all their wrappers. */
 
-import {describe, expect, test} from 'vitest';
+import {describe, expect, onTestFinished, test} from 'vitest';
 import {reachOf} from '../../src/config/check/guard.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {IpResource} from '../../src/drivers/ip/address/type.ts';
@@ -11,7 +11,7 @@ import {emptyGrip, noGrip} from '../../src/base/common/grip.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {seize} from '../cluster/kit/seize.ts';
-import {contextFor} from './scripts.ts';
+import {contextFor, makeFolder} from './scripts.ts';
 
 const registry = () => createRegistry({node: nodeName('node1')});
 
@@ -55,7 +55,7 @@ describe('the grip on an address', () => {
   });
 });
 
-test('the grip on a copy ends its transfer, and no program of another resource', async () => {
+test('the grip on a copy ends its program, and none of another resource or daemon', async () => {
   const copy = {
     ...ip('192.0.2.10'),
     type: 'task.rsync',
@@ -63,17 +63,24 @@ test('the grip on a copy ends its transfer, and no program of another resource',
   } as unknown as ResourceConfig;
   const cancel = new AbortController();
   const context = contextFor(copy, {signal: cancel.signal});
-  const begin = async (resource: ResourceConfig) => {
+  // Without a run directory of its own, the grip would end the copies of other tests too.
+  const folder = await makeFolder();
+  onTestFinished(() => folder.remove());
+  const hostOf = (run: string) => ({node: nodeName('node1'), environment: {HA_RUN: run}});
+  const begin = async (resource: ResourceConfig, run = folder.path) => {
     const {promise, resolve: onSpawn} = Promise.withResolvers<number>();
-    const order = {host: {node: nodeName('node1')}, resource, context, onSpawn};
+    const order = {host: hostOf(run), resource, context, onSpawn};
     const ended = call({...order, action: 'run', argv: ['sleep', '100']});
     await promise;
     return {ended};
   };
   const [transfer, other] = [await begin(copy), await begin(ip('192.0.2.10'))];
-  expect(await seize((await gripOf(copy)) ?? noGrip)).toBe('done');
+  const foreign = await begin(copy, `${folder.path}/other`);
+  const grip = await gripOf(copy, createRegistry(hostOf(folder.path)));
+  expect(await seize(grip ?? noGrip)).toBe('done');
   cancel.abort();
   expect((await other.ended).kind).toBe('aborted');
+  expect((await foreign.ended).kind).toBe('aborted');
   expect((await transfer.ended).signal).toBe('SIGKILL');
 });
 
