@@ -92,7 +92,7 @@ describe('imports', () => {
       sample('src/cli/a.ts', "const sim = await import('../sim/run.ts');"),
       sample('src/engine/turn/a.ts', "import '../state/b.ts';", "import './c.ts';"),
       sample('src/engine/a.ts', "import './turn/b.ts';", "import './c.ts';"),
-      sample('src/daemon/a.ts', "import {x} from '../drivers/host/run.ts';", "import 'pino';"),
+      sample('src/daemon/a.ts', "import {x} from '../base/host/run.ts';", "import 'pino';"),
     ];
     expect(checkImports(files)).toEqual([]);
   });

@@ -18,7 +18,7 @@ const both = JSON.stringify(['sh', '-c', `{ ${show('$PPID')}; ${show('$$')}; } >
 /** What `code` and its child are like. It begins with the OOM score 500, which anyone can lower. */
 function shown(code: string, nice = 0): readonly string[] {
   const whole = `
-    import {hardenGuard, hurryDaemon} from '${host}../../os/linux/urgency.ts';
+    import {hardenGuard, hurryDaemon} from '${host}../os/linux/urgency.ts';
     const argv = [...${both}, process.argv[1]];
     ${code}`;
   const script = `file=$(mktemp); "$0" --input-type=module --eval "$1" $file; cat $file; rm $file`;

@@ -17,7 +17,7 @@ function leftAfter(setup: string): string {
     import {removalOf} from '${module}address/removal.ts';
     import {findAddress} from '${module}interfaces.ts';
     import {readInterfaces} from '${module}read-interfaces.ts';
-    import {parseAddress} from '${module}../../kernel/ip-address.ts';
+    import {parseAddress} from '${module}../../base/common/ip-address.ts';
     const found = findAddress(await readInterfaces(), parseAddress('10.9.0.1'));
     const {argv: [program, ...words], input = ''} = await removalOf(found, () => undefined);
     process.exitCode = spawnSync(program, words, {input}).status;`,
@@ -54,7 +54,7 @@ describe.runIf(canUnshare)('the removal of the first address of a network', () =
         '',
         `import {glimpse} from '${module}read-interfaces.ts';
         import {removalByHand} from '${module}address/removal.ts';
-        import {parseAddress} from '${module}../../kernel/ip-address.ts';
+        import {parseAddress} from '${module}../../base/common/ip-address.ts';
         const address = parseAddress('${address}');
         console.log(removalByHand(address, glimpse(address)).removal);`,
       ).split('\n')[0]!;
