@@ -91,11 +91,12 @@ function seconds(ms: number | null | undefined): string {
 }
 
 function recipe(part: Part): string {
-  const rows = part.figures.map(({what, value, worst, runs}) =>
-    worst === undefined
-      ? [what, seconds(value)]
-      : [`${runs} ${what}`, `median ${seconds(value)}, longest ${seconds(worst)}, no write lost`],
-  );
+  const rows = part.figures.map(({what, value, worst, runs}) => {
+    if (worst === undefined) return [what, seconds(value)];
+    return runs === 1
+      ? ['one power cut of the active node', `${seconds(value)}, no write lost`]
+      : [`${runs} ${what}`, `median ${seconds(value)}, longest ${seconds(worst)}, no write lost`];
+  });
   return table(['', 'longest time without an answer'], rows) + paragraph(sourceOf(part));
 }
 
