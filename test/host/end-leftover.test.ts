@@ -1,5 +1,6 @@
 /** What a former daemon left: its own process is ended, the service that it started never. */
 
+import {randomUUID} from 'node:crypto';
 import {mkdtempSync, readdirSync, rmSync, statSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
@@ -22,12 +23,13 @@ const facts = {
   deadlineMs: 400,
   words: ['/opt/web', 'start'],
 } as const;
-/** It is looked for in all processes of the machine, where these tests may run twice. */
-const mark = `11111111-2222-3333-4444-${String(process.pid).padStart(12, '0')}`;
 
+/** New for each test: what the last one has killed may still be in the process table. */
+let mark: string;
 let directory: string;
 const made: number[] = [];
 beforeEach(() => {
+  mark = randomUUID();
   directory = mkdtempSync(join(tmpdir(), 'ha-actions-'));
 });
 afterEach(() => {
