@@ -14,7 +14,7 @@ import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
 import {
   test,
-  testDocuments,
+  testFolder,
   testMachines,
   testPackages,
   testRecipes,
@@ -35,7 +35,8 @@ const verbs = {
   'test': anyTests,
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
-  'test:documents': testDocuments,
+  'test:documents': (args) => testFolder('documents', args),
+  'test:replicas': (args) => testFolder('replicas', args),
   'test:vm': testMachines,
   'test:load': async (args) => (await build()) || run(['node', 'test/load/main.ts', ...args]),
   'test:upgrade': testUpgrade,

@@ -100,10 +100,10 @@ export function testRecipes(pages) {
   return test((pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`));
 }
 
-/** `npm run test:documents`: the documents of the products that we replace, typed as printed. */
-export async function testDocuments(args) {
+/** `npm run test:documents` and `test:replicas`: stories that are too long for the gate. */
+export async function testFolder(name, args) {
   installPackages();
-  const config = ['--config', 'test/documents/vitest.config.ts'];
+  const config = ['--config', `test/${name}/vitest.config.ts`];
   return (await build()) || runTests([...config, ...args], {lintFailed: false});
 }
 
