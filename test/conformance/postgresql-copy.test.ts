@@ -1,19 +1,19 @@
 /**
- * The script of docs/recipes/postgresql-replication.md with a real PostgreSQL, in namespaces of its
- * own. The other node does not answer, so nobody knows whether it writes.
+ * The script of test/recipes/former/postgresql-script.md with a real PostgreSQL, in namespaces of
+ * its own. The other node does not answer, so nobody knows whether it writes.
  */
 
 import {existsSync} from 'node:fs';
 import {expect, it} from 'vitest';
 import {must} from '../cluster/harness/command.ts';
-import {pageBlocks} from '../recipes/kit/blocks.ts';
+import {formerBlocks} from '../recipes/kit/blocks.ts';
 
 const canRun = process.getuid?.() === 0 && existsSync('/usr/lib/postgresql/15/bin/postgres');
 const end = 'END_OF_SCRIPT';
 const spaces = ['--mount', '--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 const copy = (): string => {
-  const texts = pageBlocks('docs/recipes/postgresql-replication.md').map(({text}) => text);
+  const texts = formerBlocks('postgresql-script').map(({text}) => text);
   const found = texts.flatMap((text) => /db\.d\/copy <<'END'\n([\s\S]*?)^END$/m.exec(text) ?? []);
   return found[1]!;
 };

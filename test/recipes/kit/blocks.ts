@@ -4,6 +4,7 @@
  * machine is only shown.
  */
 
+import {readFileSync} from 'node:fs';
 import {page} from '../../docs/pages.ts';
 
 export interface PageBlock {
@@ -20,6 +21,11 @@ const pattern = /^## (.+)$|^ *```(sh|console) (.+)\n([\s\S]*?)^ *```$/gm;
 /** The blocks of a page in their order. */
 export function pageBlocks(path: string): readonly PageBlock[] {
   return blocksIn(page(path).text);
+}
+
+/** The set-up of a recipe that the manual no longer has, and that users still run. */
+export function formerBlocks(name: string): readonly PageBlock[] {
+  return blocksIn(readFileSync(new URL(`../former/${name}.md`, import.meta.url), 'utf8'));
 }
 
 export function blocksIn(text: string): readonly PageBlock[] {
