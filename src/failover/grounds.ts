@@ -5,6 +5,7 @@
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProofClass} from '../base/common/proof.ts';
+import type {Roles} from '../base/common/roles.ts';
 
 export interface Grounds {
   /**
@@ -41,12 +42,14 @@ export interface Grounds {
    * For a stop: true if an earlier step failed to stop its resource, which may still be writing.
    */
   readonly stillRuns?: boolean;
+  /** For a service with a promotable resource, unless the daemon is absent. */
+  readonly roles?: Roles;
 }
 
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
   const {proof, gone = [], forced, behind, alone, standby, onlyNew, stale, stillRuns} = grounds;
-  const {left = []} = grounds;
+  const {left = [], roles} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
@@ -58,5 +61,6 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(onlyNew === true ? {onlyNew} : {}),
     ...(stale === true ? {stale} : {}),
     ...(stillRuns === true ? {stillRuns} : {}),
+    ...(roles === undefined ? {} : {roles}),
   };
 }

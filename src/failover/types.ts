@@ -219,6 +219,10 @@ export interface ProbeOutcome {
   readonly behind?: true;
   /** The opposite, said by a script that keeps copies. If it says neither, its last word holds. */
   readonly shared?: true;
+  /** The role in which a promotable instance runs. */
+  readonly role?: 'primary' | 'standby';
+  /** True if a primary confirms no writes, because it waits for a standby. */
+  readonly commitsWait?: true;
   readonly detail: string;
   /**
    * The command that removes an address. An operator needs this command if the address is still up

@@ -25,6 +25,10 @@ export interface Readiness {
    * but sets `ReadyClaim.isUnproved`.
    */
   readonly isMendedByMove?: true;
+  /** Ranks the instances of a promotable resource: a whole number from 0, the highest wins. */
+  readonly score?: number;
+  /** Set if this instance must not be promoted now. Only `--force` passes that. */
+  readonly bars?: true;
 }
 
 /** What each kind of copy says about itself. Null stands for "not known". */

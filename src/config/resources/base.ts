@@ -19,6 +19,7 @@ import {
 } from './action-keys.ts';
 import {commonKeys} from './common-keys.ts';
 import type {Values} from './values.ts';
+import type {Part} from '../../base/common/roles.ts';
 
 export {commonKeys};
 
@@ -86,6 +87,8 @@ export interface ResourceBase {
    * `always_on` in OpenSVC).
    */
   readonly standby: boolean;
+  /** Present for the two resources that a promotable section becomes. */
+  readonly part?: Part;
   /** Only for a standby resource: the key `shared`, if it is written. */
   readonly isShared?: boolean;
   /** Present for standby storage that starts only if no other node has the same. */

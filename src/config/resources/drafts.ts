@@ -13,6 +13,7 @@ import {withStandbyChecked} from './standby.ts';
 import {startRank, type ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
 import {reportTwins} from '../../drivers/app/forking/config/twins.ts';
+import {withPrimaries} from './promotable.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {
@@ -66,7 +67,7 @@ export function draftsOf(source: DraftSource, options: ReadOptions): readonly Re
     ...heedTags(resource),
     parallel: source.parallel(resource, options.node),
   }));
-  const resources = withPlugs(tagged, refused, options.report);
+  const resources = withPlugs(withPrimaries(tagged, options.report), refused, options.report);
   reportSharedNames(resources, options.report);
   checkRequirements(resources, refused, options.report);
   const checked = withStandbyChecked(resources, {

@@ -16,6 +16,7 @@ const handling: ReadonlySet<string> = new Set([
 
 /** Resources of a type that does not name its `thing` are the same if their own settings are. */
 export function isSameThing(one: ResourceConfig, other: ResourceConfig): boolean {
+  if (one.part !== other.part) return false;
   return one.type === other.type && one.encap === other.encap && thingOf(one) === thingOf(other);
 }
 

@@ -15,6 +15,7 @@ export function withStandbyChecked(
   around: StandbyAround,
 ): readonly ResourceConfig[] {
   const checked = resources.map((resource) => {
+    if (resource.part === 'instance') return resource;
     if (!resource.standby || kindOf(resource).mayStandBy(resource)) return resource;
     const verdict = isStorage(resource)
       ? judgeStandby(resource, resources, around)

@@ -40,6 +40,8 @@ interface ProgramTraits<Config> {
   readonly isKnownByService?: true;
   /** Set if a probe may find it broken. It is then stopped before its start. */
   readonly mayBreak?: true;
+  /** True if it runs on every node, and is promoted on one. Its driver then reads `part`. */
+  isPromotable?(resource: Config): boolean;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
   /** The ports at which clients of a share are held back during a start or stop. */

@@ -28,6 +28,7 @@ import {key} from '../../../config/read/key.ts';
 import {checkedSettings} from '../../../config/read/settings.ts';
 import {checkOcfHost} from './config/check-host.ts';
 import {isInterface} from '../../ip/address/type.ts';
+import {readBoolean} from '../../../config/read/value.ts';
 
 export interface OcfResource extends Resource<
   'app.ocf',
@@ -42,6 +43,8 @@ export interface OcfResource extends Resource<
    * them are never shown.
    */
   readonly parameters: ReadonlyMap<string, string>;
+  /** Present if it runs on every node, and is promoted on one. */
+  readonly promotable?: {readonly notifies: boolean};
 }
 
 const keys = {
@@ -60,7 +63,11 @@ const keys = {
     default: 0,
     scoped: true,
   }),
-  // ha never calls `promote`, and a resource might not work without that call.
+  promotable: key.boolean('Yes: it runs on every node, and is promoted where the service runs.', {
+    default: false,
+    ownOnly: true,
+  }),
+  // A resource whose agent has `promote` might not work without that call.
   unpromoted: key.boolean(
     'Yes: an agent that supports promotion is started without it (`pgsql`, `mysql` as a ' +
       'single instance).',
@@ -116,6 +123,7 @@ export const ocfKind: ResourceKind<OcfResource> = {
   mayStandBy: () => false,
   faultInside: () => null,
   needs: ({provider, agent}) => ({agents: [`${provider}/${agent}`]}),
+  isPromotable: ({promotable}) => promotable !== undefined,
   digest: ({provider, agent, parameters}) => [
     `${provider}:${agent}`,
     ...[...parameters]
@@ -163,6 +171,8 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
       options.report('HA_CONF_TOO_MANY', values.place, message);
       return null;
     }
+    const promotable = settings.promotable ? promotionOf(together, values, options) : undefined;
+    if (promotable === null) return null;
     const resource: OcfResource = {
       ...readBase(resourceId(section.name), values, options),
       ...place,
@@ -173,9 +183,29 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
       parameters: together,
       checkLevel: settings.checkLevel,
       unpromoted: settings.unpromoted,
+      ...(promotable && {promotable}),
     };
     return {resource, startOrder: null, stopOrder: null};
   };
+}
+
+/** Takes `notify` out of the parameters. Without `promotable` it is one, as any other word. */
+function promotionOf(
+  parameters: Map<string, string>,
+  values: OcfValues,
+  {report}: ReadOptions,
+): NonNullable<OcfResource['promotable']> | null {
+  if (values.get('unpromoted')) {
+    const message = '"promotable" and "unpromoted" contradict each other';
+    report('HA_CONF_BAD_VALUE', values.placeOf('unpromoted'), message, 'Remove one of the two.');
+    return null;
+  }
+  const written = parameters.get('notify') ?? 'yes';
+  parameters.delete('notify');
+  const notifies = readBoolean(written);
+  if (notifies !== null) return {notifies};
+  report('HA_CONF_BAD_VALUE', values.place, mustBe('notify', 'yes or no', written).message);
+  return null;
 }
 
 /**

@@ -1,0 +1,41 @@
+/**
+ * Primary and standby. A promotable section becomes two resources: its `instance`, which is up on
+ * every node, and its `primary`, whose start promotes that instance and whose stop demotes it.
+ */
+
+import {resourceId, type NodeName, type ResourceId} from './ids.ts';
+
+export type Part = 'instance' | 'primary';
+
+/** What this node knows about the nodes of a service, itself included. */
+export interface Roles {
+  /** The living node that runs the service. */
+  readonly primary: NodeName | null;
+  readonly promoting: NodeName | null;
+  readonly demoting: NodeName | null;
+  readonly living: readonly NodeName[];
+  /** Proved off, or shut down. A node that is only silent is in neither list. */
+  readonly out: readonly NodeName[];
+}
+
+interface Parted {
+  readonly rid: ResourceId;
+  readonly part?: Part;
+  readonly disabled: boolean;
+}
+
+export function primaryRid(instance: ResourceId): ResourceId {
+  return resourceId(`${instance}.primary`);
+}
+
+export function hasRoles({resources}: {readonly resources: readonly Parted[]}): boolean {
+  return resources.some(({part, disabled}) => part !== undefined && !disabled);
+}
+
+/** The instance that the resource promotes. Undefined unless the resource is a primary. */
+export function instanceOf<One extends Parted>(
+  {resources}: {readonly resources: readonly One[]},
+  primary: Pick<Parted, 'rid'>,
+): One | undefined {
+  return resources.find(({rid, part}) => part === 'instance' && primaryRid(rid) === primary.rid);
+}
