@@ -25,12 +25,14 @@ export function serviceDigest(
   service: Omit<ServiceConfig, 'digest'>,
   variants: readonly ServiceVariant[],
 ): string {
+  const {flex} = service;
   const lines = [
     `service ${service.name}`,
     `nodes ${service.nodes.join(' ')}`,
     ...(service.drpnodes.length === 0 ? [] : [`drpnodes ${service.drpnodes.join(' ')}`]),
     `class ${service.serviceClass}`,
     `orchestrate ${service.orchestrate}`,
+    ...(flex === undefined ? [] : [`flex ${flex.min} ${flex.target} ${flex.max}`]),
     // Version 0.2 has no hand-over, and must compute the same checksum from the same file.
     ...variants.flatMap(({node, resources}) =>
       resources

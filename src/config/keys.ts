@@ -11,6 +11,7 @@ import {roleKeys} from './service/role-commands.ts';
 import {clusterTrackKeys, trackKeys} from './service/track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
+import {flexKeys} from './service/flex.ts';
 
 /** `[cluster]` of cluster.conf. */
 export const clusterKeys = {
@@ -297,15 +298,7 @@ export const defaultKeys = {
     {default: true, scoped: true, agree: true},
   ),
   rollback: key.boolean('A failed start is always undone. `no` has no effect.', {default: true}),
-  topology: key.choice('`flex` is refused.', {
-    choices: ['failover'],
-    default: 'failover',
-    instead: {
-      flex:
-        'A service runs on one node at a time. To run it on several nodes, define a separate ' +
-        'service for each node, such as web1.conf with nodes = node1.',
-    },
-  }),
+  ...flexKeys,
   placement: key.choice('[The order](#placement) in which nodes may start the service.', {
     choices: placementPolicies,
     default: plainPlacement.policy,

@@ -17,8 +17,9 @@ import type {TrackConfig} from './service/track.ts';
 import type {AlertConfig} from './cluster/alert.ts';
 import type {WatchdogConfig} from './cluster/watchdog.ts';
 import type {WebConfig} from './cluster/web.ts';
+import type {Flex} from './service/flex.ts';
 
-export type {ResourceConfig, WatchdogConfig};
+export type {Flex, ResourceConfig, WatchdogConfig};
 
 /**
  * The classes of services. The class of a service says which proof a takeover needs
@@ -260,6 +261,8 @@ export interface ServiceConfig {
    * - `no`: never.
    */
   readonly orchestrate: 'ha' | 'start' | 'no';
+  /** Set for a clone, which runs on several nodes at once. */
+  readonly flex?: Flex;
   /** Set if the service's file is gone. Such a service is only ever stopped. */
   readonly removed?: true;
   /** Set if `name` is the old name under which a renamed service still runs: the service now. */

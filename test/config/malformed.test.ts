@@ -127,9 +127,12 @@ const corpus: Readonly<Record<string, Texts>> = {
   'a quote that never ends': inService('[app#2]\nstart = /opt/x "open'),
   'a command in a pipe': inService('[app#2]\nstart = /opt/x|/opt/y'),
   'a script that leads back': inService('[app#2]\nscript = ../../etc/x\nstart = yes'),
-  'a flexible service': {
+  'a clone with more instances than it allows': {
     'cluster.conf': withDisk,
-    'web.conf': webService.replace('[app#1]', 'topology = flex\n[app#1]'),
+    'web.conf': webService.replace(
+      '[app#1]',
+      'topology = flex\nflex_min = 2\nflex_max = 1\n[app#1]',
+    ),
   },
   'sixty-five resources': inService(
     Array.from({length: 65}, (_, n) => `[app#x${n}]\nscript = /opt/x\nstart = yes`).join('\n'),

@@ -51,6 +51,14 @@ mnt = /srv
     at: 'web.conf:8',
   },
   {
+    code: 'HA_CONF_CLONE',
+    texts: {
+      'cluster.conf': twoLinks,
+      'web.conf': webService.replace('[app#1]', 'topology = flex\nfailback = auto\n[app#1]'),
+    },
+    at: 'web.conf:4',
+  },
+  {
     code: 'HA_CONF_STANDBY',
     texts: withResource('[fs#1]\ntype = ext4\ndev = /dev/sdb\nmnt = /srv\nstandby = yes'),
     at: 'web.conf:8',

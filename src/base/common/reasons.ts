@@ -96,6 +96,9 @@ export const reasons = {
   'role-changed': 'this node runs on_passive, on_fault or on_shutdown of the service',
   'waiting-for-command': 'the start waits for a [track#N] check, or for on_passive or on_fault',
   'clients-cut-off': 'clients can not reach the node where the service runs',
+  'enough-instances': 'the clone has its number of instances without this node',
+  'surplus-instance': 'the clone has more instances than flex_target',
+  'too-few-instances': 'without this instance the clone would have fewer than flex_min',
   'better-placed-peer':
     'another node comes earlier in the placement order and is ready to start the service',
   'parent-down': 'a parent service is down',

@@ -12,6 +12,7 @@ import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../service/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
 import type {ServiceClass, ServiceConfig} from '../types.ts';
+import {isUncapped} from '../service/flex.ts';
 
 /**
  * Reports broken timing rules, and services whose required proof this configuration can not give.
@@ -60,7 +61,9 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
   const named = (services: readonly ServiceConfig[]): string =>
     listNames(services.map(({name}) => name));
   const ofClass = (serviceClass: ServiceClass): readonly ServiceConfig[] =>
-    config.services.filter((one) => one.serviceClass === serviceClass && !isMovedByOrder(one));
+    config.services.filter(
+      (one) => one.serviceClass === serviceClass && !isMovedByOrder(one) && !isUncapped(one),
+    );
   const unproven = ofClass('none');
   if (unproven[0] !== undefined) {
     const message =

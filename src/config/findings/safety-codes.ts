@@ -3,6 +3,10 @@
 import {error, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
+  HA_CONF_CLONE: error(
+    'A service with topology = flex has a resource or a key that needs a single active node.',
+    'Move the resource to a failover service, or remove the key.',
+  ),
   HA_CONF_I1_DEAD: error(
     'The dead time is too short to tolerate three lost heartbeats, so a healthy node might look ' +
       'dead (timing rule I1).',

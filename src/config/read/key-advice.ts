@@ -31,7 +31,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   ],
   [
     /^flex_/,
-    'a service runs on one node at a time',
+    'without topology = flex a service runs on one node at a time',
     'No action is needed if the service has topology = failover.',
   ],
   [

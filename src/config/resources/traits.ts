@@ -67,6 +67,11 @@ interface GeneralTraits<Config> {
    * Absent if the settings alone do not tell.
    */
   thing?(resource: Config): string;
+  /**
+   * Whether each instance of a clone may have it. A text names what no two nodes may share, such as
+   * an address. If absent, `mayStandBy` decides.
+   */
+  inClone?(resource: Config): boolean | string;
   /** The interface that this host must have for it. */
   hostInterface?(resource: Config): string | null;
   /** The interface through which clients reach it. The service tracks its carrier. */

@@ -9,7 +9,7 @@ import {startsByOrder, withOwnFlag} from './copies-only.ts';
 import {serviceDigest, type ServiceVariant} from '../digest.ts';
 import {readFailback} from './failback.ts';
 import {readFilesCopy} from './files-copy.ts';
-import type {Report} from '../findings/findings.ts';
+import {silent, type Report} from '../findings/findings.ts';
 import {readIni} from '../read/ini.ts';
 import {defaultKeys} from '../keys.ts';
 import {defaultKeyFate, resourceKeyFate, type KeyFate} from '../read/known-keys.ts';
@@ -40,6 +40,8 @@ import {reportWeakClass} from '../check/weak-class.ts';
 import {readyIntervalOf} from '../resources/ready-keys.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
 import {kindOf} from '../../drivers/types.ts';
+import {isUncapped, readFlex} from './flex.ts';
+import {checkClone} from '../check/clone.ts';
 
 export interface ServiceSource {
   readonly name: string;
@@ -69,6 +71,9 @@ export interface ServiceOptions {
 
 const allKeys = {...defaultKeys, ...serviceTriggerKeys};
 type Defaults = Section<typeof allKeys>;
+/** A failover service only gets a note for the numbers of a clone, whatever their values are. */
+const {flex_min: _min, flex_max: _max, flex_target: _target, ...failoverKeys} = allKeys;
+const cloneKeys = {...allKeys, flex_primary: {type: 'name'}};
 
 /** Returns the service, or null if it has no usable nodes or nothing to run. */
 export function readServiceFile(
@@ -115,15 +120,13 @@ export function readServiceFile(
     placement: plainPlacement,
     drpnodes,
     filesCopy: readFilesCopy(sections.filesCopy, options.ownNode, context),
-    serviceClass: classOf(defaults, sections, report),
+    ...topologyOf(defaults, {nodes, hasData: sections.hasData}, report),
     resources: withSourcesFirst(own, (one) => one),
     ...priorityOf(defaults),
     ...serviceTriggers(defaults, options.ownNode),
     ...trackOf(defaults, own, options),
     ...readTrackChecks(sections.tracks, options.ownNode, context),
   };
-  const asWritten = {serviceClass: defaults.get('class'), place: defaults.placeOf('class')};
-  reportWeakClass({...asWritten, hasData: sections.hasData, nodeCount: nodes.length}, report);
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
   // Compute the service's checksum from the resources in the order that `draftsOf` returns, because
@@ -133,6 +136,7 @@ export function readServiceFile(
     node,
     resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
   }));
+  if (service.flex !== undefined) checkClone(defaults, variants, report);
   options.onPlacement?.(service.name, writtenPlacement(defaults));
   return {
     ...service,
@@ -167,6 +171,23 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
   return `the service has nothing to start: it needs ${expected}. It has ${found}`;
 }
 
+/** The class of a clone protects no data, only `flex_max`. */
+function topologyOf(
+  defaults: Defaults,
+  {nodes, hasData}: {readonly nodes: readonly NodeName[]; readonly hasData: boolean},
+  report: Report,
+): Pick<ServiceConfig, 'serviceClass' | 'flex'> {
+  const {flex} = readFlex(defaults, nodes.length, report);
+  if (flex !== undefined) {
+    const usual = isUncapped({flex, nodes}) ? 'none' : 'exclusive';
+    return {serviceClass: classOf(defaults, usual, report), flex};
+  }
+  const serviceClass = classOf(defaults, hasData ? 'data' : 'exclusive', report);
+  const asWritten = {serviceClass: defaults.get('class'), place: defaults.placeOf('class')};
+  reportWeakClass({...asWritten, hasData, nodeCount: nodes.length}, report);
+  return {serviceClass};
+}
+
 /**
  * Returns the class of the service. OpenSVC's `stonith = yes` switches a silent node off before a
  * takeover. That setting therefore selects class `data`, which requires proof that the node is off
@@ -174,11 +195,11 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
  */
 function classOf(
   defaults: Defaults,
-  {hasData}: SortedSections,
+  usual: ServiceConfig['serviceClass'],
   report: Report,
 ): ServiceConfig['serviceClass'] {
   const written = defaults.get('class');
-  if (!defaults.get('stonith')) return written ?? (hasData ? 'data' : 'exclusive');
+  if (!defaults.get('stonith')) return written ?? usual;
   if (written !== null && written !== 'data') {
     const message = `stonith = yes needs class = data, but the service has class = ${written}`;
     report(
@@ -268,7 +289,11 @@ function readDefaults(
   const inherited = new Set(sections.resources.flatMap(({kind}) => inheritedKeys(kind)));
   const fate = (key: string): KeyFate => (inherited.has(key) ? 'cosmetic' : defaultKeyFate(key));
   const context = {report, nodes, fate, language: text.language};
-  return readSection(text.defaults ?? wholeFile(source), allKeys, context);
+  const section = text.defaults ?? wholeFile(source);
+  const isClone =
+    text.defaults?.entries.some(({key}) => key === 'topology') === true &&
+    readSection(section, allKeys, {...context, report: silent}).get('topology') === 'flex';
+  return readSection(section, (isClone ? cloneKeys : failoverKeys) as typeof allKeys, context);
 }
 
 function readNodes(

@@ -87,6 +87,7 @@ export const taskKind: ResourceKind<TaskResource> = defineType({
   type: 'task',
   sections: [{section: 'task', types: ['', 'host']}],
   holdsData: false,
+  inClone: () => true,
   keys: taskKeys,
   actions: ['stop', 'run'],
   read({command}, reading) {
@@ -120,6 +121,7 @@ export const containerTaskKind: ResourceKind<ContainerTaskResource> = defineType
   type: 'task.container',
   sections: [{section: 'task', types: ['docker', 'podman', 'oci']}],
   holdsData: false,
+  inClone: () => true,
   keys: containerTaskKeys,
   actions: ['stop', 'run'],
   read(_, {values, base, ...options}) {

@@ -48,9 +48,9 @@ describe('a service file that people have', {timeout: 120_000}, () => {
     expect(readingOf(readService(textOf(name)), lines)).toEqual(lines);
   });
 
-  it('is accepted in nearly all cases', () => {
+  it('is accepted in all cases', () => {
     const refused = names.filter((name) => readService(textOf(name)).service === null);
-    expect(refused).toEqual(['43-flex-web.conf']);
+    expect(refused).toEqual([]);
   });
 });
 

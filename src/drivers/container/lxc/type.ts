@@ -33,6 +33,7 @@ const programs = ['lxc-info', 'lxc-start', 'lxc-stop', 'lxc-attach'];
 export const lxcKind: ResourceKind<LxcResource> = defineType({
   type: 'container.lxc',
   holdsData: false,
+  inClone: () => true,
   keys,
   read({name, ...others}, {values, service}) {
     return name === null && values.has('name') ? null : {name: name ?? service, ...others};

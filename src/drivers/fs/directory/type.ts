@@ -19,6 +19,7 @@ export const directoryKind: ResourceKind<DirectoryResource> = defineType({
   type: 'fs.directory',
   sections: [{section: 'fs', types: ['directory', 'dir']}],
   holdsData: false,
+  inClone: () => true,
   keys,
   read(settings, {refuse}) {
     const path = settings.path.replace(/\/+$/, '');

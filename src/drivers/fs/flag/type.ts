@@ -13,6 +13,7 @@ export interface FlagResource extends ResourceBase {
 export const flagKind: ResourceKind<FlagResource> = defineType({
   type: 'fs.flag',
   holdsData: false,
+  inClone: () => true,
   keys: {},
   read: (_, {service, values}) => ({name: deviceName(service, values.name)}),
   guardReach: 'always',

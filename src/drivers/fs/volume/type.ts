@@ -57,6 +57,7 @@ export const volumeKind: ResourceKind<VolumeResource> = defineType({
   type: 'fs.volume',
   sections: [{section: 'volume', types: 'any'}],
   holdsData: true,
+  inClone: () => true,
   keys,
   read({user, group, mode, ...written}, {values, service, cluster, refuse}) {
     const hasMode = isMode('dirperm', mode, refuse);

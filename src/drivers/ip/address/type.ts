@@ -76,6 +76,7 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   holdsData: false,
   keys,
   read,
+  inClone: ({address, name}) => address?.text ?? name,
   thing: ({address, name}) => address?.text ?? name,
   needs: (_, {facts}) => ({
     programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],

@@ -106,6 +106,7 @@ export const containerAddressKind: ResourceKind<ContainerAddress> = defineType({
   type: 'ip.netns',
   sections: [{section: 'ip', types: ['netns', 'docker', 'cni']}],
   holdsData: false,
+  inClone: ({plug}) => plug === null || (plug.address?.text ?? plug.name),
   keys,
   read,
   needs: ({plug}) => ({programs: plug === null ? [] : ['ip', 'nsenter']}),

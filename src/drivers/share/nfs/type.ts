@@ -44,6 +44,7 @@ export const nfsShareKind: ResourceKind<NfsShare> = defineType({
   type: 'share.nfs',
   sections: [{section: 'share', types: ['nfs', '']}],
   holdsData: false,
+  inClone: () => true,
   keys,
   read: readNfs,
   needs: (_, {facts}) => ({programs: [facts.platform === 'freebsd' ? 'showmount' : 'exportfs']}),
