@@ -9,7 +9,7 @@ import {testCleanRoot} from './lib/clean-root.mjs';
 import {fuzz} from './lib/fuzz.mjs';
 import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
-import {installPackages, machinePackages} from './lib/packages.mjs';
+import {benchPackages, installPackages, machinePackages} from './lib/packages.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
 import {
@@ -27,6 +27,7 @@ const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slic
 async function bench(args) {
   installPackages();
   installPackages(machinePackages);
+  installPackages(benchPackages);
   return (await build()) || run(['node', 'test/bench/main.ts', ...args]);
 }
 

@@ -86,6 +86,12 @@ export const machinePackages = {
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',
 };
 
+/** For `npm run bench` beside the others. */
+export const benchPackages = {
+  'patroni': 'what the type postgresql is compared with',
+  'python3-etcd': 'its way to etcd',
+};
+
 /** For `npm run test:packages` beside the others. */
 export const packagePackages = {
   'debootstrap': 'the system of the machines',
