@@ -19,17 +19,29 @@ groups:
           summary: '{{ $labels.instance }} does not answer Prometheus. The node may be down.'
           command: ha status
       - alert: HaServiceDown
-        expr: max by (job, cluster, service) (ha_service_running_nodes) == 0
+        expr: >-
+          max by (job, cluster, service) (ha_service_running_nodes) == 0
+          unless on (job, cluster, service) ha_clone_limit{limit="target"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.service }} runs on no node.'
           command: ha explain {{ $labels.service }}
       - alert: HaServiceRunsTwice
-        expr: max by (job, cluster, service) (ha_service_running_nodes) > 1
+        expr: >-
+          max by (job, cluster, service) (ha_service_running_nodes) > 1
+          unless on (job, cluster, service) ha_clone_limit
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.service }} runs on {{ $value }} nodes.'
+          command: ha explain {{ $labels.service }}
+      - alert: HaCloneCount
+        expr: >-
+          max by (job, cluster, service, severity)
+          (ha_problem{kind=~"BELOW_MIN|BELOW_TARGET|ABOVE_MAX"}) == 1
+        for: 1m
+        annotations:
+          summary: '{{ $labels.service }} does not have its number of instances.'
           command: ha explain {{ $labels.service }}
       - alert: HaCriticalAlarm
         expr: max by (job, cluster, code) (ha_alarm{severity="critical"}) == 1

@@ -17,6 +17,7 @@ import {takeStep} from './step.ts';
 import type {Effect, Input} from './state/types.ts';
 import type {AgedCheck} from '../base/common/readiness.ts';
 import {readinessView} from './status/readiness-view.ts';
+import {roleChecks} from './status/role-view.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from './state/view.ts';
 import {beginChange} from './change/change.ts';
@@ -147,12 +148,13 @@ export function skewedPeers({config, change, peers}: Engine): readonly NodeName[
   return skewed.map(({name}) => name);
 }
 
-/** The readiness checks of this node for a service. Empty if the service runs here. */
+/** The role of this node in a service, and its readiness checks unless it runs the service. */
 export function ownChecks(engine: Engine, nowMs: number, name: ServiceName): readonly AgedCheck[] {
   engine.nowMs = Math.max(engine.nowMs, nowMs);
   const service = engine.byName.get(name);
   if (service === undefined) return [];
-  return readinessView(engine, service, {node: engine.node, inFull: true}).readiness?.checks ?? [];
+  const {readiness} = readinessView(engine, service, {node: engine.node, inFull: true});
+  return [...roleChecks(service), ...(readiness?.checks ?? [])];
 }
 
 /**

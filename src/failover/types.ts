@@ -221,8 +221,13 @@ export interface ProbeOutcome {
   readonly shared?: true;
   /** The role in which a promotable instance runs. */
   readonly role?: 'primary' | 'standby';
-  /** True if a primary confirms no writes, because it waits for a standby. */
-  readonly commitsWait?: true;
+  /** What such an instance has measured. The texts say why. */
+  readonly replica?: {
+    readonly lagBytes?: number;
+    readonly lagMs?: number;
+    readonly pendingRestart?: string;
+    readonly commitsWait?: string;
+  };
   readonly detail: string;
   /**
    * The command that removes an address. An operator needs this command if the address is still up

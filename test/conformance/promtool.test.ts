@@ -63,6 +63,23 @@ describe.skipIf(!existsSync('/usr/bin/promtool'))('promtool', () => {
     expect(promtool(['check', 'rules', file])).toContain(found);
   });
 
+  test('does not take a clone for a service that runs twice', () => {
+    const file = join(folder, 'clone.json');
+    const series = [
+      'ha_service_running_nodes{service="db"}',
+      'ha_service_running_nodes{service="web"}',
+      'ha_clone_limit{service="web", limit="max"}',
+    ].map((one) => ({series: one, values: '2 2'}));
+    const firing = {
+      expr: 'count by (service) (ALERTS{alertname="HaServiceRunsTwice"})',
+      eval_time: '1m',
+      exp_samples: [{labels: '{service="db"}', value: 1}],
+    };
+    const tests = [{interval: '1m', input_series: series, promql_expr_test: [firing]}];
+    writeFileSync(file, JSON.stringify({rule_files: [rules], evaluation_interval: '1m', tests}));
+    expect(promtool(['test', 'rules', file])).toMatch(/SUCCESS\s+exit 0$/);
+  });
+
   test.each(['job', 'cluster'])('raises one alert for the %s whose service is down', (label) => {
     const file = join(folder, 'test.json');
     const series = ['node1', 'node2'].map((instance) => ({

@@ -164,6 +164,8 @@ export const reasons = {
   'resource-broken': 'a resource of a running service is broken',
   'resource-unknown': 'several probes of a resource gave no clear answer',
   'resource-impaired': 'a resource of a running service has lost redundancy',
+  'commits-waiting': 'the primary confirms no writes, because it waits for a standby',
+  'restart-pending': 'a new program or setting takes effect only with a restart',
   'stray-address': "a service's address is configured on a node where the service does not run",
   'restarting-resource': 'a resource is down and is being restarted on this node',
   'standby-started': 'a standby resource was down on this node and is being started',

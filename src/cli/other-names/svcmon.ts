@@ -7,6 +7,7 @@ import {askView} from '../ask-daemon/ask.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {pathsOf} from '../terminal/paths.ts';
 import type {World} from '../terminal/process-context.ts';
+import {roleWord} from '../../operator/status/instances.ts';
 
 export async function svcmon(world: World): Promise<number> {
   const line = {world, paths: pathsOf(world, {}), flags: {}};
@@ -20,10 +21,13 @@ export async function svcmon(world: World): Promise<number> {
       ...names.map((name) => peers.find(({node}) => node === name)?.[way] ?? '/'),
     ]),
   );
-  const services = view.services.map(({name, instances}) => [
+  const services = view.services.map(({name, flex, instances}) => [
     ` ${name}`,
-    '',
-    ...names.map((one) => instances.find(({node}) => node === one)?.state ?? '/'),
+    flex === undefined ? '' : `${flex.up}/${flex.target}`,
+    ...names.map((one) => {
+      const {state = '/', role} = instances.find(({node}) => node === one) ?? {};
+      return [state, roleWord(role, state) ?? []].flat().join(', ');
+    }),
   ]);
   const rows = [
     ['Threads', '', ...names],

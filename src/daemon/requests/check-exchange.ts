@@ -1,7 +1,7 @@
 /**
  * Heartbeats carry one word about the readiness of a node. This fetches the checks behind the word
  * over TCP: at once when it turns to anything but `ready`, regularly while it stays so, and for
- * `ha status SVC`. No decision waits for it.
+ * `ha status SVC`. Roles and lags come the same way, all the time. No decision waits for it.
  */
 
 import {performance} from 'node:perf_hooks';
@@ -14,6 +14,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import type {End, RequestPorts} from './request-ports.ts';
+import {hasRoles} from '../../base/common/roles.ts';
 
 const againMs = 2_000;
 /** So many known texts of a node are renewed in one round, the oldest first. */
@@ -82,11 +83,12 @@ export class CheckExchange {
 
   /** A node of release 0.2 sends no word, and so is never asked. */
   #wanted(node: NodeName, renewedCount: number): ServiceName[] {
-    const unready = this.#ports.engine().services.flatMap(({config: {name}, ready}) => {
+    const unready = this.#ports.engine().services.flatMap(({config, ready}) => {
       const heard = ready.heard.get(node);
-      const isWell =
-        heard === undefined || (heard.claim.word === 'ready' && !heard.claim.isUnproved);
-      return isWell ? [] : [{name, atMs: heard.atMs, isTold: heard.checks.length > 0}];
+      if (heard === undefined) return [];
+      const isWell = heard.claim.word === 'ready' && !heard.claim.isUnproved;
+      if (isWell && !hasRoles(config)) return [];
+      return [{name: config.name, atMs: heard.atMs, isTold: heard.checks.length > 0}];
     });
     const told = unready.filter(({isTold}) => isTold).sort((one, other) => one.atMs - other.atMs);
     const untold = unready.filter(({isTold}) => !isTold);

@@ -10,6 +10,7 @@ import type {AlarmView} from './view.ts';
 export const alarmReasons = {
   ARBITER_FAILED: 'arbiter-lost',
   CLIENTS_CUT_OFF: 'clients-cut-off',
+  COMMITS_WAITING: 'commits-waiting',
   CONFIG_PENDING: 'config-proposed',
   CONFIG_SKEW: 'config-skew',
   DEGRADED: 'links-degraded',
@@ -30,6 +31,7 @@ export const alarmReasons = {
   PING_UNANSWERED: 'ping-unanswered',
   RESOURCE_BROKEN: 'resource-broken',
   RESOURCE_UNKNOWN: 'resource-unknown',
+  RESTART_PENDING: 'restart-pending',
   STOP_FAILED: 'stop-failed',
   STRAY_ADDRESS: 'stray-address',
   WATCHDOG_FAILED: 'watchdog-failed',

@@ -8,7 +8,7 @@ import type {ProofClass, Verdict} from '../../arbitration/types.ts';
 import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
-import type {AgedCheck, ReadyWord} from '../../base/common/readiness.ts';
+import type {AgedCheck, CopyOrigin, ReadyWord} from '../../base/common/readiness.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {FaultKind} from './service.ts';
 import type {FreezeInfo, OrderKind} from './saved-state.ts';
@@ -111,8 +111,28 @@ export interface InstanceView {
    * does not check, as release 0.2.
    */
   readonly readiness?: ReadinessView;
+  /** Absent unless the service has a promotable resource. */
+  readonly role?: RoleView;
   /** Further data about the service on this node. Null for other nodes. */
   readonly local: LocalInstanceView | null;
+}
+
+export interface RoleView {
+  /** `changing`: it is being promoted or demoted. */
+  readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
+  /** What a standby lacks. Null if that is not known now. Absent if its type does not tell. */
+  readonly lag?: CopyOrigin['lacks'];
+}
+
+/** The numbers of a clone: those of its configuration, and its instances now. */
+export interface FlexView {
+  readonly min: number;
+  readonly max: number;
+  readonly target: number;
+  readonly up: number;
+  readonly starting: number;
+  /** Nodes on which an instance may run, such as silent ones. */
+  readonly unknown: number;
 }
 
 export interface ReadinessView {
@@ -220,7 +240,9 @@ export interface ServiceView {
    * site.
    */
   readonly drpnodes?: readonly NodeName[];
-  /** The node that runs the service, as far as this node knows. Null if there is none. */
+  /** Absent unless the service is a clone. */
+  readonly flex?: FlexView;
+  /** The node that runs the service, as far as this node knows. Null if none, and for a clone. */
   readonly owner: NodeName | null;
   readonly epoch: number;
   readonly frozen: boolean;

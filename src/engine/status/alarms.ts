@@ -6,7 +6,7 @@
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {downAlarm, whyDown} from './down-alarm.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
-import {healthAlarms} from './health-alarms.ts';
+import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
 import {alarmReasons, type Alarm, type AlarmCode} from '../state/alarm.ts';
 import {cause, notice, record} from '../state/emit.ts';
@@ -105,7 +105,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const down = downAlarm(engine, service, engine.alarms.has(key));
     if (down !== null) standing.set(key, down);
     addOfService(standing, engine, service);
-    for (const alarm of healthAlarms(engine, service)) {
+    for (const alarm of [...healthAlarms(engine, service), ...roleAlarms(engine, service)]) {
       standing.set(`${alarm.code}/${service.config.name}`, alarm);
     }
     const cutOff = reachAlarm(engine, service);

@@ -57,6 +57,7 @@ export function whyDown({waiting, cause}: ServiceRuntime): Cause {
  * the service's node is in maintenance, because the service then runs there without a daemon.
  */
 function isMeant({freeze, waiting, config}: ServiceRuntime): boolean {
+  if (config.flex?.target === 0) return false;
   return freeze === null && config.orchestrate === 'ha' && waiting?.reason !== 'peer-maintenance';
 }
 

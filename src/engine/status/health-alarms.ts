@@ -4,6 +4,7 @@ import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import type {Alarm, AlarmCode} from '../state/alarm.ts';
+import {isUpState} from '../placement/relations.ts';
 
 interface KindOfAlarm {
   readonly kind: FaultKind;
@@ -16,6 +17,7 @@ interface KindOfAlarm {
     readonly rids: string;
     /** True if the service is frozen. Then a start or stop would be refused. */
     readonly frozen: boolean;
+    readonly isClone: boolean;
   }) => readonly string[];
 }
 
@@ -24,9 +26,9 @@ const kinds: readonly KindOfAlarm[] = [
     kind: 'broken',
     code: 'RESOURCE_BROKEN',
     says: 'is broken',
-    commands: ({service, frozen}) => [
+    commands: ({service, node, frozen, isClone}) => [
       `ha explain ${service}`,
-      ...(frozen ? [] : [`ha restart ${service}`]),
+      ...(frozen ? [] : [`ha restart ${service}${isClone ? ` --node ${node}` : ''}`]),
     ],
   },
   {
@@ -60,9 +62,34 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     const {name} = service.config;
     const text = `${name} ${says} on ${engine.node}: ${faults.map(faultText).join('; ')}`;
     const rids = faults.map(({rid}) => rid).join(',');
-    const remedies = commands({service: name, node: engine.node, rids, frozen});
+    const isClone = service.config.flex !== undefined;
+    const remedies = commands({service: name, node: engine.node, rids, frozen, isClone});
     return [{code, severity, text, remedies, service: name}];
   });
+}
+
+/** What the instance of a promotable resource says about itself, in either role. */
+export function roleAlarms(
+  {node}: Engine,
+  {probe, state, config}: ServiceRuntime,
+): readonly Alarm[] {
+  const {name: service} = config;
+  const alarms: Alarm[] = [];
+  const said = (key: 'commitsWait' | 'pendingRestart'): string | undefined =>
+    probe?.resources.find(({replica}) => replica?.[key] !== undefined)?.replica?.[key];
+  const waits = said('commitsWait');
+  if (waits !== undefined && isUpState(state)) {
+    const text = `commits of ${service} are waiting on ${node}: ${waits}`;
+    const remedies = [`ha explain ${service}`];
+    alarms.push({code: 'COMMITS_WAITING', severity: 'critical', text, remedies, service});
+  }
+  const why = said('pendingRestart');
+  if (why !== undefined) {
+    const text = `${service} needs a restart on ${node}: ${why}`;
+    const remedies = [`ha restart ${service}`];
+    alarms.push({code: 'RESTART_PENDING', severity: 'warning', text, remedies, service});
+  }
+  return alarms;
 }
 
 /**

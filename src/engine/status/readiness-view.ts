@@ -11,6 +11,7 @@ import {heardChecks} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import type {InstanceView} from '../state/view.ts';
+import {isRoleCheck} from './role-view.ts';
 
 /** Checks that have all passed are only listed `inFull`, to keep a large status small. */
 export function readinessView(
@@ -38,7 +39,7 @@ export function readinessView(
   const checks =
     heard === undefined
       ? [...startChecks(engine, service), ...proofChecks(engine, service)]
-      : heardChecks(heard, engine.nowMs);
+      : heardChecks(heard, engine.nowMs).filter((one) => !isRoleCheck(one));
   // A proof that fails does not count if another one replaces it. Only that node knows for sure.
   const isCopy = checks.some(({isMendedByMove}) => isMendedByMove === true);
   const proofsCount = peer === undefined ? isUnproven : isHindered && !isCopy;

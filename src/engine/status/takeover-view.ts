@@ -145,11 +145,13 @@ function toldUnproved(service: ServiceRuntime, peers: readonly PeerRuntime[]): r
 
 /**
  * False if the service never moves automatically: `orchestrate` is not `ha`, the main site has no
- * second node for it, or it last ran at the disaster site.
+ * second node for it, or it last ran at the disaster site. A clone needs no takeover to go on,
+ * unless it may have only one instance.
  */
 function movesByItself(engine: Engine, service: ServiceRuntime): boolean {
   const {config} = service;
   if (config.orchestrate !== 'ha' || mainNodes(config).length < 2) return false;
+  if ((config.flex?.max ?? 1) > 1) return false;
   const last = lastOwner(engine, service);
   return last === null || !isDisasterNode(config, last);
 }

@@ -34,6 +34,8 @@ import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
 import {isNodeFrozen, nodeOrders, ordersAbout} from '../state/order-record.ts';
 import {hasOrdersOf} from '../state/standing.ts';
 import {byAddition} from '../../base/common/proof.ts';
+import {countInstances} from '../state/instances.ts';
+import {roleView} from './role-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -206,10 +208,11 @@ function labelOf(engine: Engine, medium: MediumRuntime): string {
 }
 
 export function serviceView(engine: Engine, service: ServiceRuntime, inFull = false): ServiceView {
-  const instances = service.config.nodes.map((node) => ({
-    ...instanceView(engine, service, node),
-    ...readinessView(engine, service, {node, inFull}),
-  }));
+  const instances = service.config.nodes.map((node) => {
+    const instance = instanceView(engine, service, node);
+    const readiness = readinessView(engine, service, {node, inFull});
+    return {...instance, ...readiness, ...roleView(engine, service, instance)};
+  });
   const running = instances.find((instance) => isRunning(instance.state));
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);
@@ -228,7 +231,19 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     frozen: service.freeze !== null || instances.some((entry) => entry.state.startsWith('FROZEN')),
     avail: availOf(instances),
     instances,
+    ...cloneView(engine, service),
   };
+}
+
+/** A clone has no owner, and is `up` only with its number of instances. */
+function cloneView(engine: Engine, service: ServiceRuntime): Partial<ServiceView> {
+  const {flex, nodes} = service.config;
+  if (flex === undefined) return {};
+  const found = countInstances(engine, service);
+  const [up, starting, unknown] = [found.up.length, found.starting.length, found.unknown.length];
+  const some = up >= flex.target && up <= flex.max ? 'up' : 'warn';
+  const none = unknown === nodes.length ? 'n/a' : 'down';
+  return {flex: {...flex, up, starting, unknown}, owner: null, avail: up > 0 ? some : none};
 }
 
 function isRunning(state: ServiceState): boolean {

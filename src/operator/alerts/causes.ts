@@ -4,7 +4,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {NodeView} from '../../engine/state/view.ts';
 import {settleMs} from '../status/hidden.ts';
 import {bySeverity, type Item} from '../status/item.ts';
-import {isFailed, isFrozenInstance, isPresent} from '../status/model.ts';
+import {isFailed, isFrozenInstance, isPresent, isRunning} from '../status/model.ts';
 import {problemsOf, type Problem} from '../status/problems.ts';
 import {ableNodes} from '../status/readiness.ts';
 
@@ -34,6 +34,7 @@ const takeoverMsDefault = 60_000;
 /** After a boot or a move a node needs time to check itself, and its copy to catch up. */
 const readyGraceMs: Readonly<Record<string, number>> = {
   'NOT_READY not-ready': 30_000,
+  'NO_STANDBY': 30_000,
   'NOT_READY behind': 120_000,
   'NOT_READY unknown': 120_000,
 };
@@ -83,7 +84,9 @@ function withJeopardy(causes: readonly Cause[]): readonly Cause[] {
 function takeableServices(view: DaemonView): ReadonlySet<string | null> {
   const able = ableNodes(view);
   const takeable = view.services.filter(({instances}) =>
-    instances.some((one) => able.has(one.node) && !isFrozenInstance(one) && !isFailed(one)),
+    instances.some(
+      (one) => able.has(one.node) && !isRunning(one) && !isFrozenInstance(one) && !isFailed(one),
+    ),
   );
   return new Set(takeable.map(({name}) => name));
 }
@@ -112,7 +115,7 @@ function causeOf(problem: Problem, takeoverMs: number): Cause {
     commands,
     // When a node is lost, its services are down until the takeover. The node has an alert of its
     // own, so the alert for a service is sent only if the takeover does not happen in time.
-    graceMs: code === 'DOWN' ? takeoverMs : (readyGraceMs[kind] ?? 0),
+    graceMs: /^(?:DOWN$|BELOW_)/.test(code) ? takeoverMs : (readyGraceMs[kind] ?? 0),
   };
 }
 

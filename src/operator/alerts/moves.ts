@@ -4,6 +4,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {byTime, type EventRecord} from '../status/events.ts';
 import {incidentsOf} from '../status/history/incidents.ts';
 import type {Happening} from './book.ts';
+import {runningNodes} from '../status/model.ts';
 
 /** A move that is found later than so many ms is only history. */
 const newsMs = 1_800_000;
@@ -19,9 +20,11 @@ export class Moves {
 
   /** True if the journals must be read: a service was started since they were last read whole. */
   isDue({services}: DaemonView, nowMs: number): boolean {
-    const runs = services.flatMap(({name, owner, epoch}) =>
-      owner === null ? [] : [`${name} ${owner} ${epoch}`],
-    );
+    const runs = services.flatMap((service) => {
+      const {name, owner, epoch, flex} = service;
+      const nodes = flex === undefined ? [owner ?? []].flat() : runningNodes(service);
+      return nodes.map((node) => `${name} ${node} ${epoch}`);
+    });
     if (runs.some((run) => !this.#runs.has(run)) && this.#wait?.forMs !== pauseMs) {
       this.#wait = {fromMs: nowMs, forMs: pauseMs};
     }

@@ -9,6 +9,7 @@ import type {
 } from '../../engine/state/view.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
+import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
@@ -16,7 +17,7 @@ import {unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from './levels.ts';
 import {formatWait, isFrozenInstance, isMoving, runningNodes} from './model.ts';
-import {hasOrder, isDown, isPresent, movesByItself} from './model.ts';
+import {hasOrder, isDown, isPresent, movesByItself, runsTwice} from './model.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
@@ -27,6 +28,8 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...dualItem(service),
     ...failedItems(view, service),
     ...downItem(view, service),
+    ...countItems(view, service),
+    ...standbyItems(service),
     ...service.instances.filter(isMoving).map((instance) => movingItem(service, instance)),
     ...service.instances.flatMap((instance) => restartItem(service, instance)),
     ...frozenItem(service),
@@ -52,8 +55,8 @@ export function alarmItem({code, severity, text, ageMs, remedies, service}: Alar
 }
 
 function dualItem(service: ServiceView): readonly Item[] {
+  if (!runsTwice(service)) return [];
   const nodes = runningNodes(service);
-  if (nodes.length < 2) return [];
   return [
     {
       kind: 'DUAL_ACTIVE',
@@ -82,6 +85,10 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
     const known = failed.find(({local}) => local !== null)?.local ?? null;
     const passes = isInTheWay(known);
     const follows = whatFollows(view, name, known);
+    const [blocks, arrive] =
+      service.flex === undefined
+        ? ['no other node starts it', 'fail over to']
+        : ['it counts against flex_max', 'start on'];
     return [
       {
         kind: state,
@@ -97,9 +104,9 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
           ...follows,
           ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
           ...(isStop
-            ? [`${name} may still run there, so no other node starts it until this is resolved.`]
+            ? [`${name} may still run there, so ${blocks} until this is resolved.`]
             : runs && follows.length === 0
-              ? [`${name} can not fail over to ${where} until the failure is cleared or expires.`]
+              ? [`${name} can not ${arrive} ${where} until the failure is cleared or expires.`]
               : []),
         ],
         commands: [
@@ -150,7 +157,7 @@ function heldItem(service: ServiceView): readonly Item[] {
         title: `${service.name} runs on ${node} without ${held.join(', ')}`,
         ageMs: null,
         sentences: [`${reasons['part-stopped']}.`],
-        commands: [`ha start ${service.name} --rid ${held.join(',')}`],
+        commands: [`ha start ${service.name} --rid ${held.join(',')}${onlyOn(service, node)}`],
       },
     ];
   });
@@ -277,6 +284,14 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
   ];
 }
 
+function partlyFrozenText({flex}: ServiceView, isDownThere: boolean): string {
+  if (flex !== undefined)
+    return isDownThere ? 'no instance starts there' : 'no automatic actions there';
+  return isDownThere
+    ? 'it can not fail over to a node where it is frozen'
+    : 'no other node takes it over, even after a failure';
+}
+
 function frozenItem(service: ServiceView): readonly Item[] {
   const {orders = []} = service;
   // An absent node reports no state, but the orders for it stand.
@@ -284,7 +299,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
     one.state === 'UNKNOWN' && (hasOrder(service, one) || one.local?.freeze != null);
   const seen = service.instances.filter(isFrozenInstance);
   const frozen = seen.length > 0 ? seen : service.instances.filter(isOrdered);
-  if (frozen.length === 0 || runningNodes(service).length > 1) return [];
+  if (frozen.length === 0 || runsTwice(service)) return [];
   const everywhere = frozen.length === service.instances.length;
   const where = frozen.map((instance) => instance.node).join(' and ');
   const freeze = frozen.find((instance) => instance.local?.freeze)?.local?.freeze ?? null;
@@ -295,9 +310,7 @@ function frozenItem(service: ServiceView): readonly Item[] {
       ? 'it stays stopped until it is unfrozen'
       : 'no automatic actions'
     : isUp
-      ? isDownThere
-        ? 'it can not fail over to a node where it is frozen'
-        : 'no other node takes it over, even after a failure'
+      ? partlyFrozenText(service, isDownThere)
       : 'it is not running on any reachable node, and will not start where it is frozen';
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
@@ -339,9 +352,17 @@ function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
       title: `${service.name} is only partly up on ${own.node}`,
       ageMs: own.local.probeAgeMs,
       sentences: down.map((resource) => `${resource.rid} is down. ${resource.detail}`),
-      commands: [`ha status ${service.name}`, `ha restart ${service.name}`],
+      commands: [
+        `ha status ${service.name}`,
+        `ha restart ${service.name}${onlyOn(service, own.node)}`,
+      ],
     },
   ];
+}
+
+/** Without a node, a command is for all instances of a clone. */
+function onlyOn({flex}: ServiceView, node: string): string {
+  return flex === undefined ? '' : ` --node ${node}`;
 }
 
 function isAtRest({state}: InstanceView): boolean {

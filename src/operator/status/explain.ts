@@ -34,6 +34,7 @@ import {remediesFor} from './remedies.ts';
 import {table} from './table.ts';
 import {wrap} from './text.ts';
 import {watchdogText} from './watchdog.ts';
+import {instancesText} from './instances.ts';
 
 export interface Explanation {
   /** The cluster status as seen by the daemon that `ha explain` is connected to. */
@@ -58,6 +59,12 @@ const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
     'confirm-dead, or an expired lease together with an armed watchdog',
 };
 
+function needsText({flex, nodes, serviceClass}: ServiceView): string {
+  if (flex === undefined) return `a takeover ${classNeeds[serviceClass]}`;
+  if (flex.max >= nodes.length) return 'it may run on all its nodes, so a start needs no proof';
+  return `a silent node counts against flex_max; to take its place ${classNeeds[serviceClass]}`;
+}
+
 /** The standing orders about the service, its nodes and the cluster. */
 function orderLines({view, service}: Explanation): readonly Line[] {
   const ofNodes = (view.orders ?? []).filter(
@@ -75,12 +82,14 @@ function orderLines({view, service}: Explanation): readonly Line[] {
 
 export function explain(explanation: Explanation): readonly Line[] {
   const {service, stale} = explanation;
+  const instances = instancesText(service);
   const head: readonly Line[] = [
     [
       strong(service.name),
       ` ${whereItRuns(explanation)}; class ${service.serviceClass}, epoch ${service.epoch}`,
     ],
-    ...paragraph(`a takeover ${classNeeds[service.serviceClass]}`, 0, 'dim'),
+    ...(instances === null ? [] : paragraph(instances, 0)),
+    ...paragraph(needsText(service), 0, 'dim'),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
     ...orderLines(explanation),
   ];
@@ -193,6 +202,7 @@ function localLines(
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
     ...field('probe', [probeText(local)]),
+    ...field('role', instance.role === undefined ? [] : roleTexts(local)),
     ...field('guard', [
       ...holdSentences(view, service),
       ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
@@ -239,12 +249,24 @@ function waitingLines(
     local.waitMs === null
       ? 'The wait has no time limit; an operator may have to act.'
       : `The daemon checks this again in ${formatWait(local.waitMs)}.`;
-  const resting = isRunning(instance) || runningNodes(service).length > 0;
+  const resting =
+    isRunning(instance) || runningNodes(service).length >= (service.flex?.target ?? 1);
   return [
     ...field('waits', [`${local.waiting.reason}${about}: ${reasons[local.waiting.reason]}`]),
     ...field('', local.waiting.detail === '' ? [] : causeSentence(local.waiting)),
     ...field('', resting && local.waitMs === null ? [] : [next]),
   ];
+}
+
+/** What each promotable instance says about itself. */
+function roleTexts({probe}: LocalInstanceView): readonly string[] {
+  return (probe?.resources ?? []).flatMap(
+    ({rid, role, replica: {commitsWait, pendingRestart} = {}, detail}) => [
+      ...(role === undefined || detail === '' ? [] : [`${rid}: ${detail}`]),
+      ...(commitsWait === undefined ? [] : [`commits are waiting: ${commitsWait}`]),
+      ...(pendingRestart === undefined ? [] : [`${rid} needs a restart: ${pendingRestart}`]),
+    ],
+  );
 }
 
 function probeText(local: LocalInstanceView): string {

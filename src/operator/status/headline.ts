@@ -9,12 +9,13 @@ import type {ServiceView} from '../../engine/state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {guardlessNodes} from './guard.ts';
+import {countText} from './instances.ts';
 import {worstLevel, type Level} from './levels.ts';
 import {countLinks, formatWait, isFailed, isMoving, isPresent, runningNodes} from './model.ts';
 import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {unreadyNodes, weakestText} from './readiness.ts';
-import {isProtected, unguarded} from './unguarded.ts';
+import {isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
 import {mayStillRunOn} from './whereabouts.ts';
 
 export {levels, type Level} from './levels.ts';
@@ -101,6 +102,9 @@ function presence(view: DaemonView): string {
 
 function takeoverText(view: DaemonView): string {
   const {takeover, nodes} = view;
+  if (needsNoTakeover(view)) {
+    return someOf(view.services.map(({name, flex}) => `${name} has ${countText(flex!)}`));
+  }
   if (nodes.length > 1 && !nodes.some((node) => !node.local && isPresent(node))) {
     return 'no other node left to take over';
   }
@@ -159,8 +163,9 @@ function downReason(view: DaemonView, service: ServiceView): string {
 /** A second copy that may still run is named before any alarm. */
 function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
   const twice = problems.find(({code}) => code === 'STOP_FAILED');
-  const {code, text} = problems[0]!.alarm ?? {};
-  return `${twice?.title ?? `${code}: ${text}`}; ${presence(view)}`;
+  const {alarm, title} = problems[0]!;
+  const first = alarm === undefined ? title : `${alarm.code}: ${alarm.text}`;
+  return `${twice?.title ?? first}; ${presence(view)}`;
 }
 
 function jeopardy(view: DaemonView): string {
@@ -188,12 +193,19 @@ function frozen(view: DaemonView, problems: readonly Problem[]): string {
   return `${someOf(what)}; ${presence(view)}${rest}`;
 }
 
+const ofInstances = ['BELOW_TARGET', 'ABOVE_MAX', 'NO_STANDBY'];
+
 /**
- * Names the first alarm that concerns a service, a node that is not ready, or files that differ.
+ * Names the first alarm that concerns a service, a missing instance, a node that is not ready, or
+ * files that differ.
  */
-function degraded(view: DaemonView): string | null {
+function degraded(view: DaemonView, problems: readonly Problem[]): string | null {
   const first = view.alarms.find(({service}) => service !== undefined);
   if (first !== undefined) return `${first.code}: ${first.text}; ${presence(view)}`;
+  const count = problems.find(({code}) => ofInstances.includes(code));
+  if (count !== undefined) {
+    return `${count.title}; ${needsNoTakeover(view) ? presence(view) : counts(view)}`;
+  }
   const weakest = weakestText(unreadyNodes(view));
   if (weakest !== null) return `${weakest}; ${counts(view)}`;
   const files = view.alarms.find(({code}) => ['FILES_DIFFER', 'SCRIPTS_DIFFER'].includes(code));

@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {FlexView, ServiceView} from '../../engine/state/view.ts';
 import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
 import {wordFor} from './readiness.ts';
 import {isProtected} from './unguarded.ts';
@@ -26,6 +26,7 @@ const evident =
 /** These end with the run of the service on their node. */
 const ofRun = new Set([
   'CLIENTS_CUT_OFF',
+  'COMMITS_WAITING',
   'FAILBACK_GIVEN_UP',
   'IMPAIRED',
   'NOT_CONFIGURED',
@@ -63,20 +64,30 @@ function lastsInCluster(view: DaemonView, code: string): boolean {
 }
 
 function lastsInService(service: ServiceView, {code, node}: Former, isBlind: boolean): boolean {
-  const {instances} = service;
+  const {instances, flex} = service;
   const isAway = !instances.some(isRunning) && !isRestingOnPurpose(service);
   if (code === 'DOWN') return isAway;
+  if (/^(?:BELOW|ABOVE)_/.test(code)) return isAway || (flex !== undefined && mayMiss(flex, code));
   if (code === 'FROZEN') return service.frozen;
   if (code === 'DUAL_ACTIVE') return instances.some(({state}) => state === 'UNKNOWN');
   const there = instances.find((one) => one.node === node);
   if (there === undefined) return false;
   if (ofRun.has(code)) {
-    if (instances.some((one) => one !== there && isRunning(one))) return false;
+    const isReplaced = flex === undefined || (!isRunning(there) && flex.up >= flex.target);
+    if (isReplaced && instances.some((one) => one !== there && isRunning(one))) return false;
     // A fault becomes an alarm only after several probes.
     const isSuspect = code.startsWith('RESOURCE_') && there.local?.faults !== undefined;
     return isAway || isBlind || (isSuspect && isRunning(there));
   }
+  if (code === 'RESTART_PENDING') return isBlind;
   if (isRunning(there)) return false;
+  if (code === 'NO_STANDBY') return (there.role?.word ?? 'standby') !== 'standby';
   const isUnready = code === 'NOT_READY' && (wordFor(service, there) ?? 'ready') !== 'ready';
   return isBlind || isUnready || isMoving(there) || (code === 'START_FAILED' && isAway);
+}
+
+/** An instance that is only starting has not ended the lack. */
+function mayMiss({up, unknown, min, max, target}: FlexView, code: string): boolean {
+  if (code === 'ABOVE_MAX') return up + unknown > max;
+  return up > 0 && up < (code === 'BELOW_MIN' ? min : target);
 }

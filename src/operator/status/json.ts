@@ -114,6 +114,7 @@ function serviceJson(view: DaemonView, service: ServiceView) {
     nodes: service.nodes,
     ...(service.drpnodes === undefined ? {} : {drpnodes: service.drpnodes}),
     ...(service.failback === undefined ? {} : {failback: service.failback}),
+    ...(service.flex === undefined ? {} : {flex: service.flex}),
     instances: Object.fromEntries(
       service.instances.map((instance) => [instance.node, instanceJson(view, instance)]),
     ),
@@ -137,6 +138,7 @@ function knownInstanceJson(view: DaemonView, instance: InstanceView) {
     since: instantBefore(view, instance.stateAgeMs),
     unguarded: instance.unguarded === true,
     readiness: instance.readiness ?? null,
+    ...(instance.role === undefined ? {} : {role: instance.role}),
     ...(local === null
       ? {}
       : {

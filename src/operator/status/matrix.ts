@@ -4,10 +4,11 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, NodeState, NodeView, ServiceView} from '../../engine/state/view.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
-import {blank, dim, pageWidth, strong} from './lines.ts';
-import {isDown, isMoving, runningNodes} from './model.ts';
+import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
+import {isDown, isMoving, runsTwice} from './model.ts';
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
+import {instancesText, roleWord} from './instances.ts';
 
 /**
  * If there are more services than this, the table lists only those with problems, followed by a
@@ -52,7 +53,14 @@ export function matrix(view: DaemonView, options: {readonly all: boolean}): read
   const rest = view.services.length - shown.length;
   if (rest > 0)
     lines.push([dim(`and ${rest} more without problems; to list them: ha status --all`)]);
-  return lines;
+  const summaries = shown.flatMap(instanceLines);
+  return summaries.length === 0 ? lines : [...lines, blank, ...summaries];
+}
+
+/** The number of a clone's instances, or the roles with their lag. */
+export function instanceLines(service: ServiceView): readonly Line[] {
+  const text = instancesText(service);
+  return text === null ? [] : paragraph(`${service.name}: ${text}`);
 }
 
 function servicesToShow(services: readonly ServiceView[], all: boolean): readonly ServiceView[] {
@@ -62,7 +70,8 @@ function servicesToShow(services: readonly ServiceView[], all: boolean): readonl
 
 function isUnusual(service: ServiceView): boolean {
   const uneasy = service.instances.some((one) => !isReadyThere(one) || isMoving(one));
-  return uneasy || isDown(service) || service.frozen || runningNodes(service).length > 1;
+  const isShort = service.flex !== undefined && service.avail === 'warn';
+  return uneasy || isShort || isDown(service) || service.frozen || runsTwice(service);
 }
 
 function block(nodes: readonly NodeView[], services: readonly ServiceView[]): readonly Line[] {
@@ -111,5 +120,6 @@ export function instanceCell(instance: InstanceView | undefined): Piece {
   const progress = instance.local?.progress ?? null;
   const step = progress === null ? '' : ` ${progress.step}/${progress.steps}`;
   const doubt = isUnverified(instance) ? ', unverified' : '';
-  return {text: `${instance.state}${step}${doubt}`, tone};
+  const role = roleWord(instance.role, instance.state);
+  return {text: `${instance.state}${step}${role === null ? doubt : `, ${role}`}`, tone};
 }

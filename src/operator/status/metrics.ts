@@ -5,11 +5,11 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ReadinessView} from '../../engine/state/view.ts';
+import type {FlexView, ReadinessView} from '../../engine/state/view.ts';
 import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
 import {problemsOf} from './problems.ts';
-import {measuredTakeover} from './unguarded.ts';
+import {measuredTakeover, needsNoTakeover} from './unguarded.ts';
 
 type Labels = Readonly<Record<string, string>>;
 interface Sample {
@@ -51,6 +51,13 @@ function lacking(unit: 'bytes' | 'ms'): Metric['samples'] {
       return amount === null ? [] : one(unit === 'ms' ? seconds(amount) : amount, {...labels, rid});
     }),
   );
+}
+
+function ofClones(label: string, keys: readonly (keyof FlexView)[]): Metric['samples'] {
+  return ({services}) =>
+    services.flatMap(({name: service, flex}) =>
+      flex === undefined ? [] : keys.flatMap((key) => one(flex[key], {service, [label]: key})),
+    );
 }
 
 export const metrics: readonly Metric[] = [
@@ -104,12 +111,46 @@ export const metrics: readonly Metric[] = [
   {
     name: 'ha_service_running_nodes',
     type: 'gauge',
-    help: 'Number of nodes on which the service is STARTED or FROZEN_START. It should be 1.',
+    help:
+      'Number of nodes on which the service is STARTED or FROZEN_START. It should be 1, ' +
+      'except for a clone.',
     samples: ({services}) =>
       services.map(({name, instances}) => ({
         labels: {service: name},
         value: instances.filter(isRunning).length,
       })),
+  },
+  {
+    name: 'ha_clone_instances',
+    type: 'gauge',
+    help: 'Number of instances of a clone, by state: up, starting or unknown.',
+    samples: ofClones('state', ['up', 'starting', 'unknown']),
+  },
+  {
+    name: 'ha_clone_limit',
+    type: 'gauge',
+    help: 'Configured number of instances of a clone, by limit: min, target or max.',
+    samples: ofClones('limit', ['min', 'target', 'max']),
+  },
+  {
+    name: 'ha_service_role',
+    type: 'gauge',
+    help: 'Always 1. The label gives the role: primary, standby, changing, down or unknown.',
+    samples: ({services}) =>
+      services.flatMap(({name: service, instances}) =>
+        instances.flatMap(({node, role}) => (role ? one(1, {service, node, role: role.word}) : [])),
+      ),
+  },
+  {
+    name: 'ha_standby_lag_bytes',
+    type: 'gauge',
+    help: 'Amount of data by which a standby is behind its primary; absent if it is not known.',
+    samples: ({services}) =>
+      services.flatMap(({name: service, instances}) =>
+        instances.flatMap(({node, role}) =>
+          role?.lag?.bytes === undefined ? [] : one(role.lag.bytes, {service, node}),
+        ),
+      ),
   },
   {
     name: 'ha_service_epoch',
@@ -149,7 +190,10 @@ export const metrics: readonly Metric[] = [
     name: 'ha_takeover_possible',
     type: 'gauge',
     help: 'If another node failed now, would an automatic takeover be possible? 1 means yes.',
-    samples: (view) => one(flag(measuredTakeover(view).possible), {source: view.takeover.source}),
+    samples: (view) =>
+      needsNoTakeover(view)
+        ? []
+        : one(flag(measuredTakeover(view).possible), {source: view.takeover.source}),
   },
   {
     name: 'ha_takeover_worst_seconds',

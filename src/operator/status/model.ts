@@ -48,6 +48,11 @@ export function runningNodes(service: ServiceView): readonly string[] {
   return service.instances.filter(isRunning).map((instance) => instance.node);
 }
 
+/** True if the service runs on several nodes although it is no clone. */
+export function runsTwice(service: ServiceView): boolean {
+  return service.flex === undefined && runningNodes(service).length > 1;
+}
+
 /**
  * The instances at the main site. Nodes of a disaster site are left out, because they start the
  * service only on an operator's command.
@@ -59,11 +64,12 @@ export function mainInstances({instances, drpnodes = []}: ServiceView): readonly
 /**
  * True if another node takes the service over automatically when its node fails.
  * False if only an operator can move the service: `orchestrate` is not `ha`, the main site has only
- * one node for the service, or the service runs at the disaster site.
+ * one node for the service, or the service runs at the disaster site. Also false for a clone that
+ * may have several instances.
  */
 export function movesByItself(service: ServiceView): boolean {
   const main = mainInstances(service);
-  if (service.orchestrate !== 'ha' || main.length < 2) return false;
+  if (service.orchestrate !== 'ha' || main.length < 2 || (service.flex?.max ?? 1) > 1) return false;
   return !service.instances.some((one) => isRunning(one) && !main.includes(one));
 }
 
@@ -76,7 +82,7 @@ export function isFrozenInstance(instance: InstanceView): boolean {
  * it starts only by command.
  */
 export function isRestingOnPurpose(service: ServiceView): boolean {
-  if (service.orchestrate === 'no') return true;
+  if (service.orchestrate === 'no' || service.flex?.target === 0) return true;
   const known = service.instances.filter((instance) => instance.state !== 'UNKNOWN');
   if (known.length === 0 || !known.every(isFrozenInstance)) return false;
   // An order that only keeps the service off the surviving nodes was not meant to end it.

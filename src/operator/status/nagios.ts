@@ -58,5 +58,8 @@ function performance(view: DaemonView): string {
     `nodes=${present};;;0;${view.nodes.length}`,
     `links=${links.up};;;0;${links.total}`,
     `services=${running};;;0;${view.services.length}`,
+    ...view.services.flatMap(({name, flex}) =>
+      flex ? `instances_${name}=${flex.up};${flex.target}:;${flex.min}:;0;${flex.max}` : [],
+    ),
   ].join(' ');
 }

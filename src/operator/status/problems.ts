@@ -52,7 +52,9 @@ function findProblems(view: DaemonView): Problem[] {
 }
 
 /** True if the problem describes the same as the alarm, in more detail. */
-function saysMore({kind, code, service}: Problem, alarm: AlarmView): boolean {
+function saysMore({kind, code, service, node}: Problem, alarm: AlarmView): boolean {
+  // Each instance of a clone can be impaired in its own way.
+  if (code === 'IMPAIRED' && (alarm.node ?? node) !== node) return false;
   if (alarm.service !== undefined) return service === alarm.service && code === alarm.code;
   return kind === alarm.code || (alarm.code === 'DEGRADED' && code === 'LINK');
 }

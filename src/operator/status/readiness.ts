@@ -84,11 +84,13 @@ function byWord(one: {readonly word: string}, other: {readonly word: string}): n
 const reasonWidthMax = 200;
 
 /** For example `db can not move to node2: its copy is 1.1 GB behind (app#1)`. */
-export function unreadyText({service: {name}, instance: {node}, word, checks}: Unready): string {
+export function unreadyText({service, instance: {node}, word, checks}: Unready): string {
+  const {name, flex} = service;
+  const arrive = flex === undefined ? 'move to' : 'start on';
   const what =
     word === 'unknown'
-      ? `it is not known whether ${name} can move to ${node}`
-      : `${name} can not move to ${node}`;
+      ? `it is not known whether ${name} can ${arrive} ${node}`
+      : `${name} can not ${arrive} ${node}`;
   const [check] = checks;
   if (check !== undefined) return `${what}: ${clipMiddle(checkText(check), reasonWidthMax)}`;
   const where = `"ha status ${name}" on ${node} shows`;

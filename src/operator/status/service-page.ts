@@ -14,7 +14,7 @@ import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
 import {blank, dim, faded, paragraph} from './lines.ts';
 import type {Line, Piece} from './lines.ts';
-import {instanceCell} from './matrix.ts';
+import {instanceCell, instanceLines} from './matrix.ts';
 import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
 import {processLines} from './processes.ts';
@@ -47,7 +47,7 @@ export function servicePage(
 
 function instances(service: ServiceView): readonly Line[] {
   const header = ['node', 'state', 'for', 'epoch', `class ${service.serviceClass}`].map(dim);
-  return table([header, ...service.instances.map(instanceRow)]);
+  return [...instanceLines(service), ...table([header, ...service.instances.map(instanceRow)])];
 }
 
 function instanceRow(instance: InstanceView): readonly Piece[] {

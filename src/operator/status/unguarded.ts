@@ -13,6 +13,7 @@ import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 function isWatched(service: ServiceView): boolean {
   const instances = mainInstances(service);
   if (service.orchestrate !== 'ha' || instances.length < 2) return false;
+  if ((service.flex?.max ?? 1) > 1) return false;
   return instances.some(isRunning) && !instances.some(isFrozenInstance);
 }
 
@@ -62,4 +63,9 @@ export function measuredTakeover(view: DaemonView): TakeoverView {
 export function isProtected(view: DaemonView): boolean {
   if (view.nodes.length < 2 || !view.services.some(movesByItself)) return true;
   return view.takeover.possible && unguarded(view).names.length === 0;
+}
+
+/** True if all services are clones that go on without a takeover. */
+export function needsNoTakeover({services}: DaemonView): boolean {
+  return services.length > 0 && services.every(({flex}) => flex !== undefined && flex.max > 1);
 }

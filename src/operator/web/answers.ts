@@ -37,11 +37,21 @@ export function serviceAnswer(view: DaemonView, name: string, standby: boolean):
   if (service === undefined) return word(404, noService);
   const here = service.instances.find(({node}) => node === view.node);
   if (here === undefined) return word(503, 'ELSEWHERE');
+  if (standby && here.role !== undefined) return standbyAnswer(view, here);
   if (standby && !mayStart(view, service, here)) return word(503, here.state);
   if (standby) return isReadyThere(here) ? word(200, here.state) : word(503, 'NOT_READY');
   if (!isRunning(here)) return word(503, here.state);
   if (view.hasStalled === true) return word(503, 'STALLED');
   return isWell(here) ? word(200, here.state) : word(503, 'WARN');
+}
+
+/** Clients may read from a standby. A freeze or a missing proof does not make it less fit. */
+function standbyAnswer(view: DaemonView, {state, role, readiness}: InstanceView): Answer {
+  if (state !== 'STOPPED' && state !== 'FROZEN_STOP') return word(503, state);
+  const why = view.hasStalled === true ? 'STALLED' : nodeFault(view);
+  if (why !== null) return word(503, why);
+  const isFit = role?.word === 'standby' && readiness?.startWord === 'ready';
+  return isFit ? word(200, 'STANDBY') : word(503, 'NOT_READY');
 }
 
 function isWell(here: InstanceView): boolean {

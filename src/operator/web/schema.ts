@@ -9,10 +9,12 @@ import type {
   AlarmView,
   ArbiterView,
   FenceView,
+  FlexView,
   MediumView,
   OrderView,
   PingView,
   ReadinessView,
+  RoleView,
   TakeoverView,
   GuardView,
   WatchdogView,
@@ -223,6 +225,8 @@ const node = object({
   addresses: z.record(z.string(), z.string()).exactOptional(),
 }).meta({id: 'Node'});
 
+const lacks = object({bytes: z.number().exactOptional(), ms: ms.exactOptional()}).nullable();
+
 const check = of<AgedCheck>()(
   object({
     about: z.string(),
@@ -235,7 +239,7 @@ const check = of<AgedCheck>()(
     copy: object({
       writer: z.string().nullable(),
       isWhole: z.boolean().nullable(),
-      lacks: object({bytes: z.number().exactOptional(), ms: ms.exactOptional()}).nullable(),
+      lacks,
       isDiverged: z.literal(true).exactOptional(),
     }).exactOptional(),
   }),
@@ -251,6 +255,18 @@ const readiness = of<ReadinessView>()(
   }),
 ).meta({id: 'Readiness'});
 
+const role = of<RoleView>()(
+  object({
+    word: z.enum(['primary', 'standby', 'changing', 'down', 'unknown']),
+    lag: lacks.exactOptional(),
+  }),
+).meta({id: 'Role'});
+
+const count = z.int();
+const flex = of<FlexView>()(
+  object({min: count, max: count, target: count, up: count, starting: count, unknown: count}),
+).meta({id: 'Flex'});
+
 const anything = z.record(z.string(), z.unknown());
 
 /**
@@ -264,6 +280,7 @@ const instance = object({
   since: instant.exactOptional(),
   unguarded: z.boolean().exactOptional(),
   readiness: readiness.nullable().exactOptional(),
+  role: role.exactOptional(),
   reason: z.string().exactOptional(),
   detail: z.string().exactOptional(),
   waiting: object({reason: z.string(), detail: z.string()}).nullable().exactOptional(),
@@ -311,6 +328,7 @@ const service = object({
     cause: object({reason: z.string(), detail: z.string()}).nullable(),
     leftMs: ms.nullable(),
   }).exactOptional(),
+  flex: flex.exactOptional(),
   instances: z.record(z.string(), instance),
   tree: object({
     overall: z.enum(treeStates),

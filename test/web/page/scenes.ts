@@ -62,6 +62,22 @@ function copied(): DaemonView {
   });
 }
 
+function instancesAndRoles(): DaemonView {
+  const flex = {min: 1, target: 2, max: 2, up: 1, starting: 0, unknown: 0};
+  const standby = {...checked([]), role: {word: 'standby', lag: {bytes: 16_000}}} as const;
+  return healthy({
+    services: [
+      service('db', {instances: [own('STARTED', {role: {word: 'primary'}}), standby]}),
+      service('web', {
+        flex,
+        owner: null,
+        avail: 'warn',
+        instances: [own('STARTED'), checked([missing])],
+      }),
+    ],
+  });
+}
+
 export const scenes: Readonly<Record<string, () => DaemonView>> = {
   'a healthy pair': () => healthy(),
   'one service': () => healthy({services: [service('web')]}),
@@ -75,6 +91,7 @@ export const scenes: Readonly<Record<string, () => DaemonView>> = {
   'late copies': copied,
   'a node that is not ready': () =>
     healthy({services: [service('db', {instances: [own('STARTED'), checked([missing, behind])]})]}),
+  'a clone and a standby': instancesAndRoles,
   '60 services': () => large(2, 60),
   '8 nodes': () => large(8, 12),
   '1000 services on 8 nodes': () => large(8, 1_000),

@@ -7,7 +7,8 @@ import {readinessTexts} from '../../status/checks.ts';
 import {holdText, stateText} from '../../status/guard.ts';
 import {ask, errorOf} from './ask.ts';
 import {State} from './marks.tsx';
-import {shownState, type InstanceStatus, type Status} from './status.ts';
+import {runsOn, shownState, type InstanceStatus, type Status} from './status.ts';
+import {countText, roleWord} from '../../status/instances.ts';
 
 interface DialogProps {
   readonly title: string;
@@ -45,7 +46,7 @@ export function NodeText({
   readonly status: Status;
 }): JSX.Element {
   const {state = 'UNKNOWN', since = null, addresses = {}} = status.nodes[name] ?? {};
-  const owned = Object.entries(status.services).filter(([, {owner}]) => owner === name);
+  const owned = Object.entries(status.services).filter(([, one]) => runsOn(one, name));
   const named = owned.slice(0, namesMax).map(([service]) => service);
   const rest = owned.length > namesMax ? ` and ${owned.length - namesMax} more` : '';
   const guard = name === status.node ? status.guard : null;
@@ -89,6 +90,7 @@ export function ServiceText({
   const nodes = told !== null && typeof told === 'object' ? told.nodes : {};
   return (
     <section class="explain">
+      {service.flex && <p>{countText(service.flex)}</p>}
       {service.nodes.map((node) => {
         const state = nodes[node]?.services[name]?.instances[node] ?? service.instances[node];
         const {guard} = nodes[node] ?? status;
@@ -114,7 +116,7 @@ function Instance({
   return (
     <div class="instance">
       <h3>{node}</h3>
-      <State word={state.state} />
+      <State word={state.state} more={roleWord(state.role, state.state) ?? ''} />
       {reason !== undefined && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}

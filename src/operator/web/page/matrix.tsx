@@ -10,6 +10,7 @@ import {
   type ServiceStatus,
   type Status,
 } from './status.ts';
+import {countText, lagText, roleWord} from '../../status/instances.ts';
 
 export type Open = (subject: {readonly kind: 'service' | 'node'; readonly name: string}) => void;
 
@@ -123,12 +124,13 @@ function Row({
   );
 }
 
-export function needsLook({instances}: ServiceStatus): boolean {
+export function needsLook({instances, flex, avail}: ServiceStatus): boolean {
   const states = Object.values(instances).map(({state}) => state);
   return (
     Object.values(instances).some(
       (instance) => (cellOf(instance).ready?.tone ?? 'good') !== 'good',
     ) ||
+    (flex !== undefined && avail === 'warn') ||
     !states.some((state) => lookOf(state).tone === 'good') ||
     states.some((state) => !calm.has(lookOf(state).tone))
   );
@@ -151,6 +153,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
     const instance = service.instances[node];
     return instance && cellOf({...instance, state: shownState(status, node, instance.state)});
   });
+  const count = service.flex && {text: countText(service.flex), tone: countTone(service)};
   return useMemo(
     () => (
       <tr class={needsLook(service) ? 'look' : ''}>
@@ -158,6 +161,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
           <button type="button" class="plain" onClick={() => open({kind: 'service', name})}>
             {name}
           </button>
+          {count && <small class={`count ${count.tone}`}>{count.text}</small>}
         </th>
         {cells.map((cell, index) => (
           <td key={columns[index]}>
@@ -167,8 +171,13 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
         ))}
       </tr>
     ),
-    [JSON.stringify(cells)],
+    [JSON.stringify([cells, count])],
   );
+}
+
+function countTone({flex, avail}: ServiceStatus): string {
+  if (flex!.up < flex!.min) return 'bad';
+  return avail === 'up' ? 'good' : 'warn';
 }
 
 const readyNotes = {
@@ -181,11 +190,16 @@ const readyNotes = {
 interface Cell {
   readonly state: string;
   readonly step: string;
-  /** Whether the node could take the service. Every state but STOPPED says that by itself. */
+  /** The role, and whether a node on which the service is STOPPED could take it. */
   readonly ready: {readonly tone: string; readonly text: string} | null;
 }
 
-function cellOf({state, progress, readiness}: InstanceStatus): Cell {
+function cellOf({state, progress, readiness, role}: InstanceStatus): Cell {
   const step = progress ? `${progress.step}/${progress.steps}` : '';
-  return {state, step, ready: state === 'STOPPED' && readiness ? readyNotes[readiness.word] : null};
+  const ready = state === 'STOPPED' && readiness ? readyNotes[readiness.word] : null;
+  const word = roleWord(role, state);
+  if (word === null) return {state, step, ready};
+  const isUp = word === 'primary' || word === 'standby';
+  const text = [word, lagText(role), isUp && ready?.text].filter(Boolean).join(', ');
+  return {state, step, ready: {text, tone: isUp ? (ready?.tone ?? 'good') : 'warn'}};
 }

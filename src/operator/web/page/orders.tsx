@@ -51,9 +51,10 @@ function choicesFor({kind, name, status}: OrdersProps): readonly Choice[] {
   const others = service.nodes.filter(
     (node) => node !== service.owner && !isGone(status.nodes[node]?.state),
   );
+  const isCloneUp = (service.flex?.up ?? 0) > 0;
   return [
     ...(service.owner === null
-      ? [plain('Start', 'start')]
+      ? [isCloneUp ? plain('Restart one by one', 'restart') : plain('Start', 'start')]
       : others.map((node) => plain(`Switch to ${node}`, 'switch', node))),
     isFrozen ? plain('Unfreeze', 'unfreeze') : reasoned('Freeze', 'freeze'),
   ];

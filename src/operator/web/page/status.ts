@@ -16,3 +16,7 @@ export type CopyStatus = Status['copies'][number];
 export function shownState({nodes}: Status, node: string, state = 'UNKNOWN'): string {
   return nodes[node]?.state === 'dead' ? 'off' : state;
 }
+
+export function runsOn({instances}: ServiceStatus, node: string): boolean {
+  return ['STARTED', 'FROZEN_START'].includes(instances[node]?.state ?? '');
+}

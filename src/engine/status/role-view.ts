@@ -1,0 +1,91 @@
+/**
+ * The role of each node in a service with a promotable resource. A node reads its own from its last
+ * probe, and tells it to the others with its readiness checks.
+ */
+
+import type {AgedCheck} from '../../base/common/readiness.ts';
+import {hasRoles, type Part} from '../../base/common/roles.ts';
+import {isUpState} from '../placement/relations.ts';
+import {isDead} from '../resources/dead-resources.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
+import {heardChecks} from '../state/readiness.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import type {InstanceView, RoleView} from '../state/view.ts';
+
+const about = 'role';
+/** The checks are fetched every few seconds. Older ones say nothing about now. */
+const toldMsMax = 15_000;
+
+export const isRoleCheck = (check: AgedCheck): boolean => check.about === about;
+
+/** Its word is `n/a`, so it counts for no decision. */
+export function roleChecks(service: ServiceRuntime): readonly AgedCheck[] {
+  if (!hasRoles(service.config)) return [];
+  const {word, lag} = ownRole(service);
+  const copy = lag !== undefined && {copy: {writer: null, isWhole: null, lacks: lag}};
+  return [{about, word: 'n/a', detail: word, ageMs: 0, ...copy}];
+}
+
+export function roleView(
+  engine: Engine,
+  service: ServiceRuntime,
+  instance: InstanceView,
+): Pick<InstanceView, 'role'> {
+  if (!hasRoles(service.config)) return {};
+  const {node, state} = instance;
+  if (state === 'STARTING' || state === 'STOPPING') return {role: {word: 'changing'}};
+  const peer = engine.peers.get(node);
+  if (peer !== undefined) return {role: peerRole(engine, service, peer, instance)};
+  return {role: ownRole(service)};
+}
+
+/** Of several instances on one node, the one that lags most counts. */
+function ownRole(service: ServiceRuntime): RoleView {
+  const word = ownWord(service);
+  const lags = (service.probe?.resources ?? []).flatMap(({replica}) => {
+    if (replica === undefined) return [];
+    const {lagBytes: bytes, lagMs: ms} = replica;
+    if ((bytes ?? ms) === undefined) return [null];
+    return [{...(bytes !== undefined && {bytes}), ...(ms !== undefined && {ms})}];
+  });
+  if (word !== 'standby' || lags.length === 0) return {word};
+  const size = (lag: RoleView['lag']): number => (lag ? (lag.bytes ?? lag.ms ?? 0) : Infinity);
+  return {word, lag: lags.reduce((worst, one) => (size(one) > size(worst) ? one : worst))};
+}
+
+function ownWord({state, sinceMs, probe, probeAtMs, config}: ServiceRuntime): RoleView['word'] {
+  const probesOf = (part: Part) =>
+    config.resources
+      .filter((one) => one.part === part && !one.disabled)
+      .map(({rid}) => probe?.resources.find((one) => one.rid === rid));
+  const areAll = (part: Part, wanted: 'up' | 'down'): boolean =>
+    probesOf(part).every((one) => one?.state === wanted);
+  const isCurrent = (probeAtMs ?? -Infinity) >= sinceMs;
+  // The start has probed each resource itself.
+  if (isUpState(state) && !isCurrent) return 'primary';
+  if (probesOf('instance').some((one) => one !== undefined && isDead(one))) return 'down';
+  if (!areAll('instance', 'up')) return 'unknown';
+  if (areAll('primary', 'down')) return 'standby';
+  return isCurrent && areAll('primary', 'up') ? 'primary' : 'unknown';
+}
+
+function peerRole(
+  {nowMs}: Engine,
+  {ready}: ServiceRuntime,
+  peer: PeerRuntime,
+  {state, stateAgeMs}: InstanceView,
+): RoleView {
+  if (!isAlive(peer)) return {word: isOff(peer) ? 'down' : 'unknown'};
+  const heard = ready.heard.get(peer.name);
+  const isCurrent = heard !== undefined && nowMs - heard.atMs <= Math.min(toldMsMax, stateAgeMs);
+  const checks = isCurrent ? heardChecks(heard, nowMs) : [];
+  const {detail: told, copy} = checks.find(isRoleCheck) ?? {};
+  if (told === 'standby') return {word: told, ...(copy && {lag: copy.lacks})};
+  if (told === 'primary' || told === 'down') return {word: told};
+  if (told !== undefined) return {word: 'unknown'};
+  if (isUpState(state)) return {word: 'primary'};
+  // A node whose instance is down says neither of these in its heartbeats.
+  const isUp = heard?.claim.word === 'ready' || heard?.claim.word === 'behind';
+  return isUp ? {word: 'standby', lag: null} : {word: 'unknown'};
+}
