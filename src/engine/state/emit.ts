@@ -6,6 +6,7 @@
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {factsOf} from './facts.ts';
+import {countInstances} from './instances.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
 import type {Answer, NoticeLevel, RecordEntry} from './types.ts';
@@ -35,11 +36,13 @@ export function recordTransition(
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
+  // The journals of the other nodes may be missing when someone asks whether a clone was away.
+  const clone = service.config.flex && {upOn: countInstances(engine, service).up};
   record(engine, {
     kind: 'transition',
     service: service.config.name,
     cause: change.cause,
-    data: {from, to, epoch: service.epoch, owner: service.owner},
+    data: {from, to, epoch: service.epoch, owner: service.owner, ...clone},
   });
   const isFailure = to === 'START_FAILED' || to === 'STOP_FAILED';
   const level = isFailure ? (isExpected(service, change) ? 'warning' : 'alarm') : 'info';

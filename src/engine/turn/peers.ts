@@ -21,6 +21,7 @@ import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
+import {countInstances} from '../state/instances.ts';
 import {noteOutlives} from '../state/guard.ts';
 import {heardAgeMs, markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
@@ -431,5 +432,9 @@ function lastKnown(engine: Engine, peer: PeerRuntime): Record<string, unknown> {
   const ranAgesMs = ran.map(([, {state, sinceMs}]) =>
     state === 'STARTING' ? 0 : Math.round(engine.nowMs - sinceMs),
   );
-  return {...heard, ran: ran.map(([name]) => name), ranAgesMs};
+  const goOn = ran.flatMap(([name]) => {
+    const service = engine.byName.get(name);
+    return service?.config.flex && countInstances(engine, service).up.length > 0 ? name : [];
+  });
+  return {...heard, ran: ran.map(([name]) => name), ranAgesMs, ...(goOn.length > 0 && {goOn})};
 }

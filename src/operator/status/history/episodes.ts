@@ -4,6 +4,7 @@
  */
 
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
+import {Clones} from './clones.ts';
 import {isHeard, lastHeardMs, renameIn} from './signs.ts';
 
 export interface Episode {
@@ -38,6 +39,8 @@ export interface Absence {
   state: 'doubted' | 'void' | 'open' | 'closed' | 'untimed';
   /** `most` counts from the last sign of life, `least` from when the fault was noticed. */
   bound: 'exact' | 'most' | 'least';
+  /** It was stopped only because it needs another service of the episode. */
+  readonly isChild?: boolean;
 }
 
 interface Track {
@@ -66,11 +69,12 @@ export const plannedReasons: ReadonlySet<string> = new Set([
   'shutdown',
   'service-removed',
   'not-a-member',
+  'surplus-instance',
 ]);
 /** These stop all services of a node, which is one incident. */
 const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', 'lease-lost']);
 /** The service was in order until such a stop began. */
-const healthyStops = new Set([...plannedReasons, 'lease-lost', 'affinity']);
+const healthyStops = new Set([...plannedReasons, 'lease-lost', 'affinity', 'parent-down']);
 /** Records that are further apart do not have one cause. */
 const togetherMs = 60_000;
 const ordersMax = 20;
@@ -98,6 +102,7 @@ class Reader {
   readonly #kept = new Set<string>();
   /** Silent nodes that have a new daemon. */
   readonly #reborn = new Set<string>();
+  readonly #clones = new Clones();
 
   take(record: EventRecord): void {
     const {kind, node, service, data} = record;
@@ -213,9 +218,14 @@ class Reader {
   /** The services of a silent node may be away from its last heartbeat on. */
   #doubt(record: EventRecord, peer: string, fromMs: number): void {
     const episode = this.#silence(record, peer);
-    const {ran} = record.data;
+    const {ran, goOn} = record.data;
+    this.#clones.lose(peer);
     for (const service of Array.isArray(ran) ? ran : []) {
       const track = this.#track(word(service));
+      if (Array.isArray(goOn) && goOn.includes(service)) {
+        track.runsOn = null;
+        continue;
+      }
       if (track.runsOn === peer || track.changedMs > fromMs) continue;
       if (track.absences.at(-1)?.episode === episode) continue;
       forget(track);
@@ -235,7 +245,8 @@ class Reader {
     if (kind === 'transition') this.#ofTransition(record, track);
     else if (kind === 'verdict') this.#ofVerdict(record, track);
     else if (kind === 'plan' && cause.reason === 'restarting-resource') {
-      if (before === undefined) this.#away(record, track);
+      if (this.#clones.goesOn(record)) this.#begin(record, {records: [record]});
+      else if (before === undefined) this.#away(record, track);
     } else if (kind === 'plan-end' && before?.episode.why === 'restarting-resource') {
       end(track, timeOf(record), data['kind'] === 'done' ? node : null);
       track.failedRestart = before.to === null ? before : undefined;
@@ -288,6 +299,7 @@ class Reader {
     const epoch = typeof data['epoch'] === 'number' ? data['epoch'] : null;
     track.toldMs.set(node, atMs);
     if (to === 'UNKNOWN' || typeof to !== 'string') return;
+    if (this.#clones.take(record)) return this.#ofInstance(record, track);
     const wasDisplaced = track.displaced.delete(node);
     if (to === 'START_READY') {
       // A higher epoch shows a start on a node whose journal is missing.
@@ -304,6 +316,24 @@ class Reader {
       this.#stop(record, track);
       Object.assign(track, {epoch, changedMs: atMs});
     } else if (to.endsWith('_FAILED') && from !== 'UNKNOWN' && track.runsOn === null) {
+      this.#fail(record, track);
+    }
+  }
+
+  /** The failure of one instance of a clone is an episode, but no absence while another is up. */
+  #ofInstance(record: EventRecord, track: Track): void {
+    const {node, data, cause} = record;
+    const known = track.absences.at(-1);
+    const goesOn = this.#clones.goesOn(record);
+    track.runsOn = null;
+    if (goesOn) forget(track);
+    if (isRunning(data['to'])) {
+      if (known?.state === 'doubted' && known.from === node) forget(track);
+      end(track, timeOf(record), node);
+    } else if (isRunning(data['from'])) {
+      if (!goesOn) this.#stop(record, track);
+      else if (!healthyStops.has(cause.reason)) this.#begin(record, {records: [record]});
+    } else if (!goesOn && word(data['to']).endsWith('_FAILED') && data['from'] !== 'UNKNOWN') {
       this.#fail(record, track);
     }
   }
@@ -356,7 +386,15 @@ class Reader {
   #away(record: EventRecord, track: Track): Absence {
     const bound = healthyStops.has(record.cause.reason) ? 'exact' : 'least';
     const begin = {service: record.service!, from: record.node, fromMs: timeOf(record)};
-    return open(track, {...begin, episode: this.#episodeOf(record), state: 'open', bound});
+    const ofParent = this.#episodeOfParent(record);
+    const episode = ofParent ?? this.#episodeOf(record);
+    return open(track, {...begin, episode, state: 'open', bound, isChild: episode === ofParent});
+  }
+
+  /** The stop of a child names its parent. Both are one incident, planned or not. */
+  #episodeOfParent({cause}: EventRecord): Episode | undefined {
+    const words = cause.reason === 'parent-down' ? cause.detail.split(/[ ,:@]/) : [];
+    return words.flatMap((one) => this.#tracks.get(one)?.absences.at(-1) ?? [])[0]?.episode;
   }
 
   #episodeOf(record: EventRecord): Episode {

@@ -4,7 +4,7 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {dim, type Line, type Span, type Tone} from '../lines.ts';
 import {isPresent} from '../model.ts';
 import {clipMiddle, padTo} from '../text.ts';
-import {inDrawingOrder, type Activity, type Present, type Stretch} from './stretches.ts';
+import {inDrawingOrder, laneOf, type Activity, type Present, type Stretch} from './stretches.ts';
 
 export interface LaneOptions {
   readonly fromMs: number;
@@ -31,6 +31,7 @@ export function presentOf(view: DaemonView): Present {
   return {
     atMs,
     silent: new Map(gone.map(({name, stateAgeMs}) => [name, atMs - stateAgeMs])),
+    clones: view.services.flatMap(({name, flex}) => (flex ? name : [])),
     instances: view.services.flatMap(({name: service, instances}) =>
       instances.map(({node, state, stateAgeMs}) => ({
         service,
@@ -51,7 +52,7 @@ export function laneLines(stretches: readonly Stretch[], options: LaneOptions): 
   const lanes = new Map<string, Stretch[]>();
   for (const stretch of stretches) {
     if (stretch.toMs <= fromMs) continue;
-    lanes.set(stretch.service, [...(lanes.get(stretch.service) ?? []), stretch]);
+    lanes.set(laneOf(stretch), [...(lanes.get(laneOf(stretch)) ?? []), stretch]);
   }
   if (lanes.size === 0) return [];
   const byChange = [...lanes].sort(([, a], [, b]) => Number(b.length > 1) - Number(a.length > 1));

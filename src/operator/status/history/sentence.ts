@@ -28,7 +28,10 @@ export function sentenceOf(episode: Episode): string {
     add(to, why === 'restarting-resource' ? 'restarted it' : `started ${names(own)}${again}`);
   }
   const done = [...deeds].map(([who, what]) => `${who} ${what.join(' and ')}`).join(', ');
-  const parts = [done, ...results(absences)];
+  const children = absences.filter(({isChild}) => isChild);
+  const along = children.length === 0 ? '' : `${names(children)} had to stop too`;
+  const parts = [along, done, ...results(absences)];
+  if (absences.length === 0 && 'upOn' in episode.first.data) parts.push('Other instances went on');
   if (backMs !== null && absences.length === 0) {
     const what = episode.isMutual ? 'They heard each other' : `${node} was heard`;
     const who = done === '' ? what : what.replace(/^They /, 'they ');
@@ -78,6 +81,7 @@ const causes: Readonly<Record<string, string>> = {
   'start-failed-clean': '{what} failed to start on {node}',
   'undo-failed': '{what} failed to start on {node}',
   'not-possible-now': '{what} could not start on {node}',
+  'parent-down': '{what} was stopped on {node}, because a service that it needs went down',
   'stop-failed': '{what} failed to stop on {node}',
   'service-down': '{what} stayed down although it should run',
 };
@@ -89,10 +93,11 @@ const ordered: Readonly<Record<string, string>> = {
 
 function causeText({why, node, first, order, absences}: Episode): string {
   const {verb} = (order?.data['command'] ?? {}) as {readonly verb?: unknown};
+  const own = absences.filter(({isChild}) => isChild !== true);
   const words: Readonly<Record<string, string>> = {
     node,
     who: order === null ? 'An operator' : actorOf(order),
-    what: absences.length === 0 ? word(first.service) : names(absences),
+    what: own.length === 0 ? word(first.service) : names(own),
   };
   const general = entry(reasons, why) ?? why;
   const form =

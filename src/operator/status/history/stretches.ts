@@ -20,6 +20,12 @@ export interface Stretch {
   readonly state: string;
   readonly fromMs: number;
   readonly toMs: number;
+  readonly isOfClone?: true;
+}
+
+/** The row of a time line. The instances of a clone would hide each other in one. */
+export function laneOf({service, node, isOfClone}: Stretch): string {
+  return isOfClone ? `${service}@${node}` : service;
 }
 
 /**
@@ -30,6 +36,7 @@ export interface Present {
   readonly atMs: number;
   /** Nodes that send no heartbeats now, and since when. */
   readonly silent: ReadonlyMap<string, number>;
+  readonly clones?: readonly string[];
   readonly instances: readonly {
     readonly service: string;
     readonly node: string;
@@ -88,7 +95,10 @@ interface Open {
 export function stretchesOf(records: readonly EventRecord[], present: Present): readonly Stretch[] {
   const ledger = new Ledger(seamlessStarts(records));
   for (const record of records) ledger.take(record);
-  return ledger.close(present);
+  const clones = new Set(present.clones);
+  return ledger
+    .close(present)
+    .map((one) => (clones.has(one.service) ? {...one, isOfClone: true} : one));
 }
 
 /** "NODE INCARNATION" of the daemons that another node heard without a silence before them. */

@@ -28,6 +28,7 @@ function presentOf({at, nodes, services}: Status): Present {
   return {
     atMs,
     silent: new Map(gone.map(([name, {since}]) => [name, ms(since) ?? atMs])),
+    clones: Object.entries(services).flatMap(([name, {flex}]) => (flex ? name : [])),
     instances: Object.entries(services).flatMap(([service, {instances}]) =>
       Object.entries(instances).map(([node, {state, since}]) => ({
         service,

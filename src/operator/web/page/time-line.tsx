@@ -4,7 +4,7 @@ import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';
 import {formatAge} from '../../../base/common/duration.ts';
 import {momentsOf, type Moment} from '../../status/history/moments.ts';
-import {inDrawingOrder, usefulHours, type Stretch} from '../../status/history/stretches.ts';
+import {inDrawingOrder, laneOf, usefulHours, type Stretch} from '../../status/history/stretches.ts';
 import {Fold, Steps} from './incidents.tsx';
 import type {Past} from './past.ts';
 
@@ -72,7 +72,7 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
   const lanes = new Map<string, Stretch[]>();
   for (const stretch of stretches) {
     if (stretch.toMs < fromMs) continue;
-    lanes.set(stretch.service, [...(lanes.get(stretch.service) ?? []), stretch]);
+    lanes.set(laneOf(stretch), [...(lanes.get(laneOf(stretch)) ?? []), stretch]);
   }
   const moved = [...lanes].filter(([, own]) => own.length > 1);
   const calm = [...lanes].filter(([, own]) => own.length <= 1);
@@ -89,7 +89,8 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
               <Bar key={`${one.node} ${one.fromMs}`} {...{one, place, nodes}} />
             ))}
             {recent
-              .filter((moment) => moment.service === service && moment.tone === 'bad')
+              .filter((moment) => moment.tone === 'bad')
+              .filter((one) => [one.service, `${one.service}@${one.node}`].includes(service))
               .map(({atMs, title}) => (
                 <i key={atMs} style={{left: place(atMs)}} title={title} />
               ))}
