@@ -45,6 +45,8 @@ export interface StandingOrder {
 export interface Standing {
   /** The node on which each service runs. A service without an entry runs on its preferred node. */
   readonly owners: ReadonlyMap<ServiceName, NodeName>;
+  /** The nodes on which each clone runs. */
+  readonly instances?: ReadonlyMap<ServiceName, readonly NodeName[]>;
   /** These commands are given once every service is on its node. */
   readonly orders: readonly StandingOrder[];
 }
@@ -106,7 +108,9 @@ export function rehearse(options: {
   const thrown = guarded(world, () => {
     bringUp(world, standing);
     transcript.begin();
-    for (const {name} of config.services) tally.begin(name, activeOn(world, name), settleMs);
+    for (const {name, flex} of config.services) {
+      tally.begin(name, activeOn(world, name), settleMs, flex);
+    }
     for (const {atMs, action} of faults) {
       world.runUntil(settleMs + atMs);
       transcript.note(`** ${formatAction(action)}`, world.clock.nowMs());
@@ -139,7 +143,7 @@ function activeOn(world: World, service: ServiceName): readonly NodeName[] {
   return world.nodes.filter((node) => world.machine(node).isActive(service));
 }
 
-function bringUp(world: World, {owners, orders}: Standing): void {
+function bringUp(world: World, {owners, instances, orders}: Standing): void {
   for (const node of world.nodes) world.apply({verb: 'boot', node});
   world.runUntil(settleMs / 2);
   // A new OpenHA service starts out frozen. Unfreeze all services, as an operator would have done
@@ -149,6 +153,7 @@ function bringUp(world: World, {owners, orders}: Standing): void {
       world.apply({verb: 'ha', node, command: `unfreeze ${name}`});
     }
   }
+  const barred = [...(instances ?? [])].flatMap(([name, nodes]) => placeClone(world, name, nodes));
   world.runUntil(placeMs);
   for (const [service, owner] of owners) {
     const active = activeOn(world, service);
@@ -159,8 +164,19 @@ function bringUp(world: World, {owners, orders}: Standing): void {
     world.apply({verb: 'ha', node: owner, command});
   }
   world.runUntil(ordersMs);
-  for (const order of orders) world.apply({verb: 'ha', ...order});
+  for (const order of [...barred, ...orders]) world.apply({verb: 'ha', ...order});
   world.runUntil(settleMs);
+}
+
+/** Keeps the clone off all other nodes. Returns the commands that open these again. */
+function placeClone(world: World, name: ServiceName, nodes: readonly NodeName[]): StandingOrder[] {
+  const service = world.config.services.find((one) => one.name === name);
+  const others = service?.nodes.filter((node) => !nodes.includes(node)) ?? [];
+  for (const node of others) world.apply({verb: 'ha', node, command: `freeze-stop ${name}`});
+  if (service?.orchestrate !== 'ha') {
+    for (const node of nodes) world.apply({verb: 'ha', node, command: `start ${name}`});
+  }
+  return others.map((node) => ({node, command: `unfreeze ${name}`}));
 }
 
 function withReasons(world: World, tallied: Tallied): ServiceOutcome {

@@ -4,6 +4,7 @@
  */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {Flex} from '../config/service/flex.ts';
 
 export interface Tallied {
   readonly service: ServiceName;
@@ -12,13 +13,16 @@ export interface Tallied {
   readonly after: readonly NodeName[];
   /**
    * `downMs` is the service's total downtime. `twiceMs` is the total time for which it ran on
-   * several nodes.
+   * several nodes, or as a clone on more than its maximum.
    */
   readonly downMs: number;
   readonly twiceMs: number;
+  /** Absent unless the service is a clone. */
+  readonly flex?: Flex;
 }
 
 interface Count {
+  readonly flex: Flex | undefined;
   readonly before: readonly NodeName[];
   now: readonly NodeName[];
   sinceMs: number;
@@ -29,8 +33,9 @@ interface Count {
 export class Tally {
   readonly #counts = new Map<ServiceName, Count>();
 
-  begin(service: ServiceName, nodes: readonly NodeName[], atMs: number): void {
-    this.#counts.set(service, {before: nodes, now: nodes, sinceMs: atMs, downMs: 0, twiceMs: 0});
+  begin(service: ServiceName, nodes: readonly NodeName[], atMs: number, flex?: Flex): void {
+    const times = {sinceMs: atMs, downMs: 0, twiceMs: 0};
+    this.#counts.set(service, {flex, before: nodes, now: nodes, ...times});
   }
 
   /** Records the nodes that now run the service. Returns true if this set of nodes has changed. */
@@ -39,7 +44,7 @@ export class Tally {
     if (count === undefined) return false;
     const passedMs = atMs - count.sinceMs;
     if (count.now.length === 0) count.downMs += passedMs;
-    if (count.now.length > 1) count.twiceMs += passedMs;
+    if (count.now.length > (count.flex?.max ?? 1)) count.twiceMs += passedMs;
     count.sinceMs = atMs;
     const isNews = String(nodes) !== String(count.now);
     count.now = nodes;
@@ -49,8 +54,8 @@ export class Tally {
   end(atMs: number): readonly Tallied[] {
     return [...this.#counts].map(([service, count]) => {
       this.turn(service, count.now, atMs);
-      const {before, now: after, downMs, twiceMs} = count;
-      return {service, before, after, downMs, twiceMs};
+      const {before, now: after, downMs, twiceMs, flex} = count;
+      return {service, before, after, downMs, twiceMs, ...(flex && {flex})};
     });
   }
 }

@@ -57,10 +57,10 @@ export async function carryOut(
   // Watch only services that are running and not frozen. A frozen service that the fault stops is
   // not restarted, so the drill would wait in vain for the cluster to become stable.
   const services = view.services
-    .filter(({owner, frozen}) => owner !== null && !frozen)
+    .filter(({owner, flex, frozen}) => (owner !== null || (flex?.up ?? 0) > 0) && !frozen)
     .map(({name}) => name);
   const lookout = new Lookout(
-    {services, dark: plan.dark},
+    {services, clones: view.services.filter(({flex}) => flex), dark: plan.dark},
     {
       look: (node) => look(invocation, {node, local: view.node}),
       onChange: (service, on) => say(`${service} runs on ${on.join(' and ') || 'no node'}`),

@@ -8,6 +8,7 @@ import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {Tally, type Tallied} from '../../sim/tally.ts';
+import type {ServiceView} from '../../engine/state/view.ts';
 
 export interface LookoutPorts {
   /** Asks the daemon of a node for its status. Returns null if the daemon does not answer. */
@@ -23,6 +24,7 @@ const lookMs = 200;
 export class Lookout {
   readonly #ports: LookoutPorts;
   readonly #services: readonly ServiceName[];
+  readonly #clones: ReadonlyMap<ServiceName, ServiceView>;
   /** The services that each node runs, and when its guard ends them if the node stays silent. */
   readonly #runs = new Map<NodeName, ReadonlyMap<ServiceName, number>>();
   readonly #silent = new Set<NodeName>();
@@ -42,10 +44,15 @@ export class Lookout {
   #calmSinceMs = Infinity;
 
   constructor(
-    about: {readonly services: readonly ServiceName[]; readonly dark: NodeName | null},
+    about: {
+      readonly services: readonly ServiceName[];
+      readonly clones?: readonly ServiceView[];
+      readonly dark: NodeName | null;
+    },
     ports: LookoutPorts,
   ) {
     this.#services = about.services;
+    this.#clones = new Map(about.clones?.map((one) => [one.name, one]));
     this.#dark = about.dark;
     this.#ports = ports;
   }
@@ -55,7 +62,9 @@ export class Lookout {
     await Promise.all(nodes.map((node) => this.#look(node)));
     this.#aliveBefore = new Map(this.#alive);
     for (const service of this.#services) {
-      this.#tally.begin(service, this.#nodesOf(service), performance.now());
+      const {flex} = this.#clones.get(service) ?? {};
+      const limits = flex && {min: flex.min, max: flex.max, target: flex.target};
+      this.#tally.begin(service, this.#nodesOf(service), performance.now(), limits);
     }
     for (const node of nodes) void this.#follow(node);
   }
@@ -66,7 +75,7 @@ export class Lookout {
 
   /**
    * How long the cluster has been stable, in ms. It is stable if every node answers, the nodes see
-   * each other as before the fault, and every service runs on one node.
+   * each other as before the fault, and every service has its number of nodes.
    */
   calmMs(): number {
     return Math.max(0, performance.now() - this.#calmSinceMs);
@@ -107,8 +116,13 @@ export class Lookout {
   #isCalm(): boolean {
     const isHeard = [...this.#silent].every((node) => node === this.#dark);
     const isWhole = [...this.#aliveBefore].every(([node, before]) => this.#isWhole(node, before));
-    const runsOnce = this.#services.every((service) => this.#nodesOf(service).length === 1);
-    return isHeard && isWhole && runsOnce;
+    return isHeard && isWhole && this.#services.every((service) => this.#hasNumber(service));
+  }
+
+  #hasNumber(service: ServiceName): boolean {
+    const {flex, nodes = []} = this.#clones.get(service) ?? {};
+    const left = nodes.filter((node) => node !== this.#dark).length;
+    return this.#nodesOf(service).length === (flex === undefined ? 1 : Math.min(flex.up, left));
   }
 
   /**
@@ -124,7 +138,8 @@ export class Lookout {
     const nowMs = performance.now();
     return [...this.#runs]
       .filter(([, services]) => (services.get(service) ?? -Infinity) > nowMs)
-      .map(([node]) => node);
+      .map(([node]) => node)
+      .sort();
   }
 }
 

@@ -3,18 +3,24 @@
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Standing, StandingOrder} from '../../sim/rehearsal.ts';
-import {isFrozenInstance} from '../../operator/status/model.ts';
+import {isFrozenInstance, isRunning} from '../../operator/status/model.ts';
 
 /** Returns which node runs which service, and which freezes, drains and stops are in force. */
 export function standingOf({services, nodes, clusterFrozen}: DaemonView): Standing {
   const owners = new Map(
     services.flatMap(({name, owner}) => (owner === null ? [] : [[name, owner] as const])),
   );
+  const instances = new Map(
+    services
+      .filter(({flex}) => flex !== undefined && flex.up > 0)
+      .map((one) => [one.name, one.instances.filter(isRunning).map(({node}) => node)]),
+  );
   const ofServices = services.flatMap((service) => {
     const {name, owner} = service;
     // This service is down in the real cluster, but the simulated cluster would start it. To keep
     // it down in the simulation too, freeze it there on all its nodes.
-    if (owner === null) return service.nodes.map(orderOf(`freeze-stop ${name}`));
+    const isDown = owner === null && !instances.has(name);
+    if (isDown) return service.nodes.map(orderOf(`freeze-stop ${name}`));
     const frozen = service.instances.filter(isFrozenInstance);
     return frozen.map(({node}) => node).map(orderOf(`freeze ${name}`));
   });
@@ -22,6 +28,7 @@ export function standingOf({services, nodes, clusterFrozen}: DaemonView): Standi
   const drained = nodes.filter((node) => node.drained);
   return {
     owners,
+    ...(instances.size > 0 && {instances}),
     orders: [
       ...ofServices,
       ...frozen.map(({name}) => name).map(orderOf('freeze --node')),

@@ -14,6 +14,7 @@ import {table} from '../../operator/status/table.ts';
 const outcomeTones: Readonly<Record<Outcome, Tone>> = {
   moves: 'good',
   stays: 'good',
+  fewer: 'warn',
   down: 'warn',
   split: 'bad',
   absent: 'dim',
@@ -21,6 +22,7 @@ const outcomeTones: Readonly<Record<Outcome, Tone>> = {
 const outcomeWords: Readonly<Record<Outcome, string>> = {
   moves: 'moves',
   stays: 'stays',
+  fewer: 'fewer',
   down: 'DOWN',
   split: 'SPLIT',
   absent: 'n/a',
@@ -83,12 +85,14 @@ export function forecastLines(
   options: {readonly all: boolean},
 ): readonly Line[] {
   const {serviceClass, proofNeeded, proof, source} = grade;
-  const {service, owner, contender, faults} = forecast;
+  const {service, owner, contender, faults, flex, notes = []} = forecast;
   const orders = orderLines(forecast);
   const by = grade.possible ? ` by ${source}` : ', which is not enough';
   const has = `class ${serviceClass} needs proof ${proofNeeded}, has ${proof}${by}`;
-  const head: Line = [strong(service), `: ${has}; grade ${grade.grade}`];
-  if (contender === null) {
+  const isFree = flex !== undefined && (contender === null || flex.target < flex.max);
+  const about = isFree ? `a clone of class ${serviceClass}` : `${has}; grade ${grade.grade}`;
+  const head: Line = [strong(service), `: ${about}`];
+  if (faults.length === 0) {
     const alone =
       orders.length === 0 ? 'its only node' : "the only node at the service's main site";
     return [
@@ -98,7 +102,7 @@ export function forecastLines(
       ...orders,
     ];
   }
-  const header = ['', 'what happens', `start on ${contender}`].map(dim);
+  const header = ['', 'what happens', contender === null ? '' : `start on ${contender}`].map(dim);
   const rows = faults.map(({title, outcome, start}): readonly Piece[] => [
     wordOf(outcome),
     title,
@@ -108,6 +112,7 @@ export function forecastLines(
   const more = options.all ? [] : [blank, [dim(`every fault: ha timeline ${service} --all`)]];
   return [
     head,
+    ...notes.flatMap((note) => paragraph(note)),
     blank,
     ...table([header, ...rows]),
     ...orders,

@@ -93,12 +93,14 @@ async function refusal(
       .map(({name, state}) => `${name} is ${state}`),
     ...[...stuckIn(view)].map(([service, node]) => `${service} is STOP_FAILED on ${node}`),
   ];
+  const hasClone = forecast.services.some(({flex}) => flex !== undefined);
+  const orClone = hasClone ? ', or a clone would pass flex_min or flex_max' : '';
   const reason =
     ill.length > 0
       ? ill.join(', ')
       : isWell(forecast)
         ? null
-        : 'the forecast says that a service would stay down or run twice';
+        : `the forecast says that a service would stay down or run twice${orClone}`;
   if (reason !== null && flags['force'] !== true) {
     world.stderr.write(`ha: refused: ${reason}. To do it anyway, add --force.\n`);
     return exitCodes.unsafe;

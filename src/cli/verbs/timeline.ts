@@ -1,6 +1,7 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
 import {timeline as timelineOf} from '../../config/times/timeline.ts';
+import {forecastClone} from '../../operator/forecast/clone.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
 import {forecastService} from '../../operator/forecast/play.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';
@@ -30,7 +31,9 @@ export async function timeline(invocation: Invocation): Promise<number> {
     return exitCodes.noSuch;
   }
   const services = config.services.filter((one) => name === undefined || one.name === name);
-  const forecasts = services.map((service) => forecastService(config, service, weak));
+  const forecasts = services.map((service) =>
+    (service.flex === undefined ? forecastService : forecastClone)(config, service, weak),
+  );
   const takeovers = grade === undefined ? line.takeovers : [grade];
   const all = flags['all'] === true;
   const caveats = caveatsOf({...config, services}, facts);

@@ -22,6 +22,7 @@ import type {FaultSpec} from './faults.ts';
 import {forecastOwner} from './owner.ts';
 import type {OwnerForecast} from './owner.ts';
 import type {FaultForecast, Ground, Outcome, ServiceForecast, Span} from './types.ts';
+import {hasRoles} from '../../base/common/roles.ts';
 
 export function forecastService(
   config: ClusterConfig,
@@ -37,7 +38,14 @@ export function forecastService(
   const faults =
     contender === null ? [] : forecastFaults({config, service, owner: owner!, contender, weak});
   const byOrder = service.drpnodes.length === 0 ? {} : {byOrder: service.drpnodes};
-  return {service: service.name, owner: owner!, contender, ...byOrder, faults};
+  return {service: service.name, owner: owner!, contender, ...byOrder, ...notesOf(service), faults};
+}
+
+function notesOf(service: ServiceConfig): Pick<ServiceForecast, 'notes'> {
+  const roles =
+    'Each row is about the primary. A start promotes the standby, and waits while that is not ' +
+    'fit for it. A stop demotes the primary.';
+  return hasRoles(service) ? {notes: [roles]} : {};
 }
 
 /**
@@ -158,6 +166,7 @@ function summaryOf(ground: Ground, played: Played): string {
           ? `Class ${service.serviceClass} allows it to run twice.`
           : closedBy(played))
       );
+    case 'fewer':
     case 'absent':
       return '';
   }

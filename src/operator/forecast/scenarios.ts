@@ -80,7 +80,9 @@ function alikeIn({
   services,
   outliving = [],
 }: ClusterConfig): ReadonlyMap<ServiceConfig, readonly ServiceName[]> {
-  const groups = Map.groupBy(services, (service) =>
+  // A clone with room for several instances neither stays down with one node, nor runs "twice".
+  const single = services.filter(({flex}) => (flex?.max ?? 1) === 1);
+  const groups = Map.groupBy(single, (service) =>
     [
       service.serviceClass,
       service.orchestrate,

@@ -7,6 +7,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {Flex} from '../../config/service/flex.ts';
 
 /**
  * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the node
@@ -62,9 +63,9 @@ export interface Moment extends Span {
 /**
  * `moves`: the service starts on the next node, and only there. `stays`: it continues where it is.
  * `down`: it waits for an operator. `split`: it may run twice for some time. `absent`: the fault is
- * not possible with this configuration.
+ * not possible with this configuration. `fewer`: a clone goes on with one instance less.
  */
-export type Outcome = 'moves' | 'stays' | 'down' | 'split' | 'absent';
+export type Outcome = 'moves' | 'stays' | 'fewer' | 'down' | 'split' | 'absent';
 
 export interface FaultForecast {
   readonly fault: string;
@@ -95,5 +96,9 @@ export interface ServiceForecast {
    * command. Absent if there are none.
    */
   readonly byOrder?: readonly NodeName[];
+  /** Set for a clone. `contender` is then a node without an instance. */
+  readonly flex?: Flex;
+  /** What else a reader must know about its instances or roles. */
+  readonly notes?: readonly string[];
   readonly faults: readonly FaultForecast[];
 }
