@@ -358,6 +358,7 @@ export function addService(
     lastAction: facts.lastAction,
     bootId: facts.bootId,
     peerLatch: facts.peerLatch,
+    outlasting: facts.outlasting ?? [],
     plan: null,
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,

@@ -10,7 +10,7 @@ import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {planTests} from './proof/fence-test.ts';
-import {announceService, forgetClaim, keepClaim} from './state/claims.ts';
+import {announceService, forgetClaim, keepClaim, isDown} from './state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
 import {answer, cause, notice, persistChanged, record, reply} from './state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
@@ -27,6 +27,8 @@ import type {ServiceRuntime} from './state/service.ts';
 import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
 import {hasNothing} from './change/agreement.ts';
 import {noteInForce} from './change/change.ts';
+import {topologyBarrier} from './clones/topology.ts';
+import {cedeTitle} from '../ownership/title.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error
@@ -47,7 +49,7 @@ export function reloadBarrier(
     const way = `If it is off, type: ha confirm-dead ${name} --i-have-checked`;
     return [line, isAlive(peer) ? `First type on ${name}: ha daemon stop` : way];
   }
-  return takenName(engine, config);
+  return topologyBarrier(engine, config) ?? takenName(engine, config);
 }
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
@@ -152,6 +154,8 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
+      // Of a former clone, only the node that still runs it is the owner.
+      if (before.flex !== undefined && isDown(service.state)) cedeTitle(service, service.epoch);
       if (before.removed === true) persistChanged(engine, service);
       // If the service failed to start, the new configuration may have fixed the cause, so consider
       // a retry. `isOther` is slow, so it is only called for failed services. Calling it for a

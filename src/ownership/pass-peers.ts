@@ -111,7 +111,7 @@ interface PeerQuestion {
 type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
 
 /** Checks conditions 2 and 3 for one other node. */
-function passPeer(question: PeerQuestion): PeerAnswer {
+export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
@@ -173,7 +173,7 @@ function passPeer(question: PeerQuestion): PeerAnswer {
  * Returns the hint to use `ha confirm-dead`. That command affects all services, so the operator
  * must check that the whole node is off.
  */
-function wayIfOff({name}: PeerRuntime): string {
+export function wayIfOff({name}: PeerRuntime): string {
   return `if ${name} is off, type: ha confirm-dead ${name} --i-have-checked`;
 }
 

@@ -17,7 +17,7 @@ import {exitCodes} from '../base/common/exit-codes.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutRight} from './own-conditions.ts';
 import {isAlive} from '../engine/state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';
-import {passPeers} from './pass-peers.ts';
+import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 
@@ -46,6 +46,14 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   armed,
 };
 
+/** A repair adds no instance to a clone, so the other nodes have no say in it. */
+const instanceRules: typeof rules = {
+  ...rules,
+  peersProbed: () => null,
+  vouched: () => null,
+  acknowledged: instanceAcknowledged,
+};
+
 export class Petition {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
@@ -65,7 +73,7 @@ export class Petition {
     this.engine = engine;
     this.service = service;
     this.reading = reading;
-    this.#checks = {...preferences, ...rules};
+    this.#checks = {...preferences, ...(service.config.flex === undefined ? rules : instanceRules)};
   }
 
   /** The rule that has failed, with its reason. Null if none has. */
@@ -85,7 +93,7 @@ export class Petition {
 
 /** Each other node is alive and does not run the service, or is out with a proof. */
 function peersOut(petition: Petition): Refusal | null {
-  const passed = passPeers(petition.engine, petition.service, petition.reading);
+  const passed = passOthers(petition);
   if (!passed.ok) return passed;
   petition.over = passed.over;
   return null;

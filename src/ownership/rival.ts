@@ -16,6 +16,7 @@ interface Rival {
  * highest epoch. In a tie, the order of `nodes` decides.
  */
 export function findRival(engine: Engine, service: ServiceRuntime): Rival | null {
+  if (service.config.flex !== undefined) return null;
   let strongest: Rival | null = null;
   for (const peer of engine.peers.values()) {
     if (peer.state !== 'alive' && peer.state !== 'degraded') continue;

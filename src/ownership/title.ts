@@ -11,6 +11,7 @@ import type {ServiceRuntime} from '../engine/state/service.ts';
 import {assert} from '../base/common/assert.ts';
 import {claimOf, markAllDirty} from '../engine/state/state.ts';
 import {isAlive} from '../engine/state/peer.ts';
+import {isDown} from '../engine/state/claims.ts';
 
 type Title = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
 
@@ -22,11 +23,14 @@ export function takeTitle(service: ServiceRuntime, epoch = service.epoch + 1): v
   title.owner = true;
 }
 
-/** Records that another node has started the service. The epoch never decreases. */
+/**
+ * Records that another node has started the service. The epoch never decreases. An instance of a
+ * clone that may run keeps its owner.
+ */
 export function cedeTitle(service: ServiceRuntime, epoch: number): void {
   const title: Title = service;
   title.epoch = Math.max(service.epoch, epoch);
-  title.owner = false;
+  title.owner &&= service.config.flex !== undefined && !isDown(service.state);
 }
 
 /** Freezes the service on this node. Null ends the freeze. */
@@ -63,6 +67,7 @@ function saveFacts(engine: Engine, facts: NodeFacts): void {
  * split brain two nodes may report this. The first of them in `nodes` is then returned.
  */
 export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | null {
+  if (service.config.flex !== undefined) return null;
   for (const node of service.config.nodes) {
     if (node === engine.node && service.owner) return node;
     const peer = engine.peers.get(node);

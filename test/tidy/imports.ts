@@ -184,6 +184,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'resources',
     'readiness',
     'orders',
+    'clones',
     'commands',
     'status',
     'turn',

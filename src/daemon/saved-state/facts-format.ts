@@ -229,6 +229,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
     ...(value['marked'] === true && {marked: true as const}),
     ...readFailback(value['failback']),
     ...readNames(value),
+    ...readOutlasting(value['outlasting']),
     epoch,
     owner,
     frozen,
@@ -261,6 +262,11 @@ function readNode(
   {[key]: value}: Readonly<Record<string, unknown>>,
 ): Pick<ServiceFacts, 'ahead' | 'holder'> {
   return typeof value === 'string' ? {[key]: nodeName(value)} : {};
+}
+
+function readOutlasting(value: unknown): Pick<ServiceFacts, 'outlasting'> {
+  if (!Array.isArray(value)) return {};
+  return {outlasting: value.filter((one) => typeof one === 'string').map(nodeName)};
 }
 
 function readOutlives({

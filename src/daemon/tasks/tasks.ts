@@ -297,6 +297,8 @@ export class Tasks {
   }
 
   #othersOf(service: ServiceConfig): readonly NodeName[] {
+    // Each instance of a clone runs its own tasks.
+    if (service.flex !== undefined) return [];
     return service.nodes.filter((node) => node !== this.#ports.node);
   }
 }

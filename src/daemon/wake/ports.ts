@@ -58,7 +58,8 @@ export function factsOf({node, config, engine, driverFor}: Surroundings) {
     services() {
       if (read?.config === config()) return read.services;
       const own = config().services.filter(
-        (one) => nodesOf(one).includes(node) && one.resources.some(isWoken),
+        (one) =>
+          one.flex === undefined && nodesOf(one).includes(node) && one.resources.some(isWoken),
       );
       read = {config: config(), services: new Map(own.map((one) => [one.name, nodesOf(one)]))};
       return read.services;

@@ -30,7 +30,7 @@ import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
 import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, unmetHere} from '../placement/relations.ts';
-import {passPeers} from '../../ownership/pass-peers.ts';
+import {passOthers} from '../../ownership/instance.ts';
 import {dateOf, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
@@ -217,7 +217,7 @@ function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
 function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   const refused = startRefusal(engine, service);
   if (refused !== null) return refused;
-  const passed = passPeers(engine, service, new Reading(engine));
+  const passed = passOthers({engine, service, reading: new Reading(engine)});
   const unmet = unmetHere(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.

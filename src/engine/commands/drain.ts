@@ -16,6 +16,9 @@ import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine, Drain} from '../state/state.ts';
 import {prepare} from './prepare-move.ts';
+import {isDryRun, whyStays} from '../clones/retire.ts';
+import {countInstances} from '../state/instances.ts';
+import {isDown} from '../state/claims.ts';
 
 /**
  * When all moves have ended but a moved service does not run on any node yet, the drain command
@@ -56,11 +59,19 @@ export function drainServices(
       staying.push(`${config.name} stays: it is ${state} here`);
     }
     if (state !== 'STARTED') continue;
+    if (config.flex !== undefined) {
+      // An instance leaves a drained node by itself (clones/retire.ts).
+      const held = isDryRun(engine) ? whyStays(engine, service) : null;
+      if (held === null) moving.push(service);
+      else staying.push(`${config.name} stays: ${held}`);
+      continue;
+    }
     const target = chooseTarget(engine, service, null, 'ready');
     if (typeof target === 'number') {
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));
-    } else staying.push(`${config.name} stays: ${target.text}`);
+    } else if (followsInstance(engine, service)) moving.push(service);
+    else staying.push(`${config.name} stays: ${target.text}`);
   }
   const drain: Drain = {
     id: asked.id,
@@ -71,6 +82,37 @@ export function drainServices(
   };
   engine.drains = [...engine.drains, drain];
   settleDrains(engine);
+}
+
+/** True if the service needs a clone that is leaving, and so may find a node later. */
+function followsInstance(engine: Engine, {config}: ServiceRuntime): boolean {
+  return config.placement.hardAffinity
+    .flatMap((name) => engine.byName.get(name) ?? [])
+    .some((one) => one.config.flex !== undefined && isLeaving(engine, one));
+}
+
+function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
+  const {state, config} = service;
+  if (isOnItsWay(engine, service)) return true;
+  if (config.flex === undefined) return false;
+  return state === 'STOPPING' || (state === 'STARTED' && whyStays(engine, service) === null);
+}
+
+/** Where a service runs that has left this node. Null if it has not, or if too little of it runs. */
+function newPlace(engine: Engine, service: ServiceRuntime): string | null {
+  const {flex} = service.config;
+  if (flex === undefined) return runnerOf(engine, service);
+  const {up} = countInstances(engine, service);
+  return isDown(service.state) && up.length >= flex.min ? up.join(', ') || 'no node' : null;
+}
+
+function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
+  const {state, config} = service;
+  const isClone = config.flex !== undefined;
+  if (isClone && state === 'STARTED') return `${config.name} stays: ${whyStays(engine, service)}`;
+  const lack = isClone ? 'has too few instances' : 'runs nowhere';
+  const what = state === 'STOPPED' ? lack : `is ${state} here`;
+  return `${config.name} ${what}. To see why: ha explain ${config.name}`;
 }
 
 /**
@@ -98,9 +140,9 @@ function settle(engine: Engine, drain: Drain): boolean {
   const {nowMs, node, config} = engine;
   const services = drain.moving.flatMap((name) => engine.byName.get(name) ?? []);
   const head = `${node} is drained`;
-  const isMoving = services.some((service) => isOnItsWay(engine, service));
+  const isMoving = services.some((service) => isLeaving(engine, service));
   if (isMoving) drain.restMs = nowMs + restDeads * config.timing.deadMs;
-  const places = services.map((service) => ({service, runner: runnerOf(engine, service)}));
+  const places = services.map((service) => ({service, runner: newPlace(engine, service)}));
   const isOpen = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
   if (isMoving || isOpen) {
     if (nowMs < drain.deadlineMs) return false;
@@ -108,11 +150,9 @@ function settle(engine: Engine, drain: Drain): boolean {
     reply(engine, drain.id, answer(exitCodes.running, text));
     return true;
   }
-  const moved = places.map(({service: {config: one, state}, runner}) => {
-    if (runner !== null) return `${one.name} runs on ${runner}`;
-    const what = state === 'STOPPED' ? 'runs nowhere' : `is ${state} here`;
-    return `${one.name} ${what}. To see why: ha explain ${one.name}`;
-  });
+  const moved = places.map(({service, runner}) =>
+    runner === null ? whyNotMoved(engine, service) : `${service.config.name} runs on ${runner}`,
+  );
   const isWell = drain.staying.length === 0 && places.every(({runner}) => runner !== null);
   const text = [head, ...moved, ...drain.staying].join('\n');
   reply(engine, drain.id, answer(isWell ? exitCodes.done : exitCodes.failed, text));

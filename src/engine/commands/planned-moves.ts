@@ -23,6 +23,7 @@ import {
   shutdownRefusal,
 } from './prepare-move.ts';
 import {busy, isNeeded, redirect} from './refusals.ts';
+import {moveInstance, strandedBy} from '../clones/retire.ts';
 
 type Switch = Command & {readonly verb: 'switch'};
 type Shutdown = Command & {readonly verb: 'shutdown'};
@@ -76,6 +77,15 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   const refusal = typeof target === 'number' ? stopRefusal(service, false) : target;
   if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
   const node = service.config.nodes[target]!;
+  if (service.config.flex !== undefined) {
+    const held =
+      service.handTo === 0 ? strandedBy(engine, service, node)?.detail : 'it moves already';
+    if (held !== undefined) {
+      return reply(engine, asked.id, answer(exitCodes.unsafe, `${command.service}: ${held}`));
+    }
+    moveInstance(engine, service, target);
+    return openOrder(engine, service, {...asked, verb: 'switch', target: node});
+  }
   const why = cause('operator-order', `switch to ${node} by ${asked.actor}`);
   forgetFailbacks(service);
   const along = moveAway(engine, service, {to: node, why, order: asked.id});

@@ -15,6 +15,7 @@ import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../state/state.ts';
 import type {Answer, Input} from '../state/types.ts';
+import {stayingOthers} from '../clones/number.ts';
 
 /** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */
 const stillMsMax = 60_000;
@@ -94,9 +95,14 @@ function candidates(
   service: ServiceRuntime,
   {command}: Move,
 ): readonly PeerRuntime[] {
-  return targetsOf(engine, service, command.verb === 'switch' ? command.to : null).filter(
-    (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'FROZEN_STOP',
-  );
+  const {flex} = service.config;
+  const up = flex === undefined ? [] : stayingOthers(engine, service);
+  if (flex !== undefined && command.verb === 'shutdown' && up.length >= flex.min) return [];
+  return targetsOf(engine, service, command.verb === 'switch' ? command.to : null)
+    .filter(({name}) => !up.includes(name))
+    .filter(
+      (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'FROZEN_STOP',
+    );
 }
 
 /** After a change of nodes or links it takes some heartbeats to show that a peer hears us again. */

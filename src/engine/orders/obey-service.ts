@@ -129,6 +129,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 /** Stores an operator's confirmation that the service does not run on the silent nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
   service.peerLatch = null;
+  service.outlasting = [];
   tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
 

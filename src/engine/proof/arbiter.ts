@@ -25,6 +25,7 @@ import {markAllDirty, markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {mayRun} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
+import {needsNoProof} from '../state/instances.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -170,7 +171,9 @@ function mayAcquire(engine: Engine): boolean {
   if (markedUs === null) return true;
   const isIdle = services.every(
     (service) =>
-      service.config.nodes.length < 2 || (service.state !== 'UNKNOWN' && !mayRun(engine, service)),
+      service.config.nodes.length < 2 ||
+      needsNoProof(service) ||
+      (service.state !== 'UNKNOWN' && !mayRun(engine, service)),
   );
   return (
     isIdle || [...peers.keys()].every((peer) => (peerView.echoSentMs(peer) ?? -1) > markedUs.seenMs)

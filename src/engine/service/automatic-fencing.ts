@@ -33,6 +33,7 @@ import {activeStates} from '../state/types.ts';
 import {fencesOf, isSpent} from '../state/fences.ts';
 import {noteJudged} from '../../ownership/evidence.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
+import {needsNoProof} from '../state/instances.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services
@@ -235,7 +236,7 @@ function fire(engine: Engine, peer: PeerRuntime, why: string): void {
 function turnMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node} = engine;
   if (isAlive(peer) && !isStuckHere(engine, peer)) return 0;
-  const shared = engine.services.filter(({config: {nodes}}) => nodes.includes(peer.name));
+  const shared = sharedWith(engine, peer);
   const own = sum(shared, (service) => holds(service) && isTold(service, peer));
   const theirs = sum(shared, (service) => isActive(claimOf(service, peer)?.state));
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
@@ -250,9 +251,11 @@ function turnMs(engine: Engine, peer: PeerRuntime): number {
  * this node in order to start the service, even though the peer still receives our heartbeats.
  */
 function isStuckHere(engine: Engine, peer: PeerRuntime): boolean {
-  return engine.services.some(
-    ({state, config}) => state === 'STOP_FAILED' && config.nodes.includes(peer.name),
-  );
+  return sharedWith(engine, peer).some(({state}) => state === 'STOP_FAILED');
+}
+
+function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRuntime[] {
+  return services.filter((one) => one.config.nodes.includes(name) && !needsNoProof(one));
 }
 
 /** True if the peer has acknowledged a heartbeat with the service's current state. */

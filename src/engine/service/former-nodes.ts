@@ -66,6 +66,8 @@ export function noteHolder(
   const {node, state, isCurrent} = said;
   const isHeld = activeStates.includes(state);
   if (isHeld === (service.holder === node)) return false;
+  // The instances of a clone would replace each other with each heartbeat, and each time be saved.
+  if (isHeld && service.holder !== null && service.config.flex !== undefined) return false;
   // Ignore a report that the service is down if the report may be old. It could be a record that
   // the peer wrote to the shared disk before it started the service. A report is known to be recent
   // (`isCurrent`) only if it acknowledges a heartbeat of this daemon.

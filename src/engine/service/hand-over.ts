@@ -29,6 +29,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
 import {unreadyText} from '../placement/ready-nodes.ts';
+import {passOthers} from '../../ownership/instance.ts';
 
 /**
  * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
@@ -201,6 +202,10 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
 function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const skew = skewBarrier(engine, service, target);
   if (skew !== null) return skew;
+  if (service.config.flex !== undefined) {
+    const passed = passOthers({engine, service, reading: new Reading(engine)});
+    return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;
+  }
   const thirds = service.config.nodes.filter((node) => node !== target);
   const keeping = thirds.find((node) => (engine.peers.get(node)?.keepingUntilMs ?? null) !== null);
   if (keeping !== undefined) {

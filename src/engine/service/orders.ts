@@ -16,6 +16,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, markDirty} from '../state/state.ts';
 import type {Engine, Order} from '../state/state.ts';
 import type {Answer, Command} from '../state/types.ts';
+import {instanceOn} from '../state/instances.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
@@ -181,6 +182,7 @@ function refusalExit(reason: ReasonCode): number {
   // `journal-refused` means that the state directory can not be written. Report a plain failure.
   // The default, `noProof`, would wrongly suggest that fencing a node could help.
   if (reason === 'journal-refused' || reason === 'track-failed') return exitCodes.failed;
+  if (reason === 'enough-instances') return exitCodes.failed;
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
 
@@ -204,6 +206,7 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   if (service.state === 'STOP_FAILED') {
     return answer(exitCodes.failed, `${name} could not be stopped here: ${service.cause.detail}`);
   }
+  if (service.config.flex !== undefined) return instanceOutcome(engine, service, order.target!);
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
     if (claim?.state === 'STARTED' && claim.epoch > order.epoch) {
@@ -240,6 +243,15 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
   if (service.state !== 'FROZEN_STOP') return null;
   const why = `${name} was stopped or frozen during the switch, and is now FROZEN_STOP`;
   return answer(exitCodes.failed, `the switch did not finish: ${why}`);
+}
+
+function instanceOutcome(engine: Engine, service: ServiceRuntime, heir: NodeName): Answer | null {
+  const {state, handTo, waiting, config} = service;
+  if (handTo !== 0 || state === 'STOPPING' || waiting?.reason === 'hand-over-pending') return null;
+  const there = instanceOn(engine, service, heir);
+  const text = `${config.name} is ${there} on ${heir}, and ${state} on ${engine.node}`;
+  if (there === 'STARTED' && state === 'STOPPED') return answer(exitCodes.done, text);
+  return answer(exitCodes.failed, `the instance did not move: ${text}`);
 }
 
 /**
@@ -286,14 +298,17 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
 /**
  * Returns another node that is alive and reports that it runs the service, or null. The epoch of
  * the report is not checked, so this also finds an old instance that kept running while its node
- * was unreachable.
+ * was unreachable. Of a clone, only the node counts to which this instance is moving.
  */
 export function runnerOf(
   engine: Engine,
   service: ServiceRuntime,
   states: readonly ServiceState[] = ['STARTED'],
 ): NodeName | null {
-  const peers = [...engine.peers.values()];
+  const {flex, nodes} = service.config;
+  const peers = [...engine.peers.values()].filter(
+    ({name}) => flex === undefined || name === nodes[service.handTo - 1],
+  );
   const runs = (peer: PeerRuntime): boolean =>
     states.includes(claimOf(service, peer)?.state ?? 'UNKNOWN');
   return peers.find((peer) => isAlive(peer) && runs(peer))?.name ?? null;

@@ -25,7 +25,7 @@ import {roleRefusal} from './role-commands.ts';
 import {trackRefusal} from './track-checks.ts';
 import {makeRoom} from './affinity.ts';
 
-const preferences: Preferences = {
+export const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service),
   fits: ({engine, service}) => {
     const why = unmetHere(engine, service);
@@ -42,8 +42,9 @@ export function proposeStart(
   engine: Engine,
   service: ServiceRuntime,
   reading: Reading,
+  preferred = preferences,
 ): Refusal | null {
-  const petition = new Petition(engine, service, reading, preferences);
+  const petition = new Petition(engine, service, reading, preferred);
   const comes = service.config.failback !== undefined && !service.owner;
   const from = comes ? lastOwner(engine, service) : null;
   sendProposal(petition, (to) => {
@@ -57,6 +58,7 @@ export function proposeStart(
 
 /** Words the reason for a start that needed no proof and no order. */
 function agreement(engine: Engine, service: ServiceRuntime): Cause {
+  if (service.config.flex !== undefined) return reasonToStart(engine, service, null);
   const alive = livingPeers(engine, service);
   if (alive.length === 0) {
     return cause('no-other-candidate', 'no other node that could run the service is alive');
@@ -114,6 +116,12 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
   if (service.ordered !== null) return cause('operator-order', 'ordered by an operator');
   if (verdict !== null) return verdict.cause;
   const handed = handedBy(engine, service);
+  const {flex} = service.config;
+  if (flex !== undefined) {
+    return handed === null
+      ? cause('placed-here', `an instance is missing: flex_target = ${flex.target}`)
+      : cause('handed-over', `this instance replaces the one on ${handed.name}`);
+  }
   if (handed !== null)
     return cause(
       'handed-over',

@@ -113,8 +113,12 @@ export function isDown(state: ServiceState | undefined): boolean {
   return state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
 }
 
-/** True if the other node reports that it runs the service, even if its last probe is old. */
+/**
+ * True if the other node reports that it runs the service, even if its last probe is old. False
+ * for a clone, because no other node can run the instance of this one.
+ */
 export function claimsToRun(service: ServiceRuntime, peer: PeerRuntime): boolean {
+  if (service.config.flex !== undefined) return false;
   const state = claimOf(service, peer)?.state;
   return state === 'STARTED' || state === 'STARTING' || state === 'FROZEN_START';
 }

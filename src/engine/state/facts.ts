@@ -21,6 +21,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...ahead,
     ...holder,
     ...unlooked,
+    ...(service.outlasting.length > 0 && {outlasting: service.outlasting}),
     ...triesOf(service),
     ...failbackFacts(service.failback),
     ...(service.retry.mark !== null && {marked: true as const}),

@@ -32,3 +32,8 @@ export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeNa
   if (isAlive(peer)) return state;
   return isOff(peer) || (peer.left && isDown(state)) ? 'STOPPED' : 'UNKNOWN';
 }
+
+/** True for a clone that no lease or fencing concerns. It must not affect those of others. */
+export function needsNoProof({config}: ServiceRuntime): boolean {
+  return config.flex !== undefined && config.serviceClass === 'none';
+}

@@ -48,6 +48,8 @@ export interface ServiceFacts {
    * a takeover from that peer, so they must survive a restart of this daemon.
    */
   readonly peerLatch: PeerLatch | null;
+  /** The same for a clone: the peers whose instance would outlast a lease. Absent if none. */
+  readonly outlasting?: readonly NodeName[];
   /** Resources that an operator stopped while the service ran. Absent if there are none. */
   readonly held?: readonly ResourceId[];
   /**

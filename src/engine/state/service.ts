@@ -65,6 +65,7 @@ export interface ServiceRuntime {
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
   peerLatch: PeerLatch | null;
+  outlasting: readonly NodeName[];
   plan: RunningPlan | null;
   /**
    * A start or stop that the previous daemon began and did not complete. `untilMs` is the time

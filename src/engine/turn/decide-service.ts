@@ -36,7 +36,8 @@ import type {Engine} from '../state/state.ts';
 import {isAlive, isShut} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {setFreeze} from '../../ownership/title.ts';
-import {proposeStart} from '../service/propose-start.ts';
+import {proposeHere} from '../clones/number.ts';
+import {tendInstance} from '../clones/retire.ts';
 import {obeyOrders} from '../orders/obey-service.ts';
 import {noteSpared} from '../proof/spared.ts';
 import {readyDueMs} from '../readiness/ask.ts';
@@ -86,6 +87,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       stopIfUnfit(engine, service);
       keepAffinity(engine, service);
       followClients(engine, service);
+      tendInstance(engine, service, reading);
       claimElected(engine, service);
       break;
     case 'START_FAILED':
@@ -134,7 +136,7 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
   // The guard has acted on the last instance. It lets go at the end of this turn, and would end one
   // that began before that.
   if (engine.guard.doomed.has(service.config.name)) return;
-  const refusal = proposeStart(engine, service, reading);
+  const refusal = proposeHere(engine, service, reading);
   if (refusal?.isOurs === true) service.unableSinceMs ??= engine.nowMs;
   else service.unableSinceMs = null;
   if (refusal === null) return;
@@ -149,7 +151,7 @@ function lookAtStopped(engine: Engine, service: ServiceRuntime, reading: Reading
 
 /** In START_READY this node announces that it is about to start the service. */
 function lookAtReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  const refusal = proposeStart(engine, service, reading);
+  const refusal = proposeHere(engine, service, reading);
   if (refusal !== null && service.state === 'START_READY') wait(service, refusal.cause, null);
 }
 
@@ -207,8 +209,12 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   if (!arrived && !gone && !late && !failed) return;
   // The move may have failed because the service did not start on a target node at the other site.
   // This node would not take the service back from there automatically, so `withdrawHandOver`
-  // requests a local start.
-  const isRefused = claim?.state === 'START_FAILED' && isAcross(service.config, engine.node, node!);
+  // requests a local start. The same holds for the instance of a clone that only starts by order.
+  const {config} = service;
+  const isByOrder =
+    config.flex !== undefined && config.orchestrate !== 'ha' && service.state === 'STOPPED';
+  const isRefused =
+    claim?.state === 'START_FAILED' && (isByOrder || isAcross(config, engine.node, node!));
   if (isRefused && !failed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);
   markDirty(engine, service);

@@ -32,6 +32,7 @@ import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ow
 import {hearConfig} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
+import {noteOutlasting} from '../../ownership/instance.ts';
 
 export function onPacket(
   engine: Engine,
@@ -284,7 +285,8 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
-    const isMoved = noteOutlives(service, peer, said.isCurrent) || isNewHolder;
+    const lasts = noteOutlasting(service, peer, {state: claim.state, isCurrent: said.isCurrent});
+    const isMoved = noteOutlives(service, peer, said.isCurrent) || isNewHolder || lasts;
     const known = peer.claims.get(service.config.name);
     if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
       if (isMoved) persistChanged(engine, service);
@@ -325,6 +327,7 @@ function noteLatch(
   const {node, state, isCurrent} = claim;
   const known = service.peerLatch;
   if (isLatching(state)) {
+    if (service.config.flex !== undefined) return;
     if (known?.node === node && known.state === state) return;
     // An old slot must not bring back a freeze that an operator has ended here (thawSilentPeers).
     if (known?.node === node && state === 'FROZEN_START' && !isCurrent) return;

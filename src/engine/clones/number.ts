@@ -1,0 +1,178 @@
+/**
+ * Keeps a clone at `flex_target`: which nodes start an instance, and which stop one. Nodes that
+ * know the same agree. Others may start one too many, but never above `flex_max`
+ * (ownership/instance.ts).
+ */
+
+import type {NodeName} from '../../base/common/ids.ts';
+import {isPlacedByLoad} from '../../config/service/placement.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import {hasLooked} from '../../ownership/fresh-probe.ts';
+import {peersOf} from '../../ownership/instance.ts';
+import type {Petition, Preferences} from '../../ownership/petition.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
+import {handedBy} from '../../ownership/title.ts';
+import {isUpState, placedNodes, stateOn} from '../placement/relations.ts';
+import {preferences, proposeStart} from '../service/propose-start.ts';
+import {orderNow} from '../service/rank.ts';
+import {countInstances, instanceOn} from '../state/instances.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
+
+/** For so many dead times a node waits for the probe, or the start, of another one. */
+const patienceDeads = 2;
+
+const ofInstance: Preferences = {
+  ...preferences,
+  wanted: (petition) => preferences.wanted?.(petition) ?? unneeded(petition),
+  undamped: () => null,
+  first: outranked,
+};
+
+/** Like `proposeStart`, for either topology. */
+export function proposeHere(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: Reading,
+): Refusal | null {
+  const {flex} = service.config;
+  if (flex === undefined) return proposeStart(engine, service, reading);
+  service.autostarted ||= countInstances(engine, service).up.length >= flex.target;
+  const refusal = proposeStart(engine, service, reading, ofInstance);
+  if (refusal?.cause.reason !== 'better-placed-peer') service.deferredMs = null;
+  return refusal;
+}
+
+function unneeded({engine, service}: Petition): Refusal | null {
+  const {ordered, handTo, config} = service;
+  const {target} = config.flex!;
+  if (handTo !== 0)
+    return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
+  if (ordered === 'restart' || handedBy(engine, service) !== null) return null;
+  const peers = peersOf(engine, service);
+  // It may know of an order to stop.
+  const unheard = peers.find(({state}) => state === 'joining');
+  if (unheard !== undefined) return no('peer-state-unknown', `${unheard.name} was not heard yet`);
+  if (ordered !== null && config.orchestrate !== 'ha') return null;
+  const taken = placesTaken(engine, service);
+  if (taken.length >= target) {
+    const where = taken.length === 0 ? '' : ` on ${taken.join(', ')}`;
+    const way = ordered === null ? '' : `; raise it, or move an instance: ha switch ${config.name}`;
+    // The end of a maintenance is no event.
+    const waitMs = peers.some(({keepingUntilMs}) => keepingUntilMs !== null)
+      ? engine.config.timing.deadMs
+      : null;
+    return {...no('enough-instances', `flex_target = ${target} is met${where}${way}`), waitMs};
+  }
+  const unsure = peers.filter(
+    (peer) => !taken.includes(peer.name) && probeWaitMs(engine, service, peer) > 0,
+  );
+  if (taken.length + unsure.length < target) return null;
+  const names = unsure.map(({name}) => name).join(', ');
+  const waitMs = Math.min(...unsure.map((peer) => probeWaitMs(engine, service, peer)));
+  return {...no('waiting-for-probe', `an instance may run on ${names}`), waitMs};
+}
+
+function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): number {
+  if (!isAlive(peer)) return 0;
+  const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
+  const isKnown = state !== 'UNKNOWN' && peer.heardThisLife;
+  if (isKnown && hasLooked(service, peer)) return 0;
+  const beganMs = Math.max(isKnown ? 0 : (sinceMs ?? peer.lifeSinceMs), service.look.askedMs);
+  return beganMs + patienceDeads * engine.config.timing.deadMs - engine.nowMs;
+}
+
+/** The other nodes that have an instance, or are about to get one. */
+function placesTaken(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+  const {nodes} = service.config;
+  const places = peersOf(engine, service).flatMap((peer) => {
+    const {state = 'UNKNOWN', handTo = 0} = claimOf(service, peer) ?? {};
+    if (!isAlive(peer)) return isLeftAlone(engine, service, peer) ? peer.name : [];
+    if (handTo !== 0) return nodes[handTo - 1] ?? [];
+    // Of the nodes that announce a start at once, the later ones in `nodes` give way.
+    const isLater = nodes.indexOf(peer.name) > nodes.indexOf(engine.node);
+    if (state === 'START_READY') return service.state === state && isLater ? [] : peer.name;
+    return isUpState(state) || state === 'STARTING' || state === 'STOPPING' ? peer.name : [];
+  });
+  return [...new Set(places)];
+}
+
+/** True if only an operator replaces the instance of a node that is not heard. */
+function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  if (!isUpState(state) || isOff(peer) || service.ordered !== null) return false;
+  const isKept = (peer.keepingUntilMs ?? 0) > engine.nowMs;
+  return isKept || state === 'FROZEN_START' || peer.frozen || engine.config.takeover === 'manual';
+}
+
+/** The best placed nodes fill the free places. If they do not, the next ones follow one by one. */
+function outranked({engine, service}: Petition): Refusal | null {
+  const {state, ordered, config} = service;
+  if (state === 'START_READY' || ordered !== null || handedBy(engine, service) !== null)
+    return null;
+  const taken = placesTaken(engine, service);
+  const probing = peersOf(engine, service).filter((peer) => probeWaitMs(engine, service, peer) > 0);
+  const order = [...probing.map(({name}) => name), ...orderNow(engine, service), engine.node];
+  const better = [...new Set(order.slice(0, order.indexOf(engine.node)))].filter(
+    (node) => !taken.includes(node),
+  );
+  const turn = taken.length + better.length + 1 - config.flex!.target;
+  if (turn <= 0) return null;
+  service.deferredMs ??= engine.nowMs;
+  const waitMs =
+    service.deferredMs + turn * patienceDeads * engine.config.timing.deadMs - engine.nowMs;
+  if (waitMs <= 0) return null;
+  return {
+    ...no('better-placed-peer', `the placement order begins with ${better.join(', ')}`),
+    waitMs,
+  };
+}
+
+/** The other nodes whose instance is up, and is not about to leave. */
+export function stayingOthers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+  const stays = (peer: PeerRuntime): boolean =>
+    isUpState(instanceOn(engine, service, peer.name)) &&
+    claimOf(service, peer)?.handTo === 0 &&
+    peer.proven &&
+    !peer.drained &&
+    !peer.leaving;
+  return peersOf(engine, service)
+    .filter(stays)
+    .map(({name}) => name);
+}
+
+/** True if `flex_target` other instances have a better claim to stay than that of this node. */
+export function isSurplus(engine: Engine, service: ServiceRuntime): boolean {
+  const {config, listed} = service;
+  const {target} = config.flex!;
+  const others = stayingOthers(engine, service).filter((node) => {
+    const peer = engine.peers.get(node)!;
+    return hasLooked(service, peer) && peer.configDigest === engine.config.digest;
+  });
+  if (config.orchestrate !== 'ha' || others.length < target) return false;
+  const weight = (node: NodeName): number => {
+    if (instanceOn(engine, service, node) === 'FROZEN_START' || engine.peers.get(node)?.frozen)
+      return 3;
+    if (!listed.includes(node)) return 0;
+    return dependentsOn(engine, service, node).length > 0 ? 2 : 1;
+  };
+  // Two nodes may know different loads, and would then both stop.
+  const order = (isPlacedByLoad([config]) ? config.nodes : placedNodes(engine, service))
+    .filter((node) => node === engine.node || others.includes(node))
+    .toSorted((one, other) => weight(other) - weight(one));
+  return order.indexOf(engine.node) >= target;
+}
+
+/** The services that run on `node`, and need the instance there. */
+export function dependentsOn(
+  engine: Engine,
+  clone: ServiceRuntime,
+  node: NodeName,
+): readonly ServiceRuntime[] {
+  return engine.services.filter(
+    ({config: {name, placement}}) =>
+      placement.hardAffinity.includes(clone.config.name) &&
+      ['STARTING', 'STARTED', 'FROZEN_START', 'STOPPING'].includes(stateOn(engine, name, node)),
+  );
+}

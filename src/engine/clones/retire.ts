@@ -1,0 +1,180 @@
+/**
+ * Takes the instance of a clone off this node: for a switch, for a drain, or because there are too
+ * many. Its heir starts first, if `flex_max` leaves room for both. The services that need the
+ * instance move before it stops.
+ */
+
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Cause} from '../../base/common/words.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import {censusOf, peersOf} from '../../ownership/instance.ts';
+import {lacking} from '../orders/exchange.ts';
+import {isAble} from '../placement/candidates.ts';
+import {isUpState} from '../placement/relations.ts';
+import {moveAway} from '../service/companions.ts';
+import {chooseTarget, endHandOver, firstObstacle, handOver} from '../service/hand-over.ts';
+import {sendEvent} from '../service/machine.ts';
+import {isHandsOff} from '../service/moved-by-hand.ts';
+import {announceService} from '../state/claims.ts';
+import {cause} from '../state/emit.ts';
+import {instanceOn} from '../state/instances.ts';
+import {isAlive} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, markDirty, type Engine} from '../state/state.ts';
+import {dependentsOn, isSurplus, stayingOthers} from './number.ts';
+
+/** Called for each service that is STARTED here. */
+export function tendInstance(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+  if (service.config.flex === undefined || service.state !== 'STARTED') return;
+  const own = ['hand-over-pending', 'too-few-instances', 'node-drained'];
+  if (own.includes(service.waiting?.reason ?? '')) service.waiting = null;
+  const why = retire(engine, service, reading);
+  if (why === null) return;
+  if (own.includes(why.reason)) service.waiting ??= why;
+  // Not all that is awaited here changes the state of this service.
+  const againMs = engine.nowMs + engine.config.timing.beatMs;
+  service.waitUntilMs = Math.min(service.waitUntilMs ?? Infinity, againMs);
+}
+
+/** Takes the next step, and returns what the instance then waits for. */
+function retire(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+  if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
+  if (engine.leaving !== 'no') return null;
+  if (reading.own.stalled) return cause('stalled', 'the other instances are not known');
+  if (service.handTo !== 0) return followHeir(engine, service, reading);
+  if (isHandsOff(engine, service)) return null;
+  if (engine.facts.drained !== null) return leaveDrained(engine, service);
+  if (service.plan !== null || !isSurplus(engine, service)) return null;
+  const where = stayingOthers(engine, service).join(', ') || 'no node';
+  const detail = `flex_target = ${service.config.flex!.target}, and it also runs on ${where}`;
+  return stopAfterDependents(engine, service, {why: cause('surplus-instance', detail), heir: null});
+}
+
+/** Begins the move of the instance to the node with this index in `nodes`. */
+export function moveInstance(engine: Engine, service: ServiceRuntime, heir: number): void {
+  handOver(engine, service, heir);
+  announceService(engine, service);
+  markDirty(engine, service);
+}
+
+function followHeir(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+  const heir = service.config.nodes[service.handTo - 1] ?? engine.node;
+  const peer = engine.peers.get(heir);
+  const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, heir);
+  const isUp = isUpState(state);
+  const isComing = state === 'STARTING' || (peer !== undefined && isAble(engine, service, peer));
+  // A drain has its own conditions for the stop.
+  if (isUp ? engine.facts.drained !== null : !isComing) {
+    endHandOver(engine, service);
+    return retire(engine, service, reading);
+  }
+  const thirds = [...censusOf({engine, service, reading}).holders.keys()].filter(
+    (one) => one !== peer,
+  );
+  const hasRoom = state !== 'STOPPED' || thirds.length + 2 <= service.config.flex!.max;
+  if (!isUp && hasRoom && !isDryRun(engine)) return pending(`it stops when ${heir} runs it`);
+  const why = cause('operator-order', `the instance moves to ${heir}`);
+  return stopAfterDependents(engine, service, {why, heir});
+}
+
+function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
+  const next = nextInDrain(engine, service);
+  if (next === 'stop') {
+    const why = cause('node-drained', `drained by ${engine.facts.drained!.by}`);
+    return stopAfterDependents(engine, service, {why, heir: null});
+  }
+  if (typeof next !== 'number') return next;
+  moveInstance(engine, service, next);
+  return null;
+}
+
+/** Why the running instance stays on this drained node. Null while it is leaving. */
+export function whyStays(engine: Engine, service: ServiceRuntime): string | null {
+  if (service.handTo !== 0) return null;
+  if (engine.facts.drained === null) return `${engine.node} was undrained`;
+  if (isHandsOff(engine, service)) return 'a freeze holds it';
+  const next = nextInDrain(engine, service);
+  return typeof next === 'object' && next.reason !== 'hand-over-pending' ? next.detail : null;
+}
+
+/** A number is the index of the heir. */
+function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number | Cause {
+  const {name, nodes, flex} = service.config;
+  const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
+  // Two nodes that are drained at once must know of each other, or each would count on the other.
+  const untold = lacking(engine, engine.standing.record.mark);
+  const busy = peers.find(
+    (peer) => untold.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
+  );
+  if (service.ready.asks) return pending('the other nodes check whether they are ready');
+  if (busy !== undefined && !isDryRun(engine)) return pending(`it waits for ${busy.name}`);
+  const count = stayingOthers(engine, service).length;
+  const heir = count < flex!.target ? chooseTarget(engine, service, null, 'ready') : null;
+  if (typeof heir === 'number') {
+    const first = peers.find(
+      (peer) => peer.drained && !peer.frozen && claimOf(service, peer)?.state === 'STARTED',
+    );
+    const isSecond = first !== undefined && nodes.indexOf(first.name) < nodes.indexOf(engine.node);
+    if (isSecond) return cause('node-drained', `the instance on ${first.name} moves first`);
+    return strandedBy(engine, service, nodes[heir]!) ?? heir;
+  }
+  if (count >= flex!.min) return strandedBy(engine, service, null) ?? 'stop';
+  const way = `To stop it anyway: ha stop ${name} --node ${engine.node}`;
+  const left = `flex_min = ${flex!.min}, but ${count} would be left, and no node is ready for another`;
+  return cause('too-few-instances', `${left}. ${way}`);
+}
+
+/** Names a service that needs the instance, and could go neither to `heir` nor elsewhere. */
+export function strandedBy(
+  engine: Engine,
+  service: ServiceRuntime,
+  heir: NodeName | null,
+): Cause | null {
+  const peer = heir === null ? undefined : engine.peers.get(heir);
+  for (const one of dependentsOn(engine, service, engine.node)) {
+    const {state, config} = one;
+    if (state === 'STOPPING' || isMoving(engine, one)) continue;
+    const held = cause('node-drained', `${config.name} needs it on this node, and can not move`);
+    if (state !== 'STARTED') return held;
+    if (config.flex !== undefined) {
+      if (heir !== null) continue;
+      return whyStays(engine, one) === null ? pending(`${config.name} leaves first`) : held;
+    }
+    if (typeof chooseTarget(engine, one, null, 'ready') === 'number') continue;
+    if (peer === undefined || firstObstacle(engine, [service, one], peer) !== null) return held;
+  }
+  return null;
+}
+
+/** A dependent that is not moved here is stopped by its `hard_affinity`. */
+function stopAfterDependents(
+  engine: Engine,
+  service: ServiceRuntime,
+  {why, heir}: {readonly why: Cause; readonly heir: NodeName | null},
+): Cause | null {
+  const dependents = dependentsOn(engine, service, engine.node);
+  for (const one of dependents) {
+    const {nodes, flex} = one.config;
+    if (one.state !== 'STARTED' || flex !== undefined || isMoving(engine, one)) continue;
+    const target = chooseTarget(engine, one, null, 'ready');
+    const to = typeof target === 'number' ? nodes[target] : nodes.find((node) => node === heir);
+    if (to !== undefined) moveAway(engine, one, {to, why, order: null});
+  }
+  const first = dependents.find((one) => one.state === 'STOPPING' || isMoving(engine, one));
+  if (first !== undefined && !isDryRun(engine)) return pending(`${first.config.name} stops first`);
+  sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+  return null;
+}
+
+function isMoving({moves}: Engine, {config: {name}}: ServiceRuntime): boolean {
+  return moves.some(({first, along}) => first === name || along.includes(name));
+}
+
+/** No other node acts in a dry run. */
+export function isDryRun({preparing}: Engine): boolean {
+  return preparing === null;
+}
+
+function pending(what: string): Cause {
+  return cause('hand-over-pending', `the instance is leaving this node: ${what}`);
+}

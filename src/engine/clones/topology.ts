@@ -1,0 +1,24 @@
+/** A clone becomes a failover service only while at most one instance may run. */
+
+import type {ClusterConfig} from '../../config/types.ts';
+import {isDown} from '../state/claims.ts';
+import {instanceOn} from '../state/instances.ts';
+import type {Engine} from '../state/state.ts';
+
+/** Returns an error and a hint, or null if the new configuration may be used. */
+export function topologyBarrier(
+  engine: Engine,
+  {services}: ClusterConfig,
+): readonly [string, string] | null {
+  for (const {name, flex} of services) {
+    const clone = engine.byName.get(name);
+    if (flex !== undefined || clone?.config.flex === undefined) continue;
+    const nodes = clone.config.nodes.filter((node) => !isDown(instanceOn(engine, clone, node)));
+    if (nodes.length < 2) continue;
+    return [
+      `${name} would become a failover service, but may still run on ${nodes.join(', ')}`,
+      `First set flex_min and flex_target to 1, or type: ha stop ${name}`,
+    ];
+  }
+  return null;
+}
