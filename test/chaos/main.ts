@@ -14,6 +14,7 @@ import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {Hands} from './hands.ts';
+import {playPostgresql} from './postgresql/play.ts';
 import {cutIfPromised, playRound, settle} from './round.ts';
 import {stages, variants, type ChaosStage} from './stages.ts';
 import {Totals} from './totals.ts';
@@ -36,16 +37,18 @@ process.exitCode = await main();
 
 async function main(): Promise<number> {
   const stage = stages.find(({name}) => name === values.stage);
-  const names = stages.map(({name}) => name).join(', ');
-  const wrong = stage === undefined ? `--stage expected one of ${names}` : clusterObstacle();
-  if (stage === undefined || wrong !== null) {
+  const names = [...stages.map(({name}) => name), 'postgresql'];
+  const isKnown = names.includes(values.stage);
+  const wrong = isKnown ? clusterObstacle() : `--stage expected one of ${names.join(', ')}`;
+  if (wrong !== null) {
     process.stderr.write(`chaos: ${wrong}\n`);
     return 2;
   }
   const from = Number(values.from);
   const seeds = Array.from({length: Number(values.seeds)}, (_, index) => from + index).values();
   const players = Array.from({length: Number(values.parallel)}, async () => {
-    for (const seed of seeds) await playSeed(stage, seed);
+    if (stage === undefined) await playPostgresql(seeds, totals);
+    else for (const seed of seeds) await playSeed(stage, seed);
   });
   await Promise.all(players);
   process.stdout.write(totals.text());

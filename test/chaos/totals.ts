@@ -34,11 +34,11 @@ export class Totals {
   /** The journal of a node that is off after a finding is left out. */
   async addCluster({pair, names, resets, writes}: Hands): Promise<void> {
     const journals = await Promise.all(names.map((name) => pair.journal(name).catch(() => [])));
-    this.#add('acknowledged writes', writes.acknowledged);
+    this.add('acknowledged writes', writes.acknowledged);
     for (const [name, isOne] of Object.entries(counted)) {
-      this.#add(name, journals.flat().filter(isOne).length);
+      this.add(name, journals.flat().filter(isOne).length);
     }
-    this.#add('nodes found reset or fenced', resets);
+    this.add('nodes found reset or fenced', resets);
   }
 
   text(): string {
@@ -51,7 +51,7 @@ export class Totals {
     return rows.map(([name, count]) => `${String(count).padStart(8)}  ${name}\n`).join('');
   }
 
-  #add(name: string, count: number): void {
+  add(name: string, count: number): void {
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + count);
   }
 }

@@ -6,19 +6,22 @@ export const readyMs = 180_000;
 
 /** Waits until the service runs and can be taken over. Returns the active machine. */
 export function untilReady(machines: readonly Machine[], service: string): Promise<Machine> {
-  return waitFor(
-    `${service} runs and can be taken over`,
-    async () => {
-      const views = await Promise.all(machines.map(({node}) => askStatus(node)));
-      const open = views.find(({level}) => level !== 'OK');
-      if (open !== undefined) throw new Error(JSON.stringify([open.summary, open.alarms]));
-      // An "off" only counts from a device that has said "on" before.
-      const fences = views.flatMap(({nodes}) => Object.values(nodes)).map(({fence}) => fence);
-      if (fences.some((fence) => fence?.seenOn === false)) throw new Error('a fence is unknown');
-      return machines.find(({name}) => views[0]!.stateOf(service, name) === 'STARTED');
-    },
-    readyMs,
-  );
+  const look = (): Promise<Machine | undefined> => activeIfReady(machines, service);
+  return waitFor(`${service} runs and can be taken over`, look, readyMs);
+}
+
+/** One look of `untilReady`. Fails with what is open. */
+export async function activeIfReady(
+  machines: readonly Machine[],
+  service: string,
+): Promise<Machine | undefined> {
+  const views = await Promise.all(machines.map(({node}) => askStatus(node)));
+  const open = views.find(({level}) => level !== 'OK');
+  if (open !== undefined) throw new Error(JSON.stringify([open.summary, open.alarms]));
+  // An "off" only counts from a device that has said "on" before.
+  const fences = views.flatMap(({nodes}) => Object.values(nodes)).map(({fence}) => fence);
+  if (fences.some((fence) => fence?.seenOn === false)) throw new Error('a fence is unknown');
+  return machines.find(({name}) => views[0]!.stateOf(service, name) === 'STARTED');
 }
 
 /** Waits until `active` has noticed that `other` is off. A fencing would hit it during its boot. */

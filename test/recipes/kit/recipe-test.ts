@@ -50,7 +50,9 @@ const crashMsMax = 300_000;
 
 /** The blocks of a page. For several power cuts its cluster gets `damping = 0`. */
 function blocksOf(name: string): readonly PageBlock[] {
-  const blocks = pageBlocks(`docs/recipes/${name}.md`);
+  // A change from a former recipe does not begin on empty machines.
+  const all = pageBlocks(`docs/recipes/${name}.md`);
+  const blocks = all.filter(({section}) => !section.startsWith('Change from'));
   if (crashes === 1 && !isLong) return blocks;
   const head = '[cluster]\n';
   expect(blocks.some(({text}) => text.includes(head))).toBe(true);

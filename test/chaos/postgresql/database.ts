@@ -1,0 +1,78 @@
+/** The service `db` of the recipe on machines with their own disks, and its clients. */
+
+import type {Cluster} from '../../cluster/harness/cluster.ts';
+import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {Machine} from '../../recipes/kit/machine.ts';
+import {untilReady} from '../../recipes/kit/ready.ts';
+import {typeBlocks} from '../../recipes/kit/type-blocks.ts';
+import {Clients, psql} from './clients.ts';
+import type {Blocks} from './set-up.ts';
+
+export const serviceAddress = '10.50.0.100';
+export const dataFolder = '/var/lib/postgresql/15/main';
+export const equipment = {disk: 'none', bmcs: true} as const;
+
+export interface Database {
+  readonly cluster: Cluster;
+  readonly machines: readonly Machine[];
+  readonly clients: Clients;
+}
+
+export interface Roles {
+  readonly primary: Machine;
+  readonly standby: Machine;
+}
+
+/** Beside the daemon's log, where a failed test finds it, also of a machine that is off. */
+const keepLog = `setsid tail -s 0.2 -n 0 -F /var/log/postgresql/postgresql-15-main.log \\
+  >>/run/logs/postgresql.log 2>/dev/null </dev/null &`;
+
+export async function setUp(cluster: Cluster, blocks: Blocks, pauseMs = 50): Promise<Database> {
+  const machines = await Machine.install(cluster, {}, {setup: [keepLog]});
+  await typeBlocks(machines, blocks);
+  await untilReady(machines, 'db');
+  return {cluster, machines, clients: await Clients.start(cluster, serviceAddress, pauseMs)};
+}
+
+/** Waits until all nodes say OK, and commits are confirmed. */
+export async function untilWell({machines, clients}: Database): Promise<Roles> {
+  await clients.served();
+  const primary = await untilReady(machines, 'db');
+  return {primary, standby: machines.find((one) => one !== primary)!};
+}
+
+export const faultsOf = async ({clients}: Database): Promise<readonly string[]> => [
+  ...(await clients.lost(serviceAddress)),
+  ...clients.overlaps(),
+];
+
+/** As the superuser. */
+export async function sql({node}: Machine, input: string): Promise<string> {
+  return (await node.must(['runuser', '-u', 'postgres', '--', ...psql], {input})).trim();
+}
+
+/** The cables go first: the kernel outlives the node, and would close its connections. */
+export async function cutPower({network}: Cluster, machine: Machine): Promise<void> {
+  await machine.node.freeze();
+  await network.cut(machine.name);
+  await machine.powerOff();
+}
+
+/** Only PostgreSQL on the other nodes no longer reaches that of this one, until `unblock`. */
+export async function block({node}: Machine, how = 'drop'): Promise<void> {
+  const rule = `iifname != lo ip saddr 10.50.0.1-10.50.0.3 tcp dport 5432 ${how}`;
+  const input = `table inet blocked { chain in { type filter hook input priority 0; ${rule}; }; }`;
+  await node.must(['nft', '-f', '-'], {input});
+}
+
+export async function unblock({node}: Machine): Promise<void> {
+  await node.must(['nft', 'add table inet blocked; delete table inet blocked']);
+}
+
+export async function untilSql(machine: Machine, query: string, wanted = 't'): Promise<void> {
+  await waitFor(`${query} is ${wanted} on ${machine.name}`, async () => {
+    const found = await sql(machine, query);
+    if (found !== wanted) throw new Error(found);
+    return true;
+  });
+}

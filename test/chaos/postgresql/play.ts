@@ -1,0 +1,152 @@
+/**
+ * `npm run chaos -- --stage postgresql`: the recipe under faults by chance. A round has a fault,
+ * and often a second one during the takeover or during the repair. Only power, network and daemons
+ * are given back: nobody clears, forces or confirms anything.
+ */
+
+import {writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {setTimeout as delay} from 'node:timers/promises';
+import {Chance} from '../../../src/base/common/chance.ts';
+import {startCluster, type Cluster} from '../../cluster/harness/cluster.ts';
+import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {askStatus} from '../../cluster/kit/status.ts';
+import type {Machine} from '../../recipes/kit/machine.ts';
+import {activeIfReady} from '../../recipes/kit/ready.ts';
+import type {Totals} from '../totals.ts';
+import {equipment, faultsOf, setUp, unblock, type Database} from './database.ts';
+import {drawFault} from './faults.ts';
+import {hurried, recipeSection} from './set-up.ts';
+import {nowMs} from './sightings.ts';
+
+const roundsPerSeed = 5;
+const settleMs = 120_000;
+
+interface Run {
+  readonly database: Database;
+  readonly totals: Totals;
+  readonly say: (text: string) => void;
+}
+
+/** One cluster plays seed after seed. After a finding a new one goes on. */
+export async function playPostgresql(seeds: Iterator<number>, totals: Totals): Promise<void> {
+  let next = seeds.next();
+  while (next.done !== true) {
+    const said: string[] = [];
+    const say = (text: string): void => {
+      said.push(`${next.value}: ${new Date().toISOString().slice(11, 21)} ${text}`);
+      process.stdout.write(`${said.at(-1)}\n`);
+    };
+    const cluster = await startCluster(equipment);
+    try {
+      const database = await setUp(cluster, hurried(recipeSection('Set up'), '1500ms'));
+      for (; next.done !== true; next = seeds.next()) {
+        await playSeed({database, totals, say}, new Chance(next.value));
+      }
+    } catch (error) {
+      const path = join(tmpdir(), `ha-chaos-postgresql-${next.value}.txt`);
+      say(`FOUND: ${String(error)}\nkept in ${path}`);
+      writeFileSync(path, [...said, ...logsOf(cluster)].join('\n'));
+      totals.failed.push(next.value as number);
+      next = seeds.next();
+    } finally {
+      await cluster.close();
+    }
+  }
+}
+
+async function playSeed(run: Run, chance: Chance): Promise<void> {
+  const {database, totals, say} = run;
+  const {clients} = database;
+  let primary = await settle(database);
+  for (let round = 0; round < roundsPerSeed; round += 1) {
+    const [beganMs, before, former] = [nowMs(), clients.confirmed, primary];
+    totals.rounds += 1;
+    await playRound(run, primary, chance);
+    primary = await settle(database);
+    const found = await faultsOf(database);
+    if (found.length > 0) throw new Error(found.join('\n'));
+    totals.add('confirmed commits', clients.confirmed - before);
+    totals.add('rounds that ended with another primary', Number(primary !== former));
+    say(`well on ${primary.name}, after a gap of ${clients.gapSince(beganMs).toFixed(0)} ms`);
+  }
+}
+
+async function playRound(run: Run, primary: Machine, chance: Chance): Promise<void> {
+  const {database} = run;
+  const standby = database.machines.find((one) => one !== primary)!;
+  await strike(run, chance.percent(70) ? primary : standby, chance.fork());
+  const second = chance.pick(['none', 'none', 'at once', 'during the repair']);
+  await delay(chance.between(200, second === 'at once' ? 2_500 : 5_000));
+  if (second === 'none') return;
+  if (second === 'during the repair') {
+    await mend(database);
+    run.say('all is mended');
+    await delay(chance.between(0, 3_000));
+  }
+  await strike(run, chance.pick([primary, standby]), chance.fork());
+  await delay(chance.between(200, 4_000));
+}
+
+async function strike({database, totals, say}: Run, aim: Machine, chance: Chance): Promise<void> {
+  const {cluster, machines} = database;
+  const one = aim.node.isUp ? aim : machines.find(({node}) => node.isUp);
+  if (one === undefined) return;
+  const {name, begin} = drawFault(chance);
+  say(`${one.name}: ${name}`);
+  one.node.thaw();
+  try {
+    await begin({cluster, one, other: machines.find((other) => other !== one)!, chance});
+    totals.add(name, 1);
+  } catch (error) {
+    // A node that is off, or is fenced meanwhile, can not be hit.
+    if (machines.every(({node}) => node.isUp)) throw error;
+  }
+}
+
+async function mend({cluster, machines}: Database): Promise<void> {
+  for (const {node} of machines) node.thaw();
+  await cluster.network.heal();
+  const mended = machines.map((machine) =>
+    // A fencing that was on its way may hit the boot.
+    waitFor(`${machine.name} is back`, async () => {
+      await revive(machine);
+      await unblock(machine);
+      return true;
+    }),
+  );
+  await Promise.all(mended);
+}
+
+/** As systemd would. A daemon that still starts or stops is left alone. */
+const startDaemon = `pgrep -f ' daemon$' >/dev/null && exit
+rm -f /run/ha/ha.sock
+systemctl start ha`;
+
+async function revive(machine: Machine): Promise<void> {
+  const {node} = machine;
+  if (node.isUp) await askStatus(node).catch(() => machine.type(startDaemon));
+  else {
+    await node.untilOff();
+    await machine.powerOn();
+  }
+}
+
+async function settle(database: Database): Promise<Machine> {
+  const {machines} = database;
+  await mend(database);
+  const look = async (): Promise<Machine | undefined> => {
+    for (const machine of machines) await revive(machine);
+    // For a moment the status may still be that from before the fault.
+    const before = database.clients.confirmed;
+    await delay(300);
+    const active = await activeIfReady(machines, 'db');
+    if (database.clients.confirmed === before) throw new Error('OK, but no commit is confirmed');
+    return active;
+  };
+  return waitFor('the cluster is well', look, settleMs);
+}
+
+const logsOf = ({nodes}: Cluster): readonly string[] =>
+  nodes.flatMap((node) => node.logs().map(({name, text}) => `---- ${node.name}: ${name}\n${text}`));
