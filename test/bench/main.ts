@@ -6,7 +6,7 @@
  *   npm run bench -- [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,web,ready]
+ *                            reload,growth,web,ready,patroni]
  *                    [--commands "status,explain SVC"]
  *
  * `growth` and `reload` take long and run only if they are named. `--commands` selects lines of
@@ -35,6 +35,7 @@ import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
+import {patroniBench} from './patroni/patroni-bench.ts';
 import {probesBench} from './probes-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
@@ -71,6 +72,7 @@ type Bench = () => Promise<readonly Row[]> | readonly Row[];
 const benches: Readonly<Record<string, Bench>> = {
   keepalived: () => keepalivedBench(runs, idleMsOf('keepalived')),
   clients: () => clientsBench(Math.ceil(runs / 10)),
+  patroni: () => patroniBench(Math.ceil(runs / 6)),
   engine: engineBench,
   codec: codecBench,
   journal: journalBench,

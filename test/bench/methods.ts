@@ -2,6 +2,8 @@
 
 import {agesMs} from './address/clients-bench.ts';
 import {keepalivedVersion} from './address/site.ts';
+import {patroniVersion} from './patroni/patroni-bench.ts';
+import {clientPauseMs} from './patroni/products.ts';
 
 const fixed: Readonly<Record<string, string>> = {
   engine: 'Two engines in memory. Each step counts with its shortest time of all runs.',
@@ -31,6 +33,11 @@ export async function methodOf(part: string, idleMs: number): Promise<string> {
       return (
         `By turns with keepalived ${await keepalivedVersion()}. A client polls every 1 ms. ` +
         `Idle: all processes of the product, for ${idle} soon after their start.`
+      );
+    case 'patroni':
+      return (
+        `By turns with Patroni ${await patroniVersion()}, both with PostgreSQL 15. ` +
+        `A client commits every ${clientPauseMs} ms.`
       );
     case 'clients':
       return (

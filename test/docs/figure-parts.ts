@@ -11,11 +11,10 @@ export interface MadePart {
   readonly text: string;
 }
 
-const products = ['understudy', 'keepalived'];
 const columnsMax = 100;
 const recipes = 'recipes/';
 /** They have a section of their own. */
-const ownSections = ['keepalived', 'clients'];
+const ownSections = ['keepalived', 'clients', 'patroni'];
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
@@ -44,6 +43,7 @@ function withWorst(one: Figure): string {
 
 function sideBySide(part: Part, cell: (one: Figure) => string): string {
   const names = [...new Set(part.figures.map(({what}) => what))];
+  const products = [...new Set(['understudy', ...part.figures.map(({at}) => at)])];
   const rows = names.map((name) => [
     name,
     ...products.map((product) => {
@@ -112,11 +112,12 @@ export function madeParts(figures: Figures): readonly MadePart[] {
   const others = all.filter(([name]) => !ownSections.includes(name) && !name.startsWith(recipes));
   return [
     {page: 'README.md', name: 'keepalived', text: readme(figures)},
-    ...ownSections.map((name) => {
-      const part = figures[name]!;
-      const text = sideBySide(part, withWorst) + paragraph(`${part.method} ${sourceOf(part)}`);
-      return {page, name, text};
-    }),
+    ...all
+      .filter(([name]) => ownSections.includes(name))
+      .map(([name, part]) => {
+        const text = sideBySide(part, withWorst) + paragraph(`${part.method} ${sourceOf(part)}`);
+        return {page, name, text};
+      }),
     {page, name: 'parts', text: parts(others)},
     ...all
       .filter(([name]) => name.startsWith(recipes))

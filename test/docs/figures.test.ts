@@ -7,6 +7,7 @@ import {describe, expect, onTestFinished, test} from 'vitest';
 import {clusterConf, keepalivedConf, serviceConf} from '../bench/address/files.ts';
 import {publish, readFigures} from '../bench/figures.ts';
 import {row} from '../bench/measure.ts';
+import {patroniSettings} from '../bench/patroni/files.ts';
 import {parse} from '../config/support.ts';
 import {lineAt, type Check} from '../tidy/files.ts';
 import {gapOf, madeParts} from './figure-parts.ts';
@@ -58,6 +59,10 @@ describe('the pages', () => {
 
   test('state no other measured figure', () => {
     expect(checkStrays(pages.filter(({path}) => path !== 'CHANGELOG.md'))).toEqual([]);
+  });
+
+  test.each(Object.entries(patroniSettings))('show the %s of Patroni', (name, value) => {
+    expect(page('docs/benchmarks.md').text).toContain(`\`${name}: ${String(value)}\``);
   });
 
   test('show the files with which the comparison runs', () => {
