@@ -21,6 +21,8 @@ import {hurried, recipeSection} from './set-up.ts';
 import {nowMs} from './sightings.ts';
 
 const roundsPerSeed = 5;
+/** Longer than a takeover for which the standby has to wait before it fences. */
+const enduredMsMax = 9_000;
 const settleMs = 120_000;
 
 interface Run {
@@ -78,7 +80,7 @@ async function playRound(run: Run, primary: Machine, chance: Chance): Promise<vo
   const standby = database.machines.find((one) => one !== primary)!;
   await strike(run, chance.percent(70) ? primary : standby, chance.fork());
   const second = chance.pick(['none', 'none', 'at once', 'during the repair']);
-  await delay(chance.between(200, second === 'at once' ? 2_500 : 5_000));
+  await (second === 'at once' ? delay(chance.between(200, 2_500)) : endure(database, chance));
   if (second === 'none') return;
   if (second === 'during the repair') {
     await mend(database);
@@ -86,7 +88,17 @@ async function playRound(run: Run, primary: Machine, chance: Chance): Promise<vo
     await delay(chance.between(0, 3_000));
   }
   await strike(run, chance.pick([primary, standby]), chance.fork());
-  await delay(chance.between(200, 4_000));
+  await endure(database, chance);
+}
+
+/** Most faults last until commits go on in spite of them. The others end in the middle. */
+async function endure({machines, clients}: Database, chance: Chance): Promise<void> {
+  const endMs = nowMs() + (chance.percent(80) ? enduredMsMax : chance.between(0, 3_000));
+  await delay(1_000);
+  const enough = clients.confirmed + 5;
+  const isOver = (): boolean =>
+    clients.confirmed > enough || nowMs() > endMs || !machines.some(({node}) => node.isUp);
+  await waitFor('the fault has lasted', isOver);
 }
 
 async function strike({database, totals, say}: Run, aim: Machine, chance: Chance): Promise<void> {

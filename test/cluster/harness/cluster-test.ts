@@ -65,7 +65,7 @@ export async function withStallRetry(
 }
 
 /** The error with the ends of all logs below it: after the test they are gone. */
-function explained(error: unknown, cluster: Cluster): Error {
+export function explained(error: unknown, cluster: Cluster): Error {
   const failure = error instanceof Error ? error : new Error(String(error));
   const logs = cluster.nodes.flatMap((node) =>
     node.logs().map(({name, text}) => {
