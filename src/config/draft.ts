@@ -59,7 +59,7 @@ export function readHead(files: ConfigFiles, report: Report) {
   const timing = readTiming(cluster, linkDeadMs);
   reportLogFacility(files, report);
   const name = cluster.get('name');
-  const track = readTrackDefaults(cluster, timing.deadMs);
+  const track = readTrackDefaults(cluster, timing.deadMs, sections.ping !== null);
   const overrides = sections.services;
   const clusterValues = valuesForReferences(sections);
   const around = {files, cluster: name, clusterNodes: nodes, clusterValues};

@@ -32,6 +32,18 @@ describe('the clients of a service', () => {
     expect(trackOf(head + app)).toBeUndefined();
   });
 
+  it('are known by the ping targets alone with track = ping, which needs some', () => {
+    const files = {'cluster.conf': twoLinks, 'web.conf': `${head}track = ping\n${app}`};
+    const {services} = accept({
+      ...files,
+      'cluster.conf': `${twoLinks}[ping]\ntargets = 10.0.0.7\n`,
+    });
+    expect(services[0]!.track).toEqual({devices: [], usesPing: true, delayMs: 10_000});
+    expect(parse(files).findings).toContainEqual(
+      expect.objectContaining({code: 'HA_CONF_PING_TARGETS', file: 'web.conf', line: 3}),
+    );
+  });
+
   it.each([
     ['is optional', ip('eth1', 'optional = yes\n')],
     ['may be on an interface without carrier', ip('eth1', 'check_carrier = no\n')],

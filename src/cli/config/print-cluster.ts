@@ -98,6 +98,7 @@ function quorumWords(quorum: QuorumConfig | null): object | null {
 function trackWords(track: TrackConfig | undefined): object {
   if (track === undefined) return {};
   const {usesPing, devices: trackInterface, delayMs: trackDelayMs} = track;
+  if (trackInterface.length === 0) return {track: 'ping', trackDelayMs};
   return {track: usesPing ? 'yes' : 'interface', trackInterface, trackDelayMs};
 }
 

@@ -12,7 +12,7 @@ import type {Section} from '../read/section.ts';
 
 /** The interfaces and ping targets that must work for clients to reach the service. */
 export interface TrackConfig {
-  /** Interfaces of this node; at least one. */
+  /** Interfaces of this node. None with `track = ping`. */
   readonly devices: readonly string[];
   /** If true, the ping targets of this node must also answer. */
   readonly usesPing: boolean;
@@ -20,14 +20,15 @@ export interface TrackConfig {
   readonly delayMs: number;
 }
 
-/** What is checked. `interface`: only the carrier. `yes`: the carrier and the ping targets. */
-const trackModes = ['yes', 'interface', 'no'] as const;
+/** What is checked. `interface`: the carrier. `ping`: the ping targets. `yes`: both. */
+const trackModes = ['yes', 'interface', 'ping', 'no'] as const;
 
 /** Keys of `[cluster]`, for all services. */
 export const clusterTrackKeys = {
   track: key.choice(
     'How to notice that [clients do not reach](safety.md#clients) a service. `yes`: carrier ' +
-      'and ping targets. `interface`: carrier only. Like `track_interface` of keepalived, and ' +
+      'and ping targets. `interface`: carrier only. `ping`: ping targets only, also for a ' +
+      'service without a known interface. Like `track_interface` of keepalived, and ' +
       '`ethmonitor` and `ping` of Pacemaker.',
     {choices: trackModes, default: 'yes'},
   ),
@@ -56,6 +57,7 @@ export const trackKeys = {
 
 export interface TrackDefaults {
   readonly mode: (typeof trackModes)[number];
+  readonly hasPing: boolean;
   readonly delayMs: number;
 }
 
@@ -64,8 +66,10 @@ const delayDeads = 2;
 export function readTrackDefaults(
   cluster: Section<typeof clusterTrackKeys>,
   deadMs: number,
+  hasPing: boolean,
 ): TrackDefaults {
   return {
+    hasPing,
     mode: cluster.get('track'),
     delayMs: cluster.get('track_delay') ?? delayDeads * deadMs,
   };
@@ -80,8 +84,8 @@ export interface TrackSource {
 }
 
 /**
- * Reads the tracking settings of a service. Returns `{}` with `track = no`, or if no interface is
- * known.
+ * Reads the tracking settings of a service. Returns `{}` with `track = no`, or if an interface is
+ * needed and none is known.
  */
 export function readTrack(
   {values, node, resources, defaults}: TrackSource,
@@ -90,8 +94,16 @@ export function readTrack(
   const mode = values.get('track') ?? defaults.mode;
   const written = writtenDevices(values, node, report);
   const devices = [...new Set(written ?? resources.flatMap(deviceOf))];
-  if (mode === 'no' || devices.length === 0) return {};
   const delayMs = values.get('track_delay') ?? defaults.delayMs;
+  if (mode === 'ping') {
+    if (!defaults.hasPing) {
+      const message = 'track = ping needs ping targets, but cluster.conf has no [ping] section';
+      const hint = 'Add [ping] with the key "targets", or remove track = ping.';
+      report('HA_CONF_PING_TARGETS', values.placeOf('track'), message, hint);
+    }
+    return {track: {devices: [], usesPing: true, delayMs}};
+  }
+  if (mode === 'no' || devices.length === 0) return {};
   return {track: {devices, usesPing: mode === 'yes', delayMs}};
 }
 
