@@ -44,7 +44,7 @@ describe('the output of', {timeout: 2 * shellMs}, () => {
       const [shown, expected] = [await read(path), await read(cib)];
       expect(sorted(shown)).toEqual(sorted(expected));
       expect(missing(shown)).toEqual(missing(expected));
-      expect(accepted(shown).services).toHaveLength(7);
+      expect(accepted(shown).services).toHaveLength(8);
     });
   }
 });

@@ -21,7 +21,7 @@ describe('a group of Pacemaker', () => {
   it.each([
     ['', false],
     [home('1'), true],
-    [home('-50'), true],
+    [home('-50'), false],
     [home('-inf'), false],
     [`${home('100')}\nrsc_defaults resource-stickiness=49`, true],
     [`${home('100')}\nrsc_defaults resource-stickiness=50`, false],

@@ -74,12 +74,12 @@ describe('what is not converted', () => {
   const drbd = 'primitive r ocf:linbit:drbd params drbd_resource=r0';
 
   it.each([
-    ['order o Optional: a b', 'a before b: ha does not support optional ordering'],
+    ['order o Serialize: a b', 'a before b: ha has no order with kind=Serialize'],
     [
       `order o inf: a m:promote\n${drbd}\nms m r\ncolocation c inf: a m`,
       'a before m: ha always starts DRBD',
     ],
-    [`ms m r meta master-max=2\n${drbd}`, 'm is promoted on 2 nodes'],
+    [`ms m r meta master-max=2\n${drbd}`, 'r: m is promoted on 2 nodes', 4],
     ['primitive c Route op monitor interval=P2W', 'c monitor interval=P2W: ha allows at most'],
     ['primitive c Route op start timeout=long', 'c start timeout=long: expected a time'],
     ['primitive c Route params table="******"', 'c: crm hides the value of table'],
@@ -89,11 +89,7 @@ describe('what is not converted', () => {
     ],
     ['property wobble=3', 'wobble=3'],
     ['xml <meta_attributes id="late"/>', '<defaults>: the crm output does not show'],
-    [
-      'order o inf: a:stop b:start',
-      'this constraint is not converted, because it has first-action=stop. ' +
-        'The import converts only constraints on started or promoted resources',
-    ],
+    ['order o inf: a:stop b:start', 'a before b: ha has no order with "stop then start"'],
     ['location l gone 5: node1', 'gone: no resource has this name'],
     ['location l a 5: node9', 'a location constraint names node9, but no node has this name'],
     ['group g a gone', '<member id="gone">: no resource has this name'],

@@ -130,9 +130,21 @@ xml <clone id="all"> \\
   </group> \\
 </clone>
 `;
-    expect(await unitsIn(text)).toEqual({'site.conf': ['fs', 'db', 'web']});
+    expect(await unitsIn(text)).toEqual({'site.conf': ['fs', 'db', 'web'], 'all.conf': ['agent']});
   });
 });
+
+it.each(['a loss-policy=stop ticket=north (id:t)', "resource 'a' depends on ticket 'north'"])(
+  'does not start a resource with the ticket of pcs: %s',
+  async (line) => {
+    const resource = 'Resources:\n Resource: a (class=systemd type=a)';
+    const result = await read(
+      `Corosync Nodes:\n node1 node2\n${resource}\nTicket Constraints:\n ${line}\n`,
+    );
+    expect(accepted(result).services).toMatchObject([{orchestrate: 'no'}]);
+    expect(notesOf(result, 'changed')).toMatch(/^a: .* north/m);
+  },
+);
 
 it.each(['string ', 'number ', ''])('reads a rule of pcs with the type "%s"', async (type) => {
   const text = `Corosync Nodes:

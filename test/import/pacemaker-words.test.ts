@@ -101,11 +101,13 @@ function isNamed(element: Element): boolean {
 }
 
 describe('a value', () => {
+  const unchanged = resultOf(everything);
+
   it.each(cases)('of <%s> is read or named', (_, element, name) => {
     const value = element.attributes.get(name)!;
     const next = /^\d+$/.test(value) ? '9' : 'other';
     const other = {...element, attributes: new Map([...element.attributes, [name, next]])};
-    const isRead = resultOf(replaced(everything, element, other)) !== resultOf(everything);
+    const isRead = resultOf(replaced(everything, element, other)) !== unchanged;
     expect(isRead || isNamed(element)).toBe(true);
   });
 });

@@ -61,7 +61,7 @@ describe('a cluster with a database on DRBD', () => {
     const result = await read(sample(name), {'corosync.conf': corosync});
     const expected = await read(sample('shop.xml'), {'corosync.conf': corosync});
     expect(sorted(result)).toEqual(sorted(expected));
-    expect(notesOf(result, 'missing').replace(/^\S+ /, '')).toMatchSnapshot();
+    expect(notesOf(result, 'missing')).toBe('');
   });
 });
 
@@ -93,7 +93,7 @@ describe('constraints', () => {
     const texts = textsOf(result);
     expect(texts['a.conf']).toContain('nodes = node2 node1\n');
     expect(texts['b.conf']).toContain('nodes = node2\nhard_anti_affinity = a\n');
-    expect(texts['c.conf']).toContain('parents = a\nsoft_affinity = a\n');
+    expect(texts['c.conf']).toContain('parents = a\nsoft_parents = b\nsoft_affinity = a\n');
     expect(notesOf(result, 'missing')).toEqual(
       naming('cib.xml:13: <rsc_ticket id="7">: ', '"drpnodes"'),
     );
@@ -158,7 +158,7 @@ describe('the scores of nodes', () => {
   it.each([
     ['0 allows a node', optIn, at('node1', '0') + at('node2', '5'), 'node2 node1'],
     ['0 allows only the named node', optIn, at('node2', '0'), 'node2'],
-    ['a negative one does not forbid', optIn, at('node1', '-5') + at('node2', '0'), 'node2 node1'],
+    ['a negative one forbids', optIn, at('node1', '-5') + at('node2', '0'), 'node2'],
     [
       'a ban wins over a later one',
       optIn,
@@ -192,19 +192,20 @@ describe('the scores of nodes', () => {
   });
 });
 
-describe('what has no counterpart', () => {
-  it('includes a clone that is promotable, in any word for true', async () => {
-    for (const word of ['true', 'Yes', '1']) {
-      const meta = `<meta_attributes id="m">${pair('promotable', word)}</meta_attributes>`;
-      const result = await read(cibWith(`<clone id="c">${meta}${dummy('state')}</clone>`));
-      expect(notesOf(result, 'missing')).toEqual(naming('c: promotable'));
-    }
-  });
+it.each(['true', 'Yes', '1'])('reads promotable=%s', async (word) => {
+  const meta = `<meta_attributes id="m">${pair('promotable', word)}</meta_attributes>`;
+  const result = await read(cibWith(`<clone id="c">${meta}${dummy('state')}</clone>`));
+  expect(accepted(result).services[0]!.resources.map(({part}) => part)).toEqual([
+    'instance',
+    'primary',
+  ]);
+});
 
+describe('what has no counterpart', () => {
   it('is named with its line', async () => {
     const resources = `<bundle id="box"/>
-<clone id="all">${dummy('each')}</clone>
-<master id="ms">${dummy('state')}</master>
+<primitive id="probe" class="nagios" type="check_tcp"/>
+<master id="ms"><primitive id="state" class="systemd" type="state"/></master>
 ${dummy(
   'x',
   `<meta_attributes id="m">${pair('allow-migrate', 'true')}</meta_attributes>
@@ -214,8 +215,8 @@ ${dummy(
     const said = notesOf(result, 'missing');
     for (const what of [
       'cib.xml:5: <bundle id="box">',
-      'cib.xml:6: all: clones of OCF agents are not supported',
-      'cib.xml:7: ms: promotable agents are not supported',
+      'cib.xml:6: probe: resources of class nagios are not supported',
+      'cib.xml:7: state: only an OCF agent can be promoted',
       'cib.xml:8: x allow-migrate=true',
       'cib.xml:9: x monitor on-fail=fence: not imported; in ha, the keys "monitor_action"',
       'node-health-red=-5',
@@ -289,11 +290,13 @@ describe('a dependency', () => {
   const clone = (inside: string): string => `<clone id="all">${inside}</clone>`;
   const after = '<rsc_order id="o" first="all" then="a"/>';
 
-  it('on a clone is named, because the clone is not a service', async () => {
+  it('on a clone makes it a parent', async () => {
     const result = await read(cibWith(clone(dummy('each')) + dummy('a'), after));
-    expect(accepted(result).services.map(({name}) => name)).toEqual(['a']);
-    const expected = 'cib.xml:6: a depends on all, which was not imported';
-    expect(notesOf(result, 'missing')).toContain(expected);
+    expect(accepted(result).services).toMatchObject([
+      {name: 'a', placement: {parents: ['all']}},
+      {name: 'all', flex: {target: 2}},
+    ]);
+    expect(notesOf(result, 'missing')).toBe('');
   });
 
   it('on a clone of ping is what [ping] does', async () => {
@@ -303,7 +306,7 @@ describe('a dependency', () => {
     const result = await read(cibWith(clone(ping) + dummy('a'), after));
     expect(textsOf(result)['a.conf']).not.toContain('parents');
     expect(result.cluster).toContain('[ping]\ntargets = 10.0.0.1 10.0.0.2\n');
-    expect(notesOf(result, 'needless')).toContain('a rule on pingd');
+    expect(notesOf(result, 'needless')).toContain('all before a (cib.xml:7)');
     expect(notesOf(result, 'missing')).toBe(
       'cib.xml:5: p host_list=gw.example.com: [ping] needs IP addresses',
     );

@@ -2,6 +2,17 @@
 
 import type {Bundle} from '../../config/edit/bundle.ts';
 
+/** How the place of some resources of the old cluster may change. */
+export interface Difference {
+  readonly resources: readonly string[];
+  /** `elsewhere`: on as many nodes, but on others. `fewer`: not where or when they ran before. */
+  readonly effect: 'elsewhere' | 'fewer' | 'any';
+  /** Only these nodes are concerned. */
+  readonly nodes?: readonly string[];
+  /** Only if the place of one of these resources changes. */
+  readonly through?: readonly string[];
+}
+
 export interface ImportNote {
   /**
    * `changed`: the setting works differently in understudy. `missing`: understudy has no
@@ -11,6 +22,8 @@ export interface ImportNote {
   readonly text: string;
   /** A command for the user to type. It contains no secret, and is printed as one line. */
   readonly command?: string;
+  /** What the text says about placement, in a form that can be checked against the old cluster. */
+  readonly difference?: Difference;
 }
 
 export interface Imported {

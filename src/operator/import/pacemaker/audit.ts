@@ -38,7 +38,7 @@ const elements: Readonly<Record<string, readonly [read: string, idle?: string]>>
   'meta_attributes': ['score'],
   'instance_attributes': ['score'],
   'nvpair': ['name value'],
-  'rule': ['score score-attribute boolean-op'],
+  'rule': ['score score-attribute boolean-op role'],
   'expression': ['attribute operation value', 'type'],
   'date_expression': ['operation start end'],
   'date_spec': [
@@ -51,8 +51,8 @@ const elements: Readonly<Record<string, readonly [read: string, idle?: string]>>
   'rsc_expression': ['class provider type'],
   'op_expression': ['name interval'],
   'constraints': [''],
-  'rsc_location': ['rsc node score', 'resource-discovery'],
-  'rsc_colocation': ['rsc with-rsc rsc-role with-rsc-role score', 'influence'],
+  'rsc_location': ['rsc rsc-pattern node score role', 'resource-discovery'],
+  'rsc_colocation': ['rsc with-rsc rsc-role with-rsc-role score'],
   'rsc_order': ['first then first-action then-action kind score'],
   'resource_set': ['sequential role action kind score', 'ordering'],
   'resource_ref': ['id'],
@@ -109,6 +109,7 @@ const elementWays: Readonly<Record<string, string>> = {
 };
 
 const byAttribute = 'ha does not support node attributes: list the nodes by name';
+const byNumber = 'in ha, the instances of a clone have no numbers';
 const bothOrders = 'ha always stops resources in the reverse of their start order';
 
 /**
@@ -133,26 +134,25 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
     'ha has no separate monitor operation for stopped resources',
     /^(?:started|master|slave|promoted|unpromoted)$/i,
   ],
-  'rule role': ['ha runs a service on one node only', /^(?:started|master|promoted)$/i],
   'expression value-source': ['only literal values are supported in a rule', /^literal$/],
-  'rsc_location role': ['ha runs a service on one node only', /^(?:started|master|promoted)$/i],
-  'rsc_location rsc-pattern': [
-    'resource patterns are not supported; set "nodes" in each matching service',
+  'rsc_colocation influence': [
+    'resources that share a service always move together; see the key "optional"',
+    /^(?:true|yes|on|1)$/i,
   ],
-  'rsc_colocation node-attribute': [byAttribute],
+  'rsc_colocation node-attribute': [byAttribute, /^#uname$/],
   'rsc_colocation score-attribute': [byAttribute],
   'rsc_colocation score-attribute-mangle': [byAttribute],
-  'rsc_colocation rsc-instance': ['ha runs a service on one node only'],
-  'rsc_colocation with-rsc-instance': ['ha runs a service on one node only'],
-  'rsc_order first-instance': ['ha runs a service on one node only'],
-  'rsc_order then-instance': ['ha runs a service on one node only'],
+  'rsc_colocation rsc-instance': [byNumber],
+  'rsc_colocation with-rsc-instance': [byNumber],
+  'rsc_order first-instance': [byNumber],
+  'rsc_order then-instance': [byNumber],
   'rsc_order symmetrical': [bothOrders, /^(?:true|yes|on|1)$/i],
   'rsc_order require-all': [
     'in ha, a service always waits for all of the services that it depends on',
     /^(?:true|yes|on|1)$/i,
   ],
   'resource_set require-all': [
-    'in ha, a service always waits for all of the services that it depends on',
+    'ha can not wait for one of several services, so they became soft_parents',
     /^(?:true|yes|on|1)$/i,
   ],
   'fencing-level target-pattern': [

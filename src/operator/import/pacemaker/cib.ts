@@ -27,6 +27,8 @@ export interface Primitive extends Place {
   readonly operations: readonly Operation[];
   /** The default timeout, for operations that do not set their own. */
   readonly timeout: string | undefined;
+  /** True if it has a `utilization`. */
+  readonly hasLoad: boolean;
 }
 
 /** A group, a clone, or a single primitive. */
@@ -34,20 +36,36 @@ export interface Resource extends Place {
   readonly id: string;
   readonly members: readonly Primitive[];
   readonly clone: 'no' | 'plain' | 'promotable';
+  /** `clone-max`. Infinity if there is none. */
+  readonly instances: number;
+  readonly meta: ReadonlyMap<string, string>;
 }
 
 /** Meta attributes that are converted to keys of our configuration. */
 export const effectiveMeta = [
   'target-role',
   'is-managed',
+  'maintenance',
   'migration-threshold',
   'resource-stickiness',
 ];
 
-const isTrue = (text: string): boolean => /^(?:true|on|yes|y|1)$/i.test(text);
+export const isTrue = (text: string): boolean => /^(?:true|on|yes|y|1)$/i.test(text);
 export const isFalse = (text: string): boolean => /^(?:false|off|no|n|0)$/i.test(text);
 
+export const isStopped = ({meta}: Primitive): boolean =>
+  /^stopped$/i.test(meta.get('target-role') ?? '');
+export const isUnmanaged = ({meta}: Primitive): boolean =>
+  isFalse(meta.get('is-managed') ?? '') || isTrue(meta.get('maintenance') ?? '');
+
 export const infinity = 1_000_000;
+
+/** Adds two scores. -INFINITY wins over every other score, and INFINITY over finite ones. */
+export function sumOf(left: number, right: number): number {
+  if (Math.min(left, right) <= -infinity) return -infinity;
+  if (Math.max(left, right) >= infinity) return infinity;
+  return Math.max(-infinity, Math.min(infinity, left + right));
+}
 
 /** Parses a score. An empty score means INFINITY: the constraint is mandatory. */
 export function scoreOf(text: string): number {
@@ -69,6 +87,13 @@ const inside = ['primitive', 'group', 'clone', 'master'];
 export class Cib {
   readonly root: Element;
   readonly resources: readonly Resource[];
+  readonly primitives: readonly Primitive[];
+  readonly properties: ReadonlyMap<string, string>;
+  readonly #members = new Map<string, readonly Primitive[]>();
+  readonly #resourceOf = new Map<Primitive, Resource>();
+  readonly #nodes = new Map<string, ReadonlyMap<string, string>>();
+  /** The tags, the templates, and the primitives that use one. */
+  readonly #shared: readonly Element[];
   readonly #file: string;
   readonly #notes: Notes;
   /** The default meta attributes for all resources (`rsc_defaults`). */
@@ -86,33 +111,57 @@ export class Cib {
       );
     this.defaults = valuesOf('rsc_defaults');
     this.#operationDefaults = valuesOf('op_defaults');
-    for (const node of below(this.root, 'node')) {
-      for (const [name, value] of this.setsOf(node, 'instance_attributes').all) {
-        if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
-        const way =
-          name === 'standby'
-            ? 'to put this node in standby, type "ha drain"'
-            : 'ha does not support node attributes; list the nodes in each service\'s "nodes" key';
-        notes.missing(this.placeOf(node), `${attribute(node, 'uname')} ${name}=${value}: ${way}`);
-      }
-    }
+    this.properties = this.#merged(below(this.root, 'cluster_property_set')).all;
+    this.#shared = below(this.root, 'tag', 'template', 'primitive').filter(
+      ({name, attributes}) => name !== 'primitive' || attributes.has('template'),
+    );
+    for (const node of below(this.root, 'node')) this.#readNode(node);
     for (const one of below(this.root, 'op_defaults')) this.#nameOthers(one, 'op_defaults');
     this.resources = below(this.root, 'resources')
       .flatMap(({children}) => children)
       .filter(({name}) => inside.includes(name))
       .map((one) => this.#resource(one));
+    this.primitives = this.resources.flatMap(({members}) => members);
+  }
+
+  #readNode(node: Element): void {
+    const uname = attribute(node, 'uname');
+    const {all} = this.setsOf(node, 'instance_attributes');
+    const kind = attribute(node, 'type') === 'remote' ? 'remote' : 'cluster';
+    this.#nodes.set(uname, new Map([...all, ['#kind', kind]]));
+    for (const [name, value] of all) {
+      if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
+      const way =
+        name === 'standby'
+          ? 'to put this node in standby, type "ha drain"'
+          : 'ha has no node attributes; rules for locations were evaluated with this value';
+      this.#notes.missing(this.placeOf(node), `${uname} ${name}=${value}: ${way}`);
+    }
+  }
+
+  get nodes(): readonly string[] {
+    return [...this.#nodes.keys()];
+  }
+
+  attributesOf(node: string): ReadonlyMap<string, string> {
+    return new Map([['#uname', node], ['#kind', 'cluster'], ...(this.#nodes.get(node) ?? [])]);
+  }
+
+  /** The primitives that the id of a primitive, a group or a clone stands for. */
+  membersOf(id: string): readonly Primitive[] {
+    return this.#members.get(id) ?? [];
+  }
+
+  resourceOf(primitive: Primitive): Resource {
+    return this.#resourceOf.get(primitive)!;
+  }
+
+  #sharedWith(kind: string, id: string): Element | undefined {
+    return this.#shared.find((one) => one.name === kind && attribute(one, 'id') === id);
   }
 
   placeOf({line}: Pick<Element, 'line'>): Place {
     return {file: this.#file, line};
-  }
-
-  /**
-   * Returns all name and value pairs in the elements with these names, such as
-   * `cluster_property_set`.
-   */
-  values(...sets: readonly string[]): ReadonlyMap<string, string> {
-    return this.#merged(below(this.root, ...sets)).all;
   }
 
   placeOfProperty(name: string): Place {
@@ -126,9 +175,9 @@ export class Cib {
    * are based on the template.
    */
   named(id: string): readonly string[] {
-    const tag = below(this.root, 'tag').find((one) => attribute(one, 'id') === id);
+    const tag = this.#sharedWith('tag', id);
     if (tag !== undefined) return below(tag, 'obj_ref').map((one) => attribute(one, 'id'));
-    const users = below(this.root, 'primitive')
+    const users = this.#shared
       .filter((one) => attribute(one, 'template') === id)
       .map((one) => attribute(one, 'id'));
     return users.length === 0 || id === '' ? [id] : users;
@@ -141,28 +190,32 @@ export class Cib {
   #resource(element: Element): Resource {
     const isClone = ['clone', 'master'].includes(element.name);
     const outer = element.name === 'primitive' ? [] : [element, ...below(element, 'group')];
-    const meta = this.setsOf(element, 'meta_attributes').all;
+    // Old configurations have the options of a clone among its parameters.
+    const sets = [...(isClone ? ['instance_attributes'] : []), 'meta_attributes'];
+    const own = sets.flatMap((name) => [...this.setsOf(element, name).all]);
+    const meta = new Map([...this.defaults, ...own]);
     const isPromotable = element.name === 'master' || isTrue(meta.get('promotable') ?? '');
-    const mostPromoted = meta.get('promoted-max') ?? meta.get('master-max') ?? '1';
-    if (Number(mostPromoted) > 1) {
-      const text = `${attribute(element, 'id')} is promoted on ${mostPromoted} nodes`;
-      const limit = 'ha runs a service on one node only';
-      this.#notes.missing(this.placeOf(element), `${text}, but ${limit}`);
-    }
+    const most = isClone ? Number.parseInt(meta.get('clone-max') ?? '', 10) : Number.NaN;
     const primitives = element.name === 'primitive' ? [element] : below(element, 'primitive');
-    return {
+    const resource: Resource = {
       ...this.placeOf(element),
       id: attribute(element, 'id'),
       members: primitives.map((one) => this.#primitive(one, outer)),
       clone: isClone ? (isPromotable ? 'promotable' : 'plain') : 'no',
+      instances: most >= 0 ? most : Infinity,
+      meta,
     };
+    for (const one of outer) this.#members.set(attribute(one, 'id'), resource.members);
+    for (const one of resource.members) {
+      this.#members.set(one.id, [one]);
+      this.#resourceOf.set(one, resource);
+    }
+    return resource;
   }
 
   /** Reads a primitive. It inherits values from `outer`, the group and clone that contain it. */
   #primitive(element: Element, outer: readonly Element[]): Primitive {
-    const template = below(this.root, 'template').find(
-      (one) => attribute(one, 'id') === attribute(element, 'template'),
-    );
+    const template = this.#sharedWith('template', attribute(element, 'template'));
     const from = template ?? element;
     const own = template === undefined ? [element] : [template, element];
     const sources = [...outer, ...own];
@@ -183,6 +236,7 @@ export class Cib {
       ]),
       operations: own.flatMap((one) => below(one, 'op')).map((one) => this.#operation(one)),
       timeout: this.#operationDefaults.get('timeout'),
+      hasLoad: sources.some((one) => below(one, 'utilization').length > 0),
     };
   }
 
@@ -260,7 +314,7 @@ export class Cib {
  * Returns the node in a rule `#uname eq NODE`. Null if the rule is different or has further
  * conditions.
  */
-export function nodeOfRule(rule: Element): string | null {
+function nodeOfRule(rule: Element): string | null {
   const [first, ...more] = rule.children;
   if (first?.name !== 'expression' || more.length > 0) return null;
   const isNode = attribute(first, 'attribute') === '#uname';

@@ -36,6 +36,19 @@ const kinds: Readonly<Record<string, Kind>> = {
 export function constraintOf(line: number, words: readonly string[]): Element | null {
   const [kind = '', id = '', ...rest] = words;
   if (kind === 'location') return locationOf(line, id, rest);
+  if (kind === 'rsc_ticket') {
+    const [ticket = '', ...members] = rest.filter((word) => !isPair(word));
+    const sets = setsOf(line, kinds['colocation']!, members);
+    return element(
+      kind,
+      line,
+      [
+        ['id', id],
+        ['ticket', ticket.replace(/:$/, '')],
+      ],
+      sets,
+    );
+  }
   const found = Object.hasOwn(kinds, kind) ? kinds[kind] : undefined;
   return found === undefined ? null : dependencyOf(line, found, [id, ...rest]);
 }
@@ -129,7 +142,7 @@ function locationOf(line: number, id: string, words: readonly string[]): Element
     line,
     [
       ['id', id],
-      ...(close < 0 ? [[named, resource] as const] : []),
+      ...(close < 0 ? [[named, resource.replace(/^\/(.*)\/$/, '$1')] as const] : []),
       ...(node === undefined ? [] : [['node', node] as const]),
       ...(score === undefined ? [] : [['score', score] as const]),
       ...pairsIn(head.filter(isPair).join(' ')),
@@ -155,6 +168,7 @@ export function ruleOf(line: number, words: readonly string[]): Element {
   const attributes: Attributes = [
     ...own.map(([name, value]) => [name.replace('$', ''), value] as const),
     ...(score === undefined ? [] : [[isNumber ? 'score' : 'score-attribute', score] as const]),
+    ...(words.includes('or') ? [['boolean-op', 'or'] as const] : []),
   ];
   const terms: string[][] = [[]];
   for (const word of words.filter((one) => !isScore(one) && !isPair(one))) {
@@ -180,6 +194,7 @@ function expressionOf(line: number, words: readonly string[]): readonly Element[
     element('expression', line, [
       ['attribute', attribute],
       ['operation', operation.replace(/^\w+:/, '')],
+      ...(operation.includes(':') ? [['type', operation.split(':')[0]!] as const] : []),
       ...value,
     ]),
   ];

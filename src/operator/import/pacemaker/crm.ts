@@ -95,7 +95,7 @@ function elementIn({line, text}: Statement): Element {
 
 const readElsewhere = (
   'primitive rsc_template group clone ms master property node location colocation order ' +
-  'fencing_topology xml monitor'
+  'rsc_ticket fencing_topology xml monitor'
 ).split(' ');
 
 /** Reads a statement that is not a resource, a constraint, a node or a property. */

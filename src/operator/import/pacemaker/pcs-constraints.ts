@@ -1,7 +1,7 @@
 /** Reads the constraints in the output of `pcs config`, versions 0.9 to 0.12. */
 
 import {unread, wholeText, type Item} from './pcs-lines.ts';
-import {element, pairsIn, type Attributes} from './shell-text.ts';
+import {element, pairsIn, unquoted, type Attributes} from './shell-text.ts';
 import type {Element} from './xml.ts';
 
 interface Kind {
@@ -36,13 +36,15 @@ const kinds: readonly Kind[] = [
   },
 ];
 const locations = /^Location Constraints:/;
+const tickets = /^Ticket(?: Set)? Constraints:/;
 
 /** True if the text is the heading of a constraint section that `constraintsIn` can parse. */
 export const isConstraints = (title: string): boolean =>
-  locations.test(title) || kinds.some((kind) => kind.title.test(title));
+  locations.test(title) || tickets.test(title) || kinds.some((kind) => kind.title.test(title));
 
 export function constraintsIn({text, items}: Item): readonly Element[] {
   if (locations.test(text)) return items.flatMap(locationsOf);
+  if (tickets.test(text)) return items.map(ticketOf);
   const kind = kinds.find(({title}) => title.test(text));
   return kind === undefined ? [] : items.flatMap((one) => dependenciesOf(kind, one));
 }
@@ -113,28 +115,49 @@ function setsBelow({name}: Kind, {line, items}: Item): Element {
   return element(name, line, pairsIn(options.join(' ')), sets);
 }
 
+/** Reads `web ticket=north`, `resource 'web' depends on ticket 'north'`, and sets. */
+function ticketOf(item: Item): Element {
+  const text = wholeText(item).replaceAll(/\([^()]*\)/g, '');
+  const [named = '', ticket = ''] = /ticket(?:=| ')([^\s']+)'?/.exec(text) ?? [];
+  const rest = text.replace(named, '');
+  const isOther = /[=:]|^(?:|set|setoptions|Resource|Started|Master|Slave|(?:Unp|P)romoted)$/;
+  const members =
+    rest.match(/(?<=')[^\s',]+(?=')/g) ?? rest.split(/\s+/).filter((one) => !isOther.test(one));
+  return element('rsc_ticket', item.line, [['ticket', ticket]], [setOf(item.line, members, [])]);
+}
+
 function locationsOf(item: Item): readonly Element[] {
   const {line, text, items} = item;
   const spoken =
-    /^resource (pattern )?'(.+?)'(?: (prefers|avoids) node '(.+?)' with score (\S+))?/.exec(text);
+    /resource (pattern )?'(.+?)'(?:.* (prefers|avoids) node '(.+?)' with score (\S+))?/.exec(text);
   if (spoken !== null) {
-    const [, pattern, id = '', verb, node, score = ''] = spoken;
-    const named = [pattern === undefined ? 'rsc' : 'rsc-pattern', id] as const;
-    if (node === undefined) return [element('rsc_location', line, [named], rulesBelow(item))];
+    const [, kind, id = '', verb, node, score = ''] = spoken;
+    const role = /^(\w+) resource /.exec(text)?.[1] ?? / in role '(\w+)'/.exec(text)?.[1] ?? '';
+    const named = [kind === undefined ? 'rsc' : 'rsc-pattern', id] as const;
+    if (node === undefined)
+      return [element('rsc_location', line, [named, ['role', role]], rulesBelow(item))];
     const value = verb === 'avoids' ? negative(score) : score;
     const others = pairsIn(items.map(wholeText).join(' '));
-    return [element('rsc_location', line, [named, ['node', node], ['score', value], ...others])];
+    return [
+      element('rsc_location', line, [
+        named,
+        ['role', role],
+        ['node', node],
+        ['score', value],
+        ...others,
+      ]),
+    ];
   }
-  const id = /^Resource: (\S+)/.exec(text)?.[1];
+  const [, pattern, id] = /^Resource( pattern)?: (\S+)/.exec(text) ?? [];
   if (id === undefined) return [unread(item)];
+  const subject = [pattern === undefined ? 'rsc' : 'rsc-pattern', id] as const;
   return items.flatMap((one) => {
     const rules = rulesBelow(one);
-    if (rules.length > 0) return [element('rsc_location', one.line, [['rsc', id]], rules)];
+    if (rules.length > 0) return [element('rsc_location', one.line, [subject], rules)];
     return [one, ...one.items].flatMap((part) => {
       const match = /(?:Node:|\w+ on:) (\S+) \(score:(\S+?)\)/.exec(part.text);
       if (match === null) return [];
-      const [, node = '', score = ''] = match;
-      const values = [['rsc', id] as const, ['node', node] as const, ['score', score] as const];
+      const values: Attributes = [subject, ['node', match[1]!], ...othersIn(part.text)];
       return [element('rsc_location', part.line, values)];
     });
   });
@@ -148,22 +171,26 @@ const negative = (score: string): string => (score.startsWith('-') ? score : `-$
  */
 export function rulesBelow(item: Item): readonly Element[] {
   if (!/^Rule\b.*:/.test(item.text)) return item.items.flatMap(rulesBelow);
-  const score = /score[:=](\S+)/.exec(item.text)?.[1] ?? 'INFINITY';
-  const others = pairsIn(item.text).filter(([name]) => name !== 'score');
-  const plain = wholeText(item).replaceAll(/\(id:[^()]*\)/g, '');
-  const expressions = plain
-    .split('Expression: ')
-    .slice(1)
-    .map((one) => {
-      // The value may be preceded by its type, such as `string` in `#uname eq string node1`.
-      const [attribute = '', operation = '', ...rest] = one.trim().split(/\s+/);
-      return attribute === 'date'
-        ? element('date_expression', item.line)
-        : element('expression', item.line, [
-            ['attribute', attribute],
-            ['operation', operation],
-            ['value', rest.at(-1) ?? ''],
-          ]);
-    });
-  return [element('rule', item.line, [['score', score], ...others], expressions)];
+  const written = pairsIn(item.text.replace(/\bscore:/, 'score='));
+  const hasScore = written.some(([name]) => name.startsWith('score'));
+  const parts = item.items.flatMap((one) =>
+    one.text.startsWith('Rule') ? rulesBelow(one) : [expressionOf(one)],
+  );
+  const attributes: Attributes = hasScore ? written : [['score', 'INFINITY'], ...written];
+  return [element('rule', item.line, attributes, parts)];
+}
+
+/** Reads `Expression: defined pingd` or `Expression: #uname eq string node1`. */
+function expressionOf({line, text}: Item): Element {
+  const plain = text.replace(/^Expression:/, '').replaceAll(/\(id:[^()]*\)/g, '');
+  const [first = '', second = '', ...rest] = plain.trim().split(/\s+/);
+  if (/^(?:|date.*)$/i.test(first)) return element('date_expression', line);
+  const [attribute, operation] = rest.length === 0 ? [second, first] : [first, second];
+  const hasType = rest.length > 1 && /^(?:string|integer|number|version)$/.test(rest[0]!);
+  return element('expression', line, [
+    ['attribute', attribute],
+    ['operation', operation],
+    ['value', unquoted(rest.slice(hasType ? 1 : 0).join(' '))],
+    ...(hasType ? [['type', rest[0]!] as const] : []),
+  ]);
 }

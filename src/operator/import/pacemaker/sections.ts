@@ -9,18 +9,19 @@ import {dayMs} from '../../../config/read/spans.ts';
 import {formatDuration, parseDuration} from '../../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Notes} from '../notes.ts';
-import type {Key, PlannedSection} from '../plan.ts';
+import type {Key} from '../plan.ts';
+import {isDrbd} from './agents.ts';
 import {effectiveMeta, isFalse, type Operation, type Primitive, type Values} from './cib.ts';
 import {withOldNames} from './instance-names.ts';
 
-const cloneOption =
-  'ha does not coordinate clone instances across nodes, so it needs no clone options';
+/** Options of a clone that are read where its service is planned. */
+const cloneOptions = /^(?:promotable|interleave|notify|(?:clone|promoted|master)-(?:node-)?max)$/;
 
 /**
  * Keys that are reserved in an `[ocf#N]` section. An agent parameter with one of these names can
  * not be a separate key, so it is written into the value of `params`.
  */
-const ownKeys = ['type', 'params', 'check_level', 'unpromoted', 'monitor'];
+const ownKeys = ['type', 'params', 'check_level', 'unpromoted', 'promotable', 'monitor'];
 
 /** Meta attributes that are not converted, and what to do instead. */
 const metaWays: ReadonlyMap<string, string> = new Map([
@@ -32,11 +33,6 @@ const metaWays: ReadonlyMap<string, string> = new Map([
   [
     'multiple-active',
     'ha raises an alarm if a service runs twice; "ha explain" then says what to do',
-  ],
-  [
-    'maintenance',
-    'to keep ha from starting or moving the service by itself, set orchestrate = no in the ' +
-      'service; remove that line after the maintenance',
   ],
   [
     'remote-node',
@@ -51,49 +47,24 @@ const metaWays: ReadonlyMap<string, string> = new Map([
     'ha does not support guest nodes: install ha in the guest, and add the guest to the cluster',
   ],
   ['requires', 'use the key "class" of the service, which sets the proof that a takeover needs'],
-]);
-/** Meta attributes that are not needed here. */
-const needlessMeta: ReadonlyMap<string, string> = new Map([
-  ['interleave', cloneOption],
-  ['notify', cloneOption],
-  ['clone-max', cloneOption],
-  ['clone-node-max', cloneOption],
-  ['ordered', cloneOption],
-  ['globally-unique', cloneOption],
-  ['promotable', cloneOption],
-  ['promoted-max', cloneOption],
-  ['promoted-node-max', cloneOption],
-  ['master-max', cloneOption],
-  ['master-node-max', cloneOption],
-  ['clone-min', cloneOption],
-  ['priority', 'ha never stops one service in favour of another'],
-  ['critical', 'use the key "optional" instead'],
+  ['ordered', 'ha starts the members of a group in order, and instances on their own'],
+  ['globally-unique', 'in ha, the instances of a clone are alike, and have no numbers'],
+  ['clone-min', 'in ha, a child starts as soon as one instance of its parent is up'],
+  ['priority', 'if services can not run together, their affinities alone decide which one runs'],
+  ['critical', 'a failure of this resource moves its service, unless it has optional = yes'],
 ]);
 
-export const isDrbd = ({standard, provider, type}: Primitive): boolean =>
-  standard === 'ocf' && type === 'drbd' && /^(?:linbit|heartbeat)$/.test(provider);
-
-export const isPing = ({standard, type}: Primitive): boolean =>
-  standard === 'ocf' && /^pingd?$/.test(type);
-
-/**
- * Returns the section for a resource. Null if the resource has no counterpart. A note then says so.
- */
+/** Returns the family and the keys of the section for a supported resource. */
 export function sectionOf(
   primitive: Primitive,
   notes: Notes,
-):
-  | (Omit<PlannedSection, 'name'> & {
-      readonly family: string;
-    })
-  | null {
+): {readonly family: string; readonly keys: readonly Key[]} {
   const {id, standard, type, provider} = primitive;
   const agent = `${provider}:${type}`;
   const common = [...timesOf(primitive, notes), ...metaOf(primitive, notes)];
   const with_ = (family: string, keys: readonly Key[]): ReturnType<typeof sectionOf> => ({
     family,
     keys: [...keys, ...common],
-    comment: `${id} of Pacemaker`,
   });
   if (standard !== 'ocf' || isDrbd(primitive)) nameParameters(primitive, notes);
   if (standard === 'systemd' || standard === 'service' || standard === 'upstart') {
@@ -112,25 +83,17 @@ export function sectionOf(
       ['res', primitive.parameters.all.get('drbd_resource') ?? id],
     ]);
   }
-  if (standard === 'ocf') {
-    const parameters = parametersOf(withOldNames(primitive, notes));
-    const levels = levelOf(primitive, notes);
-    for (const [name, value] of primitive.parameters.all) {
-      if (!/^\*{6}$/.test(value)) continue;
-      notes.missing(
-        primitive,
-        `${id}: crm hides the value of ${name} behind asterisks. Enter the real value in the ` +
-          'imported service file',
-      );
-    }
-    return with_('ocf', [['type', `ocf:${agent}`], ...parameters, ...levels]);
+  const parameters = parametersOf(withOldNames(primitive, notes));
+  const levels = levelOf(primitive, notes);
+  for (const [name, value] of primitive.parameters.all) {
+    if (!/^\*{6}$/.test(value)) continue;
+    notes.missing(
+      primitive,
+      `${id}: crm hides the value of ${name} behind asterisks. Enter the real value in the ` +
+        'imported service file',
+    );
   }
-  const why =
-    standard === ''
-      ? 'this resource names neither an agent nor an existing template'
-      : `resources of class ${standard} are not supported`;
-  notes.missing(primitive, `${id}: ${why}`);
-  return null;
+  return with_('ocf', [['type', `ocf:${agent}`], ...parameters, ...levels]);
 }
 
 /**
@@ -215,26 +178,27 @@ const timeouts: Readonly<Record<string, string>> = {
   start: 'start_timeout',
   stop: 'stop_timeout',
   monitor: 'check_timeout',
+  promote: 'start_timeout',
+  demote: 'stop_timeout',
 };
 
+const limitOf = (key: string): number => (key === 'check_timeout' ? dayMs / 24 : dayMs);
+
 function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly Key[] {
-  const keys = new Map<string, string>();
-  const defaultMs = durationOf(timeout);
-  for (const key of defaultMs === null || defaultMs < 100 ? [] : Object.values(timeouts)) {
-    keys.set(key, formatDuration(Math.min(dayMs, defaultMs!)));
-  }
+  const longest = new Map<string, number>();
   for (const operation of operations) {
     const {name, values} = operation;
-    const key = timeouts[name];
+    const key = Object.hasOwn(timeouts, name) ? timeouts[name] : undefined;
     const timeoutMs = durationOf(values.get('timeout'));
     const reaction = values.get('on-fail') ?? 'restart';
     if (key === undefined)
       notes.needless(operation, name, 'ha has only the operations start, stop and check');
     else nameTimes(id, operation, notes);
     if (key !== undefined && timeoutMs !== null && timeoutMs >= 100) {
-      keys.set(key, formatDuration(Math.min(dayMs, timeoutMs)));
-      if (timeoutMs > dayMs) {
-        const text = `${id} ${name} timeout=${values.get('timeout')}: ha allows at most 1d`;
+      longest.set(key, Math.max(timeoutMs, longest.get(key) ?? 0));
+      if (timeoutMs > limitOf(key)) {
+        const most = formatDuration(limitOf(key));
+        const text = `${id} ${name} timeout=${values.get('timeout')}: ha allows at most ${most}`;
         notes.missing(operation, text);
       }
     }
@@ -246,7 +210,10 @@ function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly K
       );
     }
   }
-  return [...keys];
+  return [...new Set(Object.values(timeouts))].flatMap((key): readonly Key[] => {
+    const timeoutMs = longest.get(key) ?? durationOf(timeout) ?? 0;
+    return timeoutMs < 100 ? [] : [[key, formatDuration(Math.min(limitOf(key), timeoutMs))]];
+  });
 }
 
 /**
@@ -272,13 +239,10 @@ export function nameMeta(
   notes: Notes,
 ): void {
   for (const [name, value] of meta) {
-    if (/^(?:allow-migrate|maintenance)$/.test(name) && isFalse(value)) continue;
-    const why = needlessMeta.get(name);
-    if (why !== undefined) notes.needless({file, line}, name, why);
-    else if (!effectiveMeta.includes(name)) {
-      const way = metaWays.get(name) ?? 'unknown setting';
-      notes.missing({file, line}, `${title} ${name}=${value}: ${way}`);
-    }
+    if (/^(?:allow-migrate|globally-unique)$/.test(name) && isFalse(value)) continue;
+    if (effectiveMeta.includes(name) || cloneOptions.test(name)) continue;
+    const way = metaWays.get(name) ?? 'unknown setting';
+    notes.missing({file, line}, `${title} ${name}=${value}: ${way}`);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Finds out whether Pacemaker moved a service back to a node with a higher score. */
 
 import type {Key} from '../plan.ts';
-import {scoreOf, type Cib} from './cib.ts';
-import {sumOf, type Unit} from './placement.ts';
+import {scoreOf, sumOf, type Cib} from './cib.ts';
+import type {Unit} from './units.ts';
 
 interface Return {
   readonly keys: readonly Key[];
@@ -35,11 +35,9 @@ export function returnOf(cib: Cib, unit: Unit, scores: ReadonlyMap<string, numbe
 }
 
 /** The stickiness of all resources that move together adds up. */
-function stickinessOf(cib: Cib, {resources}: Unit): number {
-  const common = cib.values('cluster_property_set').get('default-resource-stickiness');
-  return resources
-    .flatMap(({members}) =>
-      members.map(({meta}) => meta.get('resource-stickiness') || common || '0'),
-    )
+function stickinessOf(cib: Cib, {enabled}: Unit): number {
+  const common = cib.properties.get('default-resource-stickiness');
+  return enabled
+    .map(({meta}) => meta.get('resource-stickiness') || common || '0')
     .reduce((sum, text) => sumOf(sum, scoreOf(text)), 0);
 }

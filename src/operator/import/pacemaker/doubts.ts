@@ -1,0 +1,114 @@
+/**
+ * Names where a service may run differently although all its constraints were carried over.
+ * Pacemaker adds up the scores of the whole cluster. ha places each service by its own list.
+ */
+
+import {isDrbd} from './agents.ts';
+import {isFalse, isTrue, isUnmanaged, type Primitive} from './cib.ts';
+import type {Relation} from './relations.ts';
+import type {Unit, UnitSource} from './units.ts';
+
+export function nameDoubts(
+  source: UnitSource,
+  units: readonly Unit[],
+  relations: readonly Relation[],
+): void {
+  for (const unit of units.filter(({runs}) => runs)) {
+    nameEqualNodes(source, unit);
+    nameSettings(source, unit);
+    for (const one of unit.enabled) nameMember(source, unit, one);
+  }
+  const active = relations.filter(({from, to}) => from.runs && to.runs);
+  for (const relation of active) nameRelation(source, relation);
+  nameFollowers(source, active);
+}
+
+const hasChoice = ({scores, instances}: Unit): boolean => scores.size > (instances ?? 1);
+
+function nameEqualNodes({differences}: UnitSource, unit: Unit): void {
+  if (!hasChoice(unit)) return;
+  for (const score of new Set(unit.scores.values())) {
+    const nodes = [...unit.scores.keys()].filter((node) => unit.scores.get(node) === score);
+    if (nodes.length < 2) continue;
+    const text =
+      `${nodes.join(', ')} have the same score. Pacemaker took the one with the fewest ` +
+      'resources. ha takes the first one in "nodes".';
+    differences.add(unit.enabled, {effect: 'elsewhere', nodes}, text);
+  }
+}
+
+/** Settings of the cluster, the nodes and the members that took part in Pacemaker's choice. */
+function nameSettings({cib, differences}: UnitSource, {name, enabled, scores}: Unit): void {
+  const lose = (what: string): void => differences.lost(enabled, what);
+  const strategy = cib.properties.get('placement-strategy') ?? 'default';
+  if (strategy !== 'default' && enabled.some(({hasLoad}) => hasLoad)) lose('the utilization');
+  for (const node of scores.keys()) {
+    const values = cib.attributesOf(node);
+    for (const mode of ['standby', 'maintenance']) {
+      if (isTrue(values.get(mode) ?? '')) lose(`the ${mode} of ${node}`);
+    }
+  }
+  for (const {meta} of enabled) {
+    if (isFalse(meta.get('collocated') ?? '')) lose('collocated=false');
+    if (Number(meta.get('resource-stickiness')) < 0) lose('a negative stickiness');
+  }
+  const unmanaged = enabled.find(isUnmanaged);
+  if (unmanaged === undefined) return;
+  const text = `ha neither starts nor moves ${name}, because ${unmanaged.id} was unmanaged.`;
+  differences.add(enabled, {effect: 'fewer'}, text);
+}
+
+function nameMember(source: UnitSource, unit: Unit, one: Primitive): void {
+  const {cib, fates, locations, differences} = source;
+  const {id, clone, instances} = cib.resourceOf(one);
+  const before = clone === 'promotable' ? locations.nodesOf(one) : fates.get(one)!.nodes;
+  const nodes = before.filter((node) => !unit.scores.has(node));
+  if (nodes.length > 0) {
+    const text = `no longer on ${nodes.join(', ')}, where the whole of ${unit.name} can not run.`;
+    differences.add([one], {effect: 'fewer', nodes}, text);
+  }
+  if (clone !== 'promotable') return;
+  if (instances < before.length) differences.lost(unit.enabled, `clone-max=${instances} of ${id}`);
+  if (isDrbd(one) || new Set(unit.scores.values()).size < 2) return;
+  const text =
+    `Pacemaker added locations to the scores of the agent of ${id}. ha promotes the node with ` +
+    'the best score of the agent, and among equal ones the first in "nodes".';
+  differences.add(unit.enabled, {effect: 'elsewhere'}, text);
+}
+
+function nameRelation({differences}: UnitSource, {key, from, to, tie}: Relation): void {
+  if (key === 'soft_parents') return;
+  const least = Number(to.resources[0]!.meta.get('clone-min') ?? '1');
+  if (key === 'parents' && least > 1) differences.lost(from.enabled, `clone-min of ${to.name}`);
+  if (!key.startsWith('soft_')) {
+    const others = from.enabled.filter((one) => !tie.second.members.includes(one));
+    const text = `${key} = ${to.name} came from ${tie.second.id}, and binds all of ${from.name}.`;
+    differences.add(others, {effect: 'fewer'}, text);
+  } else if (hasChoice(from)) {
+    const text =
+      `Pacemaker weighed the colocation with ${to.name} against other scores. In ha, ${key} ` +
+      `counts before "nodes", but only at a start, and does not wait for ${to.name}.`;
+    differences.add(from.enabled, {effect: 'elsewhere'}, text);
+  }
+  if (tie.kind === 'colocation' && hasChoice(to)) {
+    const text = `Pacemaker also weighed which nodes suit ${from.name}. ha does not.`;
+    differences.add(to.enabled, {effect: 'elsewhere'}, text);
+  }
+}
+
+/** A service that is bound to another one inherits its differences. */
+function nameFollowers({differences}: UnitSource, relations: readonly Relation[]): void {
+  const open = new Set(relations.filter(({key}) => !key.startsWith('soft_')));
+  for (let before = Infinity; open.size < before;) {
+    before = open.size;
+    for (const relation of open) {
+      const {key, from, to} = relation;
+      const effects = differences.effectsOn(to.enabled);
+      if (!effects.some((effect) => key !== 'parents' || effect !== 'elsewhere')) continue;
+      open.delete(relation);
+      const through = to.enabled.map(({id}) => id);
+      const text = `affected by what is said here about ${through.join(', ')}.`;
+      differences.add(from.enabled, {effect: 'any', through}, text);
+    }
+  }
+}

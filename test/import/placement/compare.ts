@@ -1,0 +1,46 @@
+/** Decides whether the report of an import names each difference between two placements. */
+
+import type {Difference} from '../../../src/operator/import/types.ts';
+
+/** The nodes of each primitive that runs. `ID:primary` has the node where it is promoted. */
+export type Places = ReadonlyMap<string, readonly string[]>;
+
+export const resourceOf = (key: string): string => key.split(':')[0]!;
+
+export function placesOf(found: readonly (readonly [key: string, node: string])[]): Places {
+  const places = new Map<string, readonly string[]>();
+  for (const [key, node] of found) places.set(key, [...(places.get(key) ?? []), node].sort());
+  return places;
+}
+
+export interface Comparison {
+  readonly same: number;
+  readonly named: number;
+  readonly faults: readonly string[];
+}
+
+/** A line only counts for the resources that it names, and for the kind of change that it says. */
+export function compare(theirs: Places, ours: Places, told: readonly Difference[]): Comparison {
+  const keys = [...new Set([...theirs.keys(), ...ours.keys()])];
+  const changed = keys.filter((key) => theirs.get(key)?.join() !== ours.get(key)?.join());
+  const named = new Set<string>();
+  const covers = (key: string, {resources, effect, nodes, through}: Difference): boolean => {
+    if (!resources.includes(resourceOf(key))) return false;
+    if (through !== undefined) return [...named].some((one) => through.includes(resourceOf(one)));
+    const [before, after] = [theirs.get(key) ?? [], ours.get(key) ?? []];
+    const left = before.filter((node) => !after.includes(node));
+    const come = after.filter((node) => !before.includes(node));
+    const isNamed = (node: string): boolean => nodes?.includes(node) ?? true;
+    if (effect === 'fewer') return come.length <= left.length && left.every(isNamed);
+    return effect === 'any' || (come.length === left.length && [...left, ...come].every(isNamed));
+  };
+  for (let size = -1; size < named.size;) {
+    size = named.size;
+    for (const key of changed) if (told.some((one) => covers(key, one))) named.add(key);
+  }
+  const on = (places: Places, key: string): string => places.get(key)?.join(' ') ?? 'nowhere';
+  const faults = changed
+    .filter((key) => !named.has(key))
+    .map((key) => `${key}: Pacemaker ${on(theirs, key)}, ha ${on(ours, key)}`);
+  return {same: keys.length - changed.length, named: named.size, faults};
+}
