@@ -25,6 +25,7 @@ import type {
 } from './types.ts';
 import {proposalSteps} from './types.ts';
 import {readOrders} from './orders-word.ts';
+import {readBids} from './bids.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -153,6 +154,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   if (typeof extensions === 'string') return extensions;
   const claims = readClaims(view, {...extensions, start: claimsAt, count: claimsCount});
   if (claims === null) return 'malformed';
+  if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, claims);
   return {
     sender: header.sender,
     medium: header.medium,
@@ -216,6 +218,7 @@ interface Extensions {
   readonly unguardedAt: number | null;
   readonly reachAt: number | null;
   readonly readyAt: number | null;
+  readonly bidsAt: number | null;
   readonly looksAt: readonly number[];
 }
 
@@ -301,6 +304,7 @@ function readExtensions(
   let unguardedAt: number | null = null;
   let reachAt: number | null = null;
   let readyAt: number | null = null;
+  let bidsAt: number | null = null;
   let looksAt: readonly number[] = noRows;
   const ofNode: {load: NodeLoad | null; proposal?: ProposalWord} = {load: null};
   let mandatory = false;
@@ -316,6 +320,7 @@ function readExtensions(
     if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
+    else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;
     } else if (type === layout.extensionLooks && claimsCount > 0) {
@@ -329,7 +334,7 @@ function readExtensions(
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
   if (mandatory) return 'unknown-mandatory-field';
-  return {unableAt, unguardedAt, reachAt, readyAt, looksAt, ofNode};
+  return {unableAt, unguardedAt, reachAt, readyAt, bidsAt, looksAt, ofNode};
 }
 
 /**

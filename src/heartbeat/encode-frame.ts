@@ -16,6 +16,7 @@ import * as layout from './layout.ts';
 import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';
 import {proposalSteps} from './types.ts';
 import {bytesOfOrders, writeOrders} from './orders-word.ts';
+import {bytesOfBids, writeBids} from './bids.ts';
 
 export interface EncodeOptions {
   /**
@@ -103,6 +104,7 @@ function writeFrame(
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
     hasReach: frame.claims.some(tellsReach),
     hasReady: frame.claims.some(tellsReady),
+    bidCount: frame.claims.filter(hasBid).length,
     lookCount: namedInLooks(frame.claims).length,
   };
   const reserved = bytesOfClaims(Math.min(claimsLeft, claimsReserved), extras);
@@ -120,6 +122,7 @@ function writeFrame(
   }
   if (claims.some(tellsReach)) position = writeReach(position, claims);
   if (claims.some(tellsReady)) position = writeReady(position, claims);
+  if (claims.some(hasBid)) position = writeBids(view, position, claims);
   const named = namedInLooks(claims);
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
@@ -183,6 +186,7 @@ function bytesOfClaims(
     readonly hasReach: boolean;
     readonly hasReady: boolean;
     readonly lookCount: number;
+    readonly bidCount: number;
   },
 ): number {
   if (count === 0) return 0;
@@ -193,8 +197,11 @@ function bytesOfClaims(
   const readyBytes = hasReady ? layout.extensionHeadBytes + count : 0;
   const rowBytes = layout.lookHeadBytes + count * layout.lookBytes;
   const looksBytes = lookCount > 0 ? layout.extensionHeadBytes + lookCount * rowBytes : 0;
-  return count * layout.claimBytes + bitmapBytes + reachBytes + readyBytes + looksBytes;
+  const bidsBytes = bytesOfBids(Math.min(count, extras.bidCount));
+  return count * layout.claimBytes + bitmapBytes + reachBytes + readyBytes + looksBytes + bidsBytes;
 }
+
+const hasBid = ({bid}: ServiceClaim): boolean => bid !== undefined;
 
 const nobody: readonly number[] = [];
 

@@ -91,6 +91,11 @@ export const pieceHeadBytes = 12;
  */
 export const extensionReady = 0x8009;
 
+/** Extension `bids`: for each claim with a `Bid`, its place (1 byte), flags (1) and score (8). */
+export const extensionBids = 0x800a;
+export const bidBytes = 10;
+export const bidBit = {barred: 1, final: 2} as const;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

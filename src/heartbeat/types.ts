@@ -8,6 +8,7 @@ import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import type {ReadyClaim} from '../base/common/readiness.ts';
+import type {Bid} from '../base/common/roles.ts';
 
 export interface FrameFlags {
   /** The sender shuts down. All its services are stopped, and probes have confirmed this. */
@@ -98,6 +99,8 @@ export interface ServiceClaim {
   readonly unguarded?: true;
   /** Whether the sender could take the service. Absent if it does not check, as release 0.2. */
   readonly ready?: ReadyClaim;
+  /** Only for a service with a promotable resource. */
+  readonly bid?: Bid;
 }
 
 /**

@@ -170,6 +170,8 @@ export const reasons = {
   'restarting-resource': 'a resource is down and is being restarted on this node',
   'standby-started': 'a standby resource was down on this node and is being started',
   'standby-failed': 'a standby resource can not be started here',
+  'not-promotable': 'the instance on this node does not run, or must not become the primary now',
+  'stray-primary': 'an instance was found promoted on a node that does not own the service',
   'rest-ordered': 'a passive replica on this node was disconnected and is being reconnected',
   'rest-failed': 'a passive replica on this node is disconnected and can not be reconnected',
   'copy-outdated':

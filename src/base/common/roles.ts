@@ -16,6 +16,30 @@ export interface Roles {
   readonly living: readonly NodeName[];
   /** Proved off, or shut down. A node that is only silent is in neither list. */
   readonly out: readonly NodeName[];
+  /** The primary that has said that this node lacks its last writes. */
+  readonly ahead: NodeName | null;
+  /** Grows when this node may have missed writes: `ahead` has changed, or a primary is back. */
+  readonly lapses: number;
+}
+
+/** What a node says about the promotion of its instances. */
+export interface Bid {
+  readonly score: number;
+  readonly isBarred: boolean;
+  /** True if it was measured since there is no primary. */
+  readonly isFinal: boolean;
+}
+
+export function isSameBid(one: Bid | undefined, other: Bid | undefined): boolean {
+  return (
+    one?.score === other?.score &&
+    one?.isBarred === other?.isBarred &&
+    one?.isFinal === other?.isFinal
+  );
+}
+
+export function isVacant({primary, promoting, demoting}: Roles): boolean {
+  return (primary ?? promoting ?? demoting) === null;
 }
 
 interface Parted {

@@ -4,15 +4,6 @@ import {primaryRid} from '../../base/common/roles.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import type {Report} from '../findings/findings.ts';
 
-/** Why a service with this resource needs no `topology = flex`. Null if it is not promotable. */
-export function flexHint({part, rid}: ResourceConfig): string | null {
-  if (part === undefined) return null;
-  return (
-    `Remove "topology" and the keys "flex_*": ${rid.replace(/\.primary$/, '')} runs on every ` +
-    'node of the service without them, and is promoted on one.'
-  );
-}
-
 export function withPrimaries(
   resources: readonly ResourceConfig[],
   report: Report,

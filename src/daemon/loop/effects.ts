@@ -296,14 +296,14 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
 const unseen: ServiceProbe = {state: 'unknown', partial: false, verifiable: true, resources: []};
 
 function probe(
-  {service: name, alone}: Effect & {readonly type: 'probe'},
+  {service: name, alone, roles}: Effect & {readonly type: 'probe'},
   ports: EffectPorts,
 ): void {
   const service = ports.service(name);
   assert(service !== undefined, `can not probe ${name}: this service was never configured`);
   const looking = settled(
     `the probe of ${name}`,
-    () => ports.runner.probe(service, alone),
+    () => ports.runner.probe(service, alone, roles),
     () => unseen,
   );
   void looking.then((result) => ports.give({type: 'probe-result', service: name, probe: result}));

@@ -27,6 +27,7 @@ import {run, type RunResult} from '../../base/host/run.ts';
 import {launchFault} from '../../base/host/run-as.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
+import {instanceOf} from '../../base/common/roles.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -214,7 +215,10 @@ function withGroup(
   const lost = lostInShell(order.environment ?? {});
   const obstacle =
     lost === null ? null : `the shell that enters it would drop the variable ${lost}`;
-  return groups.within({...order, role, obstacle}, work);
+  // A promotion or a demotion may restart the server, which belongs to the instance.
+  const instance = instanceOf(order.context.service, order.resource);
+  const place = instance === undefined ? {role} : {resource: instance, role: 'main' as const};
+  return groups.within({...order, ...place, obstacle}, work);
 }
 
 /** Which cgroup of its resource the command runs in. Only a trigger has a `name`. */

@@ -21,6 +21,7 @@ import {
 } from '../kit/resource-groups.ts';
 import {answer} from '../kit/verdict.ts';
 import {kindOf} from '../types.ts';
+import {instanceOf} from '../../base/common/roles.ts';
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -54,6 +55,7 @@ export class TrackedDrivers {
   track(driver: Driver, config: ResourceConfig): Driver {
     const isLeftAlone = config.leftovers === 'keep' || config.tags.includes('noaction');
     if (!isTracked(config) || isLeftAlone) return driver;
+    if (config.part === 'primary') return this.#trackPrimary(driver);
     return {
       grip: (resource, context) => this.#grip({resource, context}),
       ...driver,
@@ -76,6 +78,23 @@ export class TrackedDrivers {
         if (seen.state === 'up') this.#seenUp({resource, context});
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
+      },
+    };
+  }
+
+  /** A primary has no processes of its own. The guard ends it by ending its instance. */
+  #trackPrimary(driver: Driver): Driver {
+    const ofInstance = (resource: ResourceConfig, context: DriverContext): Order => ({
+      resource: instanceOf(context.service, resource) ?? resource,
+      context,
+    });
+    return {
+      grip: (resource, context) => this.#grip(ofInstance(resource, context)),
+      ...driver,
+      start: async (resource, context) => {
+        const key = keyOf(ofInstance(resource, context));
+        this.#starting.add(key);
+        return driver.start(resource, context).finally(() => this.#starting.delete(key));
       },
     };
   }

@@ -22,12 +22,42 @@ export function readyOn(
   return node === engine.node ? ready.told : (ready.heard.get(node)?.claim ?? null);
 }
 
+/** The score of the node's promotable instances. Null if it has told none. */
+function scoreOn({ready}: ServiceRuntime, node: NodeName): number | null {
+  return ready.election?.bids.get(node)?.score ?? null;
+}
+
+export function isBarredOn({ready}: ServiceRuntime, node: NodeName): boolean {
+  const bid = ready.election?.bids.get(node);
+  return bid?.isFinal === true && bid.isBarred;
+}
+
+/** The highest score comes first. Equal nodes keep their order. */
+export function byScore(service: ServiceRuntime, nodes: readonly NodeName[]): readonly NodeName[] {
+  return nodes.toSorted(
+    (one, other) => (scoreOn(service, other) ?? 0) - (scoreOn(service, one) ?? 0),
+  );
+}
+
+/** Those of the nodes that are best prepared for a start. For a promotion: with the top score. */
+export function withReady(
+  engine: Engine,
+  service: ServiceRuntime,
+  able: readonly NodeName[],
+): readonly NodeName[] {
+  const bids = service.ready.election?.bids;
+  if (bids === undefined) return readiest(engine, service, able);
+  const bidding = able.filter((node) => bids.get(node)?.isFinal && !isBarredOn(service, node));
+  const ranked = byScore(service, readiest(engine, service, bidding));
+  return ranked.filter((node) => scoreOn(service, node) === scoreOn(service, ranked[0]!));
+}
+
 /**
  * Leaves out the nodes that are behind or not ready, if another one is ready. The last owner
  * stays, because it has the newest data. The very first start does not wait for the checks, so
  * they do not count for it.
  */
-export function withReady(
+function readiest(
   engine: Engine,
   service: ServiceRuntime,
   able: readonly NodeName[],

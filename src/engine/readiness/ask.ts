@@ -16,6 +16,7 @@ import {isAlive} from '../state/peer.ts';
 import {answered, type Question} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
+import {isVacant} from '../../base/common/roles.ts';
 
 /** Without the key `ready_interval`, a check is as frequent as the probe of a stopped service. */
 const monitorFactor = 6;
@@ -28,8 +29,10 @@ function intervalMs({config}: ServiceRuntime): number {
 }
 
 /** False while something happens to the service here. A service with one node has no takeover. */
-function mayAsk({state, plan, side, probing, config, retry}: ServiceRuntime): boolean {
+function mayAsk({state, plan, side, probing, config, retry, ready}: ServiceRuntime): boolean {
   if (!isDown(state) || plan !== null || side !== null || config.removed === true) return false;
+  // A promotion waits for the answer, and a probe may hang on the primary that is gone.
+  if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
   return retry.obstacle?.isAsked === true || (!probing && config.nodes.length > 1);
 }
 
@@ -39,7 +42,8 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
   if (ready.asked !== null || !mayAsk(service)) return;
   const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
-  ready.asked = {sinceMs: engine.nowMs, planCount, only};
+  const told = ready.election && {roles: ready.election.roles};
+  ready.asked = {sinceMs: engine.nowMs, planCount, only, ...told};
   // An event during the check makes another one due.
   if (only === null) ready.dueMs = Infinity;
   const peers = [...engine.peers.values()];
@@ -47,6 +51,7 @@ export function askResources(engine: Engine, service: ServiceRuntime): void {
     type: 'check-ready',
     service: config.name,
     ...(only !== null && {only}),
+    ...told,
     ...(ready.wantedMs !== null && {isForMove: true}),
     isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
   });
@@ -100,6 +105,7 @@ export function onReadyResult(
     ready.answers.set(rid, answered(ready.answers.get(rid) ?? null, check, engine.nowMs));
   }
   ready.beganMs = asked.sinceMs;
+  if (ready.election !== undefined) ready.election.measured = asked;
   followMark(engine, service, input.checks);
   ready.faultCount = weakestOf(input.checks) === null ? 0 : ready.faultCount + 1;
   ready.dueMs = Math.min(ready.dueMs, engine.nowMs + pauseMs(service, asked));
@@ -124,6 +130,9 @@ function unanswered(about: string): Check {
 function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const {wantedMs, faultCount} = service.ready;
   if (wantedMs !== null) return sinceMs < wantedMs ? 0 : soonMs;
+  const {election} = service.ready;
+  const isOpen = election !== undefined && isVacant(election.roles) && service.state === 'STOPPED';
+  if (isOpen && faultCount > 0) return Math.min(soonMs, intervalMs(service));
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
   if (isRegular) return intervalMs(service);
   return backoff(soonMs, Math.min(faultCount - 1, 20), intervalMs(service));

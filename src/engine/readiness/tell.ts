@@ -11,6 +11,7 @@ import {askResources} from './ask.ts';
 import {startChecks} from './checks.ts';
 import {tendExpectation} from './expect.ts';
 import {lacksProof} from './proofs.ts';
+import {tendBid} from './bid.ts';
 
 /** True if the service runs on this node, or is being started or stopped here. */
 export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
@@ -31,6 +32,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   tendExpectation(engine, service);
+  tendBid(engine, service);
   askResources(engine, service);
   const isAsked = !isActiveHere(service) && config.nodes.length > 1;
   const checks = isAsked ? startChecks(engine, service) : [];

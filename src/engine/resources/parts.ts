@@ -7,7 +7,7 @@
  */
 
 import {buildPlan} from '../../failover/plan.ts';
-import type {PlanOutcome} from '../../failover/types.ts';
+import type {ActionPlan, PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -23,6 +23,7 @@ import {Petition} from '../../ownership/petition.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
 import type {Permit} from '../../ownership/permit.ts';
+import {instanceOf, primaryRid} from '../../base/common/roles.ts';
 
 export type PartCommand = Extract<Command, {readonly verb: 'start' | 'stop' | 'restart'}>;
 
@@ -53,7 +54,7 @@ export function orderPart(
   const part = selection === undefined ? {rids: service.held} : {selection};
   const named = buildPlan(service.config, {kind, epoch, count: 0, ...part, force: force === true});
   if (!named.ok) return refused(exitCodes.failed, textOf(named.error));
-  const rids = named.value.steps.map(({rid}) => rid);
+  const rids = named.value.steps.flatMap(({rid}) => withPrimary(service, rid, named.value));
   const busy = busyText(service);
   if (busy !== null) return refused(exitCodes.busy, busy);
   const unmet = kind === 'stop' && force !== true ? unmetStop(service, named.value) : null;
@@ -75,6 +76,13 @@ export function orderPart(
   const permit = kind === 'start' ? answered?.permit : undefined;
   begin(engine, service, {kind, rids, verb, asked, permit});
   return {kind: 'taken'};
+}
+
+/** An instance that is the primary is demoted before its stop, and promoted after its start. */
+function withPrimary(service: ServiceRuntime, rid: ResourceId, {steps}: ActionPlan): ResourceId[] {
+  const primary = primaryRid(rid);
+  const isPromoted = runsHere(service) && instanceOf(service.config, {rid: primary}) !== undefined;
+  return isPromoted && steps.every((step) => step.rid !== primary) ? [rid, primary] : [rid];
 }
 
 /** True if the command selects only standby resources. Each node has its own of these. */

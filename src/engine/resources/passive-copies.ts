@@ -15,6 +15,7 @@ import type {ServiceRuntime, SidePlan} from '../state/service.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 import {claimOf, heardAgeMs} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
+import {strayPrimary} from './stray-primary.ts';
 
 /**
  * The pause in ms after the first attempt to repair a replica. It doubles with each attempt, up to
@@ -25,7 +26,7 @@ const retryMsMax = 3_600_000;
 
 interface Debt {
   readonly rids: readonly ResourceId[];
-  readonly stale: boolean;
+  readonly stale?: boolean;
   readonly why: Cause;
 }
 
@@ -36,12 +37,14 @@ interface Debt {
 export function keepRest(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, side, probing} = service;
   if (probe === null || probing || plan !== null || side !== null) return;
-  const debt = adriftDebt(service) ?? severedDebt(engine, service);
+  const stray = strayPrimary(engine, service);
+  const debt = stray ?? adriftDebt(service) ?? severedDebt(engine, service);
   if (debt === null) {
     service.rest = null;
     return;
   }
   if (!takeTurn(engine, service)) return;
+  if (stray !== null) notice(engine, 'alarm', service, stray.why);
   const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...debt} as const;
   const error = beginSide(engine, service, order);
   if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));

@@ -26,6 +26,9 @@ import {isUnfit, deadIn} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/title.ts';
 import {Petition} from '../../ownership/petition.ts';
 import {no} from '../../ownership/refusal.ts';
+import {hasRoles} from '../../base/common/roles.ts';
+import {lacksCopy} from '../../ownership/copies.ts';
+import {readyOn} from '../placement/ready-nodes.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -253,8 +256,11 @@ function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): voi
 
 /** Another living node that could run the service. Undefined if there is none. */
 function heirOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
+  const hasCopy = ({name}: PeerRuntime): boolean =>
+    !hasRoles(service.config) ||
+    (!lacksCopy(service) && readyOn(engine, service, name)?.word !== 'not-ready');
   return [...engine.peers.values()].find(
-    (peer) => isAlive(peer) && isCandidate(engine, service, peer),
+    (peer) => isAlive(peer) && isCandidate(engine, service, peer) && hasCopy(peer),
   );
 }
 

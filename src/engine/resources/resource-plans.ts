@@ -17,6 +17,7 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {Answer} from '../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
+import {toldRoles} from '../state/roles.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
@@ -49,6 +50,7 @@ export function beginSide(
     within: true,
     force: true,
     stale,
+    ...toldRoles(engine, service),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',
   });

@@ -137,6 +137,12 @@ function leaveRunning(
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   for (const rid of standbyOf(service)) service.held.add(rid);
+  // The freeze keeps a promotable instance down. It comes back with the service, on every node.
+  for (const {rid, part} of service.config.resources) {
+    if (part !== 'instance' || service.freeze === null) continue;
+    service.held.delete(rid);
+    service.restarts.delete(rid);
+  }
   const {state} = service;
   const runs = state !== 'STOPPED' && state !== 'START_FAILED' && state !== 'FROZEN_STOP';
   service.stopAll = runs;

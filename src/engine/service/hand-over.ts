@@ -28,8 +28,8 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
-import {unreadyText} from '../placement/ready-nodes.ts';
 import {passOthers} from '../../ownership/instance.ts';
+import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 
 /**
  * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
@@ -120,7 +120,7 @@ export function targetsOf(
   to: NodeName | null,
 ): readonly PeerRuntime[] {
   const site = siteNodes(service.config, engine.node);
-  return clientsFirst(engine, service, placedNodes(engine, service))
+  return clientsFirst(engine, service, byScore(service, placedNodes(engine, service)))
     .filter((node) => (to === null ? site.includes(node) : node === to))
     .flatMap((node) => engine.peers.get(node) ?? []);
 }

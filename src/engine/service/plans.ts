@@ -15,6 +15,7 @@ import {mayWriteAlone} from '../../ownership/copies.ts';
 import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
+import {toldRoles} from '../state/roles.ts';
 
 type Action =
   | {readonly type: 'start'; readonly cause: Cause; readonly permit: Permit}
@@ -38,6 +39,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     epoch: service.epoch,
     count: service.planCount,
     ...grounds,
+    ...toldRoles(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     whole: !repair,
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
@@ -86,7 +88,7 @@ function extentOf(
   service: ServiceRuntime,
   {kind, repair}: {readonly kind: 'start' | 'stop'; readonly repair: boolean},
 ): Pick<PlanIntent, 'rids' | 'force'> {
-  if (kind === 'stop') return {force: service.stopAll || engine.leaving === 'stopping'};
+  if (kind === 'stop') return extentOfStop(engine, service);
   const {held, startPart, config} = service;
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
   if (!repair) {
@@ -96,6 +98,14 @@ function extentOf(
     for (const rid of left) held.add(rid);
   }
   return held.size === 0 ? {} : {rids: new Set(all.filter((rid) => !held.has(rid)))};
+}
+
+/** A restart includes the promotable instances, but no other standby resources. */
+function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent, 'rids' | 'force'> {
+  const force = service.stopAll || engine.leaving === 'stopping';
+  if (force || service.ordered !== 'restart') return {force};
+  const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
+  return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
 
 interface Run {
@@ -159,7 +169,12 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
   // The result of this probe determines the time of the next one.
   service.nextProbeMs = null;
   const alone = mayWriteAlone(engine, service);
-  engine.out.push({type: 'probe', service: service.config.name, ...(alone && {alone})});
+  engine.out.push({
+    type: 'probe',
+    service: service.config.name,
+    ...(alone && {alone}),
+    ...toldRoles(engine, service),
+  });
 }
 
 /**

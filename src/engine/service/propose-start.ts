@@ -24,6 +24,7 @@ import {noteArrival} from './failback.ts';
 import {roleRefusal} from './role-commands.ts';
 import {trackRefusal} from './track-checks.ts';
 import {makeRoom} from './affinity.ts';
+import {electionRefusal} from './election.ts';
 
 export const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service),
@@ -33,7 +34,7 @@ export const preferences: Preferences = {
     return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
-  first: ({engine, service}) => ranking(engine, service),
+  first: ({engine, service}) => electionRefusal(engine, service) ?? ranking(engine, service),
   room: ({engine, service}) => makeRoom(engine, service),
 };
 

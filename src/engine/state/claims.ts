@@ -51,8 +51,13 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const looks = service.look.told;
   const reach = reachTold(service);
   const ready = service.ready.told;
+  const bid = service.ready.election?.bids.get(engine.node);
   const isSame =
-    said?.unable === unable && said.looks === looks && said.reach === reach && said.ready === ready;
+    said?.unable === unable &&
+    said.looks === looks &&
+    said.reach === reach &&
+    said.ready === ready &&
+    said.bid === bid;
   const unguarded = engine.guard.unguarded.has(service.config.name);
   if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
   const {hash, state, epoch, owner, handTo} = service;
@@ -68,6 +73,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     reach,
     ready,
     ...(unguarded && {unguarded}),
+    ...(bid && {bid}),
     part,
   };
   return service.said;

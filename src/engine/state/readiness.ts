@@ -3,6 +3,7 @@
 import type {NodeName, ResourceId} from '../../base/common/ids.ts';
 import {holdsMove, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim, Transfers} from '../../base/common/readiness.ts';
+import type {Bid, Roles} from '../../base/common/roles.ts';
 
 export interface ReadyRuntime {
   /** The last answer of each resource since the last start or stop. */
@@ -31,6 +32,23 @@ export interface ReadyRuntime {
   told: ReadyClaim;
   /** What each other node said last. A node that does not check has no entry. */
   readonly heard: Map<NodeName, Heard>;
+  /** Only for a service with a promotable resource. */
+  election?: Election;
+}
+
+export interface Election {
+  roles: Roles;
+  alone: boolean;
+  /** The primary that has fallen silent. */
+  silent: NodeName | null;
+  /** The question that the answers belong to. */
+  measured: Question | null;
+  /** The last bid of each node, also of this one. */
+  readonly bids: Map<NodeName, Bid>;
+  /** Why this node is barred. */
+  bar: string | null;
+  /** Since when this node waits for the bids of others. */
+  waitsSinceMs: number | null;
 }
 
 export interface Answered {
@@ -53,6 +71,7 @@ export interface Question {
   readonly planCount: number;
   /** Null for all resources. */
   readonly only: readonly ResourceId[] | null;
+  readonly roles?: Roles;
 }
 
 export interface Heard {

@@ -25,6 +25,7 @@ import type {Selection} from '../../base/common/selection.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../../config/cluster/own-link.ts';
+import type {Roles} from '../../base/common/roles.ts';
 
 /**
  * A command from an operator, another node or a system event. The input that carries the command
@@ -331,7 +332,12 @@ export type Effect =
       readonly bytes: Uint8Array;
       readonly sequence: number;
     }
-  | {readonly type: 'probe'; readonly service: ServiceName; readonly alone?: true}
+  | {
+      readonly type: 'probe';
+      readonly service: ServiceName;
+      readonly alone?: true;
+      readonly roles?: Roles;
+    }
   | RunCommand
   /** Repeats each scheduled transfer to `nodes` that has failed or is late, before a move. */
   | {
@@ -351,6 +357,7 @@ export type Effect =
       readonly isForMove?: true;
       /** True if what another node holds, such as an address, is no obstacle. */
       readonly isElsewhere: boolean;
+      readonly roles?: Roles;
     }
   /** A resource of a removed service now belongs to another service, and so do its processes. */
   | {

@@ -41,6 +41,8 @@ import {tendInstance} from '../clones/retire.ts';
 import {obeyOrders} from '../orders/obey-service.ts';
 import {noteSpared} from '../proof/spared.ts';
 import {readyDueMs} from '../readiness/ask.ts';
+import {tendBid} from '../readiness/bid.ts';
+import {isBarredOn} from '../placement/ready-nodes.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {rightLost} = service;
@@ -58,6 +60,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   leaveMoved(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
+  tendBid(engine, service);
   if (resolveConflict(engine, service)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
@@ -206,7 +209,8 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   const gone = peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && isShut(peer));
   const late = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const failed = service.state === 'STOP_FAILED';
-  if (!arrived && !gone && !late && !failed) return;
+  const isBarred = claim?.unable === true && isBarredOn(service, node!);
+  if (!isBarred && !arrived && !gone && !late && !failed) return;
   // The move may have failed because the service did not start on a target node at the other site.
   // This node would not take the service back from there automatically, so `withdrawHandOver`
   // requests a local start. The same holds for the instance of a clone that only starts by order.

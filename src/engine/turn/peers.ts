@@ -33,6 +33,7 @@ import {hearConfig} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
 import {noteOutlasting} from '../../ownership/instance.ts';
+import {hearBid} from '../readiness/bid.ts';
 
 export function onPacket(
   engine: Engine,
@@ -211,6 +212,9 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
     for (const service of engine.services) {
       const waits = service.state === 'START_READY' && service.readySequence > 0;
       if (waits && heard.sequence >= service.readySequence) markDirty(engine, service);
+      // A primary may write alone as soon as the others know that they are behind.
+      if (service.lackSequence > 0 && service.ready.election?.alone === false)
+        markDirty(engine, service);
     }
   }
 }
@@ -283,6 +287,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     hearLooks(engine, service, {peer, claim, heard});
     hearReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
+    if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
     const lasts = noteOutlasting(service, peer, {state: claim.state, isCurrent: said.isCurrent});

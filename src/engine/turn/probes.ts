@@ -36,6 +36,8 @@ import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {activeStates} from '../state/types.ts';
 import {frozenOf} from '../state/facts.ts';
+import {strayPrimary, takeStray} from '../resources/stray-primary.ts';
+import {hasRoles} from '../../base/common/roles.ts';
 
 /**
  * A stopped service is probed less often than a running one. These probes only find services that
@@ -77,7 +79,7 @@ export function onProbeResult(
   const monitorMs = nextProbe(engine, service);
   const resting = service.state !== 'STARTED' && service.state !== 'FROZEN_START';
   service.nextProbeMs =
-    monitorMs !== null && resting
+    monitorMs !== null && resting && !hasRoles(config)
       ? engine.nowMs + service.config.monitorMs * restingProbeFactor
       : monitorMs;
   noteShared(engine, service, probe);
@@ -95,6 +97,8 @@ export function onProbeResult(
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
     return;
   }
+  // Some servers come up as a primary, and their start then demotes them.
+  if (service.side !== null && resting && hasRoles(config)) return;
   judgeProbe(engine, service, probe);
   noteHealth(engine, service, probe);
   if (tellsState(engine, service, probe)) noteLooked(engine, service);
@@ -122,6 +126,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (hiddenByRemoved(engine, service, probe) !== null) return;
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
+      if (takeStray(engine, service)) return;
       if (takeBroken(engine, service, probe)) return;
       if (stopUnseen(engine, service, probe)) return;
       sendEvent(engine, service, {
@@ -140,6 +145,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STOPPED':
     case 'START_READY':
     case 'START_FAILED':
+      if (strayPrimary(engine, service) !== null) return;
       if (probe.verifiable && believed.state === 'up') onFoundRunning(engine, service);
       return;
     case 'STOP_FAILED':

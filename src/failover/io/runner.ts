@@ -9,6 +9,7 @@ import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
 import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
+import type {Roles} from '../../base/common/roles.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
 
@@ -31,7 +32,7 @@ export interface Runner extends Pick<
   PlanRunner,
   'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
 > {
-  probe(service: ServiceConfig, alone?: boolean): Promise<ServiceProbe>;
+  probe(service: ServiceConfig, alone?: boolean, roles?: Roles): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }
@@ -57,7 +58,7 @@ export function createRunner(options: RunnerOptions): Runner {
     hold: () => runner.hold(),
     isQuiet: (service) => runner.isQuiet(service),
     counts: () => runner.counts(),
-    probe: (service, alone) => promised(hostRuntime, runner.probe(service, alone)),
+    probe: (...asked) => promised(hostRuntime, runner.probe(...asked)),
     ready: (question) => promised(hostRuntime, runner.ready(question)),
     close: () => promised(hostRuntime, runner.close()),
   };

@@ -40,6 +40,8 @@ export interface Actor extends Grounds {
   readonly log: (line: string) => void;
   /** The local resources that still have an unkillable process. They never count as down. */
   readonly lingering: Lingering;
+  /** For a primary: the instance that it promotes. */
+  readonly instance?: Actor;
   /**
    * Optional. Called while waiting for the probe to confirm an action that has reported success.
    */
@@ -178,6 +180,7 @@ export function* stopTwice(
   limits: StopLimits,
   signal: AbortSignal,
 ): Work<StepOutcome> {
+  if (actor.instance !== undefined) return yield* demote(actor, actor.instance, limits, signal);
   let outcome = yield* stopOnce(actor, limits, signal);
   for (let tries = 1; tries < stopTriesMax; tries += 1) {
     const isFinal = outcome.kind === 'done' || outcome.lingering === true || signal.aborted;
@@ -188,6 +191,31 @@ export function* stopTwice(
     outcome = {...second, durationMs, detail: `tried twice: ${second.detail}`};
   }
   return outcome;
+}
+
+/**
+ * A primary has ended when its instance is seen to run as a standby, or has been stopped. An
+ * instance that only looks down may still take writes, so it gets its stop too.
+ */
+function* demote(
+  actor: Actor,
+  instance: Actor,
+  limits: StopLimits,
+  signal: AbortSignal,
+): Work<StepOutcome> {
+  const first = yield* stopOnce(actor, limits, signal);
+  const isDone = first.kind === 'done';
+  if (first.lingering === true || (isDone && first.seen?.role === 'standby')) return first;
+  if (signal.aborted) return {...first, kind: 'unknown'};
+  if (!isDone) actor.log(`the demotion has failed, so the instance is stopped: ${first.detail}`);
+  else if ((yield* look(instance, limits.probeMs, signal)).state === 'up') return first;
+  const second = yield* stopOnce(
+    instance,
+    {...limits, wasDown: first.seen?.state === 'down'},
+    signal,
+  );
+  const detail = `${first.detail}; stop of ${instance.resource.rid}: ${second.detail}`;
+  return {...second, detail, durationMs: first.durationMs + second.durationMs};
 }
 
 /** Probes once. If the driver throws an error or does not answer, the state is `unknown`. */

@@ -234,7 +234,9 @@ class PlanRun {
     // Add the resource to `#touched` BEFORE starting it, so that a rollback stops it even if its
     // start is interrupted.
     this.#touched.set(step.rid, {step, certain: false, lingering: false, wasUp: false});
-    const hasFailed = before.broken === true || (step.owesStop && isDown(before));
+    // What is left of a failed primary has ended in the step of its instance.
+    const owesStop = step.owesStop && actor.instance === undefined;
+    const hasFailed = before.broken === true || (owesStop && isDown(before));
     const outcome =
       (hasFailed ? yield* this.#clearBroken(actor, step) : null) ??
       (yield* startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));

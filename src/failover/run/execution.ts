@@ -15,6 +15,7 @@ import type {
   TriggerCall,
 } from '../types.ts';
 import type {Actor, Lingering, WorkDriver} from './act.ts';
+import {instanceOf} from '../../base/common/roles.ts';
 
 export interface Execution {
   readonly runtime: Runtime;
@@ -74,6 +75,7 @@ export function actorOf(execution: Execution, step: Pick<PlanStep, 'rid'>): Acto
   const {runtime, service, plan, log, driverFor, lingering} = execution;
   const resource = service.resources.find((one) => one.rid === step.rid);
   if (resource === undefined) return null;
+  const instance = instanceOf(service, resource);
   return {
     runtime,
     driver: driverFor(resource),
@@ -83,6 +85,7 @@ export function actorOf(execution: Execution, step: Pick<PlanStep, 'rid'>): Acto
     ...groundsOf(plan),
     log: (line) => log({rid: step.rid, line}),
     lingering,
+    ...(instance && {instance: actorOf(execution, instance)!}),
   };
 }
 

@@ -140,8 +140,9 @@ export class Prober {
     const keep = this.#atRest.begin(service, runtime.nowMs());
     const enabled = service.resources.filter(({disabled}) => !disabled);
     const known = this.#afterStart.take(service, runtime.nowMs());
+    // The probe that confirmed a promotion was told other roles.
     const works = enabled.map((resource) =>
-      this.#ask(service, resource, known.get(resource.rid), grounds),
+      this.#ask(service, resource, resource.part ? undefined : known.get(resource.rid), grounds),
     );
     const probe = mergeProbes(yield* all(runtime, works), enabled);
     keep(probe);

@@ -9,6 +9,7 @@ import {hideSecretWords} from '../../base/common/secret-names.ts';
 import {all, type Work} from '../../base/common/work.ts';
 import {guarded} from './act.ts';
 import type {Execution} from './execution.ts';
+import type {Roles} from '../../base/common/roles.ts';
 
 export interface ReadyQuestion {
   readonly service: ServiceConfig;
@@ -17,6 +18,7 @@ export interface ReadyQuestion {
   /** See `ReadyContext`. */
   readonly isElsewhere: boolean;
   readonly isForMove?: true;
+  readonly roles?: Roles;
 }
 
 type Ports = Pick<Execution, 'runtime' | 'driverFor'>;
@@ -53,7 +55,7 @@ function mayStandOnOthers(
 function* askOne(
   {runtime, driverFor}: Ports,
   resource: ResourceConfig,
-  {service, isElsewhere, isForMove}: ReadyQuestion,
+  {service, isElsewhere, isForMove, roles}: ReadyQuestion,
 ): Work<Check> {
   const {rid, optional, probeMs: deadlineMs} = resource;
   const standsOnOthers = mayStandOnOthers(service, resource);
@@ -65,6 +67,7 @@ function* askOne(
     isElsewhere,
     standsOnOthers,
     ...(isForMove && {isForMove}),
+    ...(roles && {roles}),
   };
   const ask = (signal: AbortSignal): Work<Readiness> =>
     driverFor(resource).ready(resource, {...context, signal});

@@ -29,6 +29,7 @@ import {Prober} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
+import type {Roles} from '../../base/common/roles.ts';
 
 export interface RunnerPorts {
   readonly runtime: Runtime;
@@ -200,8 +201,8 @@ export class PlanRunner {
   }
 
   /** Probes every enabled resource, with a timeout. For `alone` see `Grounds`. */
-  probe(service: ServiceConfig, alone = false): Work<ServiceProbe> {
-    return this.#prober.probe(service, {alone});
+  probe(service: ServiceConfig, alone = false, roles?: Roles): Work<ServiceProbe> {
+    return this.#prober.probe(service, {alone, ...(roles && {roles})});
   }
 
   /** Asks the resources whether they could start. */

@@ -1,0 +1,102 @@
+/**
+ * For a service with a promotable resource: has the instances looked at as soon as the roles
+ * change, and makes this node's bid of their answers.
+ */
+
+import type {NodeName} from '../../base/common/ids.ts';
+import {hasRoles, isSameBid, isVacant, type Bid} from '../../base/common/roles.ts';
+import {mayWriteAlone} from '../../ownership/copies.ts';
+import {isDead} from '../resources/dead-resources.ts';
+import {restartsOf} from '../resources/repair.ts';
+import {probesOfPart} from '../resources/stray-primary.ts';
+import {lookAgain} from '../service/plans.ts';
+import {announceService} from '../state/claims.ts';
+import type {Election} from '../state/readiness.ts';
+import {rolesOf} from '../state/roles.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty, type Engine} from '../state/state.ts';
+
+/** Call it BEFORE a start is proposed: a bid from other roles must not count. */
+export function tendBid(engine: Engine, service: ServiceRuntime): void {
+  if (!hasRoles(service.config)) {
+    if (service.ready.election !== undefined) delete service.ready.election;
+    return;
+  }
+  const election = electionOf(engine, service);
+  followRoles(engine, service, election);
+  // The start of a service also starts what an operator has stopped.
+  if (service.ordered !== null) {
+    for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
+  }
+  const {bid, bar} = ownBid(engine, service, election);
+  election.bar = bar;
+  if (isSameBid(election.bids.get(engine.node), bid)) return;
+  election.bids.set(engine.node, bid);
+  if (!bid.isFinal) election.waitsSinceMs = null;
+  announceService(engine, service);
+}
+
+export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
+  if (!hasRoles(service.config)) return;
+  const {bids} = electionOf(engine, service);
+  if (isSameBid(bids.get(node), bid)) return;
+  bids.set(node, bid);
+  markDirty(engine, service);
+}
+
+function electionOf(engine: Engine, service: ServiceRuntime): Election {
+  return (service.ready.election ??= {
+    roles: rolesOf(engine, service),
+    alone: false,
+    silent: null,
+    measured: null,
+    bids: new Map(),
+    bar: null,
+    waitsSinceMs: null,
+  });
+}
+
+function followRoles(engine: Engine, service: ServiceRuntime, election: Election): void {
+  const [roles, alone] = [rolesOf(engine, service), mayWriteAlone(engine, service)];
+  const last = election.roles;
+  if (alone === election.alone && JSON.stringify(roles) === JSON.stringify(last)) return;
+  if (roles.primary !== null) election.silent = null;
+  else if (last.primary !== null && !roles.living.includes(last.primary))
+    election.silent = last.primary;
+  election.roles = roles;
+  election.alone = alone;
+  // The primary waits until this node has acknowledged that it is behind.
+  if (roles.ahead !== last.ahead) engine.announce = true;
+  const {ready, plan, side} = service;
+  // Answers that change with the roles do not flap.
+  for (const [rid, known] of ready.answers) ready.answers.set(rid, {...known, faults: []});
+  // A check during a promotion or a demotion would only hold up the one after it.
+  if (roles.primary === null && !isVacant(roles)) return;
+  ready.dueMs = ready.faultCount = 0;
+  if (plan === null && side === null) lookAgain(engine, service);
+}
+
+function ownBid(
+  engine: Engine,
+  service: ServiceRuntime,
+  {roles, measured}: Election,
+): {readonly bid: Bid; readonly bar: string | null} {
+  const {ready, side, held, planCount} = service;
+  const checks = [...ready.answers.values()].map(({check}) => check);
+  const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
+  const dead = probesOfPart(service, 'instance').find(isDead);
+  const stray = probesOfPart(service, 'primary').find(({state}) => state === 'up');
+  const barring = checks.find(({bars}) => bars);
+  const bar =
+    (dead && `${dead.rid} does not run: ${dead.detail}`) ??
+    (stray && `${stray.rid} was not demoted`) ??
+    (barring && `${barring.about}: ${barring.detail}`) ??
+    null;
+  const isMeasured =
+    dead === undefined
+      ? measured?.roles === roles && measured.planCount === planCount
+      : held.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
+  const isFinal = isVacant(roles) && side === null && isMeasured;
+  const score = Math.min(sum, Number.MAX_SAFE_INTEGER);
+  return {bid: {score, isBarred: bar !== null, isFinal}, bar};
+}
