@@ -28,6 +28,7 @@ import {carpKind} from './ip/carp/type.ts';
 import {containerAddressKind} from './ip/netns/type.ts';
 import {defineType, type HostNeeds, type ResourceKind} from '../config/resources/kind.ts';
 import {ocfKind} from './app/ocf/type.ts';
+import {postgresqlKind} from './app/postgresql/type.ts';
 import {rcKind} from './app/rc/type.ts';
 import {scriptKind} from './script/type.ts';
 import {scsiReservationKind} from './disk/scsireserv/type.ts';
@@ -79,6 +80,7 @@ export const resourceTypes = {
   'app.ocf': [ocfKind, () => import('./app/ocf/driver.ts')],
   'app.systemd': [systemdKind, () => import('./app/systemd/driver.ts')],
   'app.rc': [rcKind, () => import('./app/rc/driver.ts')],
+  'app.postgresql': [postgresqlKind, () => import('./app/postgresql/driver.ts')],
   'task': [taskKind, () => import('./task/driver.ts')],
   'task.container': [containerTaskKind, () => import('./task/driver.ts')],
   'task.rsync': [rsyncKind, () => import('./copy/rsync/driver.ts')],

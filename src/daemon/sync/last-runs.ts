@@ -26,8 +26,7 @@ export interface RunPorts {
 }
 
 const fileName = 'writers.json';
-const copyTypes =
-  /^(?:fs\.(?:handover|origin|subvolume)|disk\.(?:drbd|hast)|sync\.(?:hp3par|symsrdfs))$/;
+const copyTypes = /\.(?:handover|origin|subvolume|drbd|hast|hp3par|symsrdfs|postgresql)$/;
 
 export class LastRuns {
   readonly #ports: RunPorts;

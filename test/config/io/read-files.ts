@@ -21,6 +21,7 @@ export const namedByKeys = {
   '`[ip#N]` with `type = carp` password_file': 'secret',
   '`[disk#N]` with `type = crypt` key_file': 'secret',
   '`[share#N]` with `type = iscsi` chap_file': 'secret',
+  '`[app#N]` with `type = postgresql` password_file': 'secret',
   '`[disk#N]` with `type = hast` conf': 'foreign',
   '`[container#N]` with `type = lxc` cf': 'foreign',
   '`[alert#N]` webhook_file': 'secret',
@@ -94,6 +95,12 @@ template = ${at('`[alert#N]` template')}
 command = ${at('an alert program')}
 `;
 
+const databaseText = (at: (key: Key) => string): string => `[app#2]
+type = postgresql
+data = /var/lib/postgresql/15/main
+password_file = ${at('`[app#N]` with `type = postgresql` password_file')}
+`;
+
 const storedText = 'secrets_environment = PASSWORD=web/password\nconfigs_environment = web/MODE\n';
 
 /** The texts that are more than a line. */
@@ -162,7 +169,7 @@ script = ${at('a script')}
 start = yes
 stop = yes
 check = yes
-${storedText}`,
+${storedText}${databaseText(at)}`,
     'logfacility': 'local0\n',
     'old.env': '[DEFAULT]\nnodes = node1 node2\n',
   };

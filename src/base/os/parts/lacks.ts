@@ -42,6 +42,11 @@ export const onlyOnLinux: readonly Lack[] = [
     hint: 'Use an [app#N] section with the commands that start, stop and check the application.',
   },
   {
+    types: ['app.postgresql'],
+    reason: 'ha keeps copies of PostgreSQL only on Linux',
+    hint: 'Put the database on a shared or replicated disk, and start it in an [app#N] section.',
+  },
+  {
     types: ['app.simple'],
     reason: 'only on Linux can ha find the processes of such an application',
     hint: 'Use an [rc#N] section with an rc.d script, or use daemon(8) in "start".',

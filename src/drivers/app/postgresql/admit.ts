@@ -1,0 +1,105 @@
+/** Checks the data directory before anything touches it. */
+
+import {lstat, readdir, stat} from 'node:fs/promises';
+import {dirname} from 'node:path';
+import {dataFile, fullDisk, isNewcomer, onDisk, readControl} from './files.ts';
+import {strangeness, type Look} from './rules/look.ts';
+import {asTrouble, Trouble, type Server} from './server.ts';
+
+/** Older ones have no limit for slots, and need a restart to follow another primary. */
+const majorMin = 13;
+
+export interface Admitted {
+  readonly data: 'none' | 'newcomer' | 'copy';
+  /** The primary, if it answers. */
+  readonly leader: string | null;
+}
+
+/** Throws if the server must not start on what is there. */
+export async function admit(server: Server): Promise<Admitted> {
+  const {resource, context} = server;
+  const {data, programs} = resource;
+  const [major, primary] = await Promise.all([majorOf(server), askLeader(server).catch(asTrouble)]);
+  const leader = primary instanceof Trouble ? null : server.leader;
+  const stored = await storedMajor(server);
+  if (stored === null) {
+    if (primary instanceof Trouble)
+      throw new Trouble(
+        'absent',
+        `${data} has no database, and none can be fetched: ${primary.message}`,
+      );
+    if (primary.major === major) return {data: 'none', leader};
+    throw new Trouble(
+      'mismatch',
+      `${programs} has PostgreSQL ${major}, but ${leader} runs ${primary.major}`,
+    );
+  }
+  if (stored !== major) {
+    throw new Trouble(
+      'mismatch',
+      `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,
+    );
+  }
+  const {system, segmentBytes} = await readControl(server);
+  const isNew = await isNewcomer(server);
+  const remedy = 'if it is not needed, move it away, and a copy is fetched';
+  if (!(primary instanceof Trouble)) {
+    const strange = strangeness({system, major}, primary, leader!);
+    if (strange !== null) throw new Trouble('mismatch', `${data} ${strange}; ${remedy}`);
+  } else if (isNew && context.forced !== true && !bringsDatabase(server)) {
+    throw new Trouble(
+      'no-proof',
+      `${data} is not known to be a copy of this database (${primary.message}); ${remedy}`,
+    );
+  }
+  const full = await fullDisk(server, segmentBytes);
+  if (full !== null) throw new Trouble('degraded', full);
+  const altered = (await dataFile(server, 'postgresql.auto.conf')) ?? '';
+  const [setting] = /^primary_(?:conninfo|slot_name)\b/m.exec(altered) ?? [];
+  if (setting !== undefined) {
+    throw new Trouble(
+      'mismatch',
+      `ha sets ${setting}: remove it from ${data}/postgresql.auto.conf`,
+    );
+  }
+  return {data: isNew ? 'newcomer' : 'copy', leader};
+}
+
+function bringsDatabase({node, others, context, lastRun}: Server): boolean {
+  return others.length === 0 || (lastRun === null && node === context.service.nodes[0]);
+}
+
+export async function askLeader(server: Server): Promise<Look> {
+  const {leader} = server;
+  if (leader === null) throw new Trouble('absent', 'no other node is the primary');
+  const look = await server.look(leader);
+  if (!look.writes) throw new Trouble('busy', `PostgreSQL on ${leader} does not write yet`);
+  return look;
+}
+
+async function majorOf(server: Server): Promise<number> {
+  const major = Number(/\) (\d+)/.exec(await server.program('pg_ctl', ['--version']))?.[1]);
+  if (major >= majorMin) return major;
+  throw new Trouble(
+    'unsupported',
+    `${server.resource.programs} must have PostgreSQL ${majorMin} or newer`,
+  );
+}
+
+/** Null if the directory is missing or empty. */
+async function storedMajor(server: Server): Promise<number | null> {
+  const {data} = server.resource;
+  const found = await onDisk(`list ${data}`, () =>
+    Promise.all([lstat(data), stat(dirname(data)), readdir(data)]),
+  );
+  if (found === null) return null;
+  const [own, above, names] = found;
+  if (own.isSymbolicLink() || own.dev !== above.dev) {
+    const why = 'is a link or a mount point, so a new copy could not take its place';
+    throw new Trouble('unsupported', `${data} ${why}: keep the data in a folder below it`);
+  }
+  if (names.length === 0) return null;
+  const major = Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10);
+  if (major > 0) return major;
+  throw new Trouble('mismatch', `${data} is neither empty nor a data directory: correct "data"`);
+}

@@ -1,0 +1,162 @@
+/** The files of the data directory, and those that ha writes for the server. */
+
+import * as fs from 'node:fs';
+import {open, stat, statfs} from 'node:fs/promises';
+import {dirname} from 'node:path';
+import {inTime} from '../../../base/host/in-time.ts';
+import {readSecret} from '../../../base/host/secret-file.ts';
+import {markFile, markText, type Mark} from './rules/mark.ts';
+import {settingsText, sharedLimits, type Course} from './rules/settings.ts';
+import {answerMs, Trouble, type Server} from './server.ts';
+
+const textBytesMax = 65_536;
+const late = Symbol('late');
+
+/** Null if there is no such file. `name` says what is asked of which file. */
+export async function onDisk<Value>(
+  name: string,
+  ask: () => Promise<Value>,
+): Promise<Value | null> {
+  try {
+    const found = await inTime<Value, typeof late>(
+      {name: `postgresql ${name}`, deadlineMs: answerMs, late},
+      ask,
+    );
+    if (found === late) throw new Trouble('timed-out', `${name}: its file system does not answer`);
+    return found;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+/** The beginning of a file in the data directory. */
+export function dataFile({resource}: Server, name: string): Promise<string | null> {
+  const path = `${resource.data}/${name}`;
+  const {O_RDONLY, O_NONBLOCK, O_NOFOLLOW} = fs.constants;
+  return onDisk(path, async () => {
+    const file = await open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
+    try {
+      const {buffer, bytesRead} = await file.read(Buffer.allocUnsafe(textBytesMax));
+      return buffer.toString('utf8', 0, bytesRead);
+    } finally {
+      await file.close();
+    }
+  });
+}
+
+export async function hasFile({resource}: Server, name: string): Promise<boolean> {
+  const path = `${resource.data}/${name}`;
+  return (await onDisk(`stat ${path}`, () => stat(path))) !== null;
+}
+
+/** True for data that has been neither a standby nor a primary of ha. */
+export async function isNewcomer(server: Server): Promise<boolean> {
+  return !(await dataFile(server, markFile)) && !(await hasFile(server, 'standby.signal'));
+}
+
+export async function writeMark(server: Server, mark: Mark): Promise<void> {
+  const script = `printf %s "$2" 1<>"$1/${markFile}" && sync "$1/${markFile}" "$1"`;
+  await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
+}
+
+/** From now on the data starts as a standby, whoever starts it. */
+export async function signalStandby(server: Server): Promise<void> {
+  await server.run(['touch', `${server.resource.data}/standby.signal`]);
+}
+
+export async function removeMark(server: Server, data = server.resource.data): Promise<void> {
+  const script = `touch "$1/standby.signal" && rm -f "$1/${markFile}" && sync "$1"`;
+  await server.run(['sh', '-c', script, 'sh', data]);
+}
+
+/** Says so if there is no room for one more file of WAL. Otherwise null. */
+export async function fullDisk({resource}: Server, segmentBytes: number): Promise<string | null> {
+  for (const path of [resource.data, `${resource.data}/pg_wal`]) {
+    const disk = await onDisk(`room in ${path}`, () => statfs(path));
+    if (disk === null) continue;
+    const isFull = disk.bavail * disk.bsize < segmentBytes || (disk.files > 0 && disk.ffree === 0);
+    if (isFull) return `the disk of ${path} is full`;
+  }
+  return null;
+}
+
+export interface Control {
+  readonly system: string;
+  readonly segmentBytes: number;
+  /** What the primary had when it wrote the WAL that was replayed last. */
+  readonly limits: readonly (readonly [name: string, value: number])[];
+}
+
+export async function readControl(server: Server): Promise<Control> {
+  const text = await server.program('pg_controldata', ['-D', server.resource.data]);
+  const field = (name: string): string => {
+    const [, value] = new RegExp(`^${name}: +(\\d+)$`, 'm').exec(text) ?? [];
+    if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);
+    return value;
+  };
+  return {
+    system: field('Database system identifier'),
+    segmentBytes: Number(field('Bytes per WAL segment')),
+    limits: Object.entries(sharedLimits).map(([name, shown]) => [
+      name,
+      Number(field(`${shown} setting`)),
+    ]),
+  };
+}
+
+export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.conf`;
+
+export const readSettings = (server: Server): string => textOf(settingsFile(server));
+
+/** True if they have changed. It takes one turn, so a probe can not overwrite a later action. */
+export function writeSettings(server: Server, course: Course): boolean {
+  server.heedCancel();
+  const text = settingsText(server, course);
+  if (text === readSettings(server)) return false;
+  put(settingsFile(server), text, null);
+  return true;
+}
+
+/** Puts the password where the programs of PostgreSQL find it, and returns it. */
+export async function passPassword(server: Server): Promise<string> {
+  const {passwordFile} = server.resource;
+  const secret = (await onDisk(passwordFile, () => readSecret(passwordFile)))!;
+  if (!secret.ok) throw new Trouble('unreadable', secret.fault);
+  // Clients normalise other characters before they hash them.
+  if (!/^[ -~]+$/.test(secret.text)) {
+    throw new Trouble('unsupported', `${passwordFile}: the password must be printable ASCII`);
+  }
+  const path = `${server.folder}/pgpass`;
+  const line = `*:*:*:*:${secret.text.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;
+  if (textOf(path) !== line) put(path, line, Number(await server.run(['id', '-u'])));
+  return secret.text;
+}
+
+/** The packages leave the folder of their socket to systemd, or to their own start script. */
+export async function makeSocketFolder(server: Server): Promise<void> {
+  const path = `${server.host.root ?? ''}/run/postgresql`;
+  if (fs.existsSync(path)) return;
+  const owner = Number(await server.run(['id', '-u']));
+  makeOpenFolder(path);
+  fs.chownSync(path, owner, -1);
+}
+
+/** These files are in memory: no call blocks, and a full disk is no obstacle. */
+function textOf(path: string): string {
+  return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : '';
+}
+
+function put(path: string, text: string, onlyReader: number | null): void {
+  for (const folder of [dirname(dirname(path)), dirname(path)]) makeOpenFolder(folder);
+  const draft = `${path}.new`;
+  fs.writeFileSync(draft, text, {mode: 0o600});
+  if (onlyReader === null) fs.chmodSync(draft, 0o644);
+  else fs.chownSync(draft, onlyReader, -1);
+  fs.renameSync(draft, path);
+}
+
+function makeOpenFolder(path: string): void {
+  fs.mkdirSync(path, {recursive: true});
+  fs.chmodSync(path, 0o755);
+}

@@ -1,0 +1,54 @@
+/** What the daemon knows about one database between two calls. A new daemon finds it out again. */
+
+import type {Mending} from './rules/following.ts';
+import type {Proof} from './rules/promotion.ts';
+
+export class Memory {
+  /** The words before a command that make it run as the user of the database. */
+  wrapper: readonly string[] | null = null;
+  /** Never saved: a node that was away has not heard what was written meanwhile. */
+  proof: Proof | null = null;
+  /** While a start or a stop runs, probes change nothing. */
+  actions = 0;
+  /** True from the order to promote until its success, or the end of the server. */
+  isPromoting = false;
+  /** What the next start has to do. */
+  mending: Mending | null = null;
+  /** What holds only until the next start or stop. */
+  run: Run = {};
+  #leader: string | null = null;
+  #work = new AbortController();
+
+  /** Cancels the work that probes have begun. */
+  get signal(): AbortSignal {
+    return this.#work.signal;
+  }
+
+  interrupt(): void {
+    this.#work.abort();
+    this.#work = new AbortController();
+    this.run = {};
+  }
+
+  /** A question to a primary that has lost its power must not hold the takeover back. */
+  noteLeader(leader: string | null): void {
+    if (leader !== this.#leader) this.interrupt();
+    this.#leader = leader;
+  }
+}
+
+interface Run {
+  silentSinceMs?: number | null;
+  waitsSince?: string | null;
+  /** Of a standby. */
+  following?: Promise<unknown> | null;
+  lagBytes?: number | null;
+  stuck?: {readonly position: number; readonly sinceMs: number} | null;
+  /** Of the primary. */
+  isLeading?: boolean;
+  /** The first checkpoint after the promotion, and the first since commits wait. */
+  checkpoint?: Promise<boolean>;
+  barrier?: Promise<boolean> | null;
+  hasAskedToMove?: boolean;
+  isShared?: boolean;
+}

@@ -1,0 +1,151 @@
+/**
+ * The probe of the primary. It also sets for which standbys commits wait, and tells the engine
+ * whether they have all of them: see ownership/copies.ts.
+ */
+
+import {orLate} from '../../../base/host/in-time.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
+import {answer} from '../../kit/verdict.ts';
+import {fullDisk, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
+import {findPostmaster, type Postmaster} from './postmaster.ts';
+import {noteProof, seemsStandby} from './promote.ts';
+import {keepRole, keepSlots, reload} from './replication.ts';
+import {standbyOf, type Look} from './rules/look.ts';
+import {markText, newcomer, type Mark} from './rules/mark.ts';
+import {awaitedIn, namesOf} from './rules/settings.ts';
+import {isCovered, overridden, toAwait} from './rules/waiting.ts';
+import {asTrouble, Trouble, type Server} from './server.ts';
+import {foreignText} from './start.ts';
+
+/** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
+const soonMs = 1_000;
+const checkpointMs = 3_600_000;
+
+export async function probePrimary(server: Server): Promise<ProbeOutcome> {
+  const {memory, context, node} = server;
+  const {run} = memory;
+  const leading = server.apart(server.restMs);
+  const here = await findPostmaster(server);
+  if (here === null) return answer('down', 'PostgreSQL does not run');
+  if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
+  const own = await server.look(here).catch(asTrouble);
+  if (own instanceof Trouble || !own.writes) {
+    if (await seemsStandby(server)) return answer('down', 'this copy is a standby');
+    if (own instanceof Trouble) throw own;
+    return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
+  }
+  const isOwner = [context.roles?.primary, context.roles?.promoting].some((one) => one === node);
+  if (!here.isOurs || own.mark === null) {
+    // Nothing says that its commits wait.
+    await changeMark(server, own, {isAlone: true});
+    return {...answer('up', 'this copy writes, but ha has not promoted it'), behind: true};
+  }
+  const full = await fullDisk(server, own.segmentBytes);
+  if (!isOwner || memory.actions > 0 || run.isLeading === true)
+    return answer('up', 'this copy writes');
+  noteProof(server, own, own.mark.epoch);
+  if (full !== null && run.isShared === true && run.hasAskedToMove !== true) {
+    // The standbys lose their connection if it crashes now. They must not count as behind for that.
+    run.hasAskedToMove = true;
+    if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
+  }
+  run.hasAskedToMove = full !== null;
+  run.isLeading = true;
+  const found = await lead(leading, here, own)
+    .catch(asTrouble)
+    .finally(() => (run.isLeading = false));
+  if (full !== null && run.isShared === true) return {...unfit(full), shared: true};
+  const word = run.isShared === true ? ({shared: true} as const) : ({behind: true} as const);
+  if (found instanceof Trouble)
+    return {...answer('up', found.message, found.code), ...word, impaired: true};
+  return {...answer('up', full ?? found), ...word, ...(full !== null && {impaired: true})};
+}
+
+const unfit = (detail: string): ProbeOutcome => ({
+  ...answer('unknown', detail, 'degraded'),
+  unfit: true,
+});
+
+async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
+  const {others, context} = server;
+  const {run} = server.memory;
+  const out = context.roles?.out ?? [];
+  const before = awaitedIn(readSettings(server));
+  const awaited = toAwait(first, {others, awaited: before, out, alone: context.alone === true});
+  if (!isCovered(first, before) || !before.some((one) => awaited.includes(one))) {
+    run.isShared = false;
+    run.barrier = null;
+  }
+  // The mark is on disk BEFORE a commit is confirmed that no other copy has.
+  if (awaited.length === 0 || overridden(first, before) !== null)
+    await changeMark(server, first, {isAlone: true});
+  const isNew = writeSettings(server, {awaited}) || first.names !== namesOf(awaited);
+  const dead = out.filter((node) => standbyOf(first, node) !== undefined);
+  if (isNew || dead.length > 0) await server.sql(here, [reload, ...dead.map(disconnect)]);
+  const own = first.names === namesOf(awaited) ? first : await server.look(here);
+  if (isCovered(own, awaited)) await share(server, here, own, awaited);
+  // A rewind needs it. While commits wait, it would delay the setting that frees them.
+  else if (awaited.length === 0 && own.checkpointTimeline !== own.timeline)
+    run.checkpoint ??= checkpoint(server, here);
+  await keepRole(server, here, own);
+  await keepSlots(server, here, own, others);
+  const setting = overridden(own, awaited);
+  if (setting !== null && others.length > 0) {
+    throw new Trouble(
+      'mismatch',
+      `${setting} is not as ha needs it: reset it, and reload PostgreSQL`,
+    );
+  }
+  return awaited.length === 0
+    ? 'this copy writes alone'
+    : `each commit goes to ${awaited.join(', ')}`;
+}
+
+/** The connection of a node without power would hold its slot, and delay a stop. */
+function disconnect(node: string): string {
+  return `select pg_terminate_backend(pid) from pg_stat_replication
+    where application_name = '${node}'`;
+}
+
+/**
+ * It is the checkpointer that makes commits wait, once it has read the settings. So the standbys
+ * have all commits if they have what was written until the end of a later checkpoint.
+ */
+async function share(
+  server: Server,
+  here: Postmaster,
+  own: Look,
+  awaited: readonly string[],
+): Promise<void> {
+  const {run} = server.memory;
+  if (run.isShared !== true) {
+    run.barrier ??= checkpoint(server, here);
+    const isPassed = await orLate({deadlineMs: soonMs, late: null}, run.barrier);
+    if (isPassed === false) run.barrier = null;
+    if (isPassed !== true) return;
+    let end: number | undefined;
+    const hasAll = await server.until(soonMs, async () => {
+      const now = await server.look(here);
+      return isCovered(now, awaited, (end ??= now.position));
+    });
+    if (!hasAll) return;
+  }
+  await changeMark(server, own, {
+    isAlone: false,
+    ...(awaited.length === server.others.length && {isForced: false}),
+  });
+  run.isShared = true;
+}
+
+function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
+  const made = server.apart(checkpointMs).sql(here, ['checkpoint'], {withinMs: Infinity});
+  return made.then(
+    () => true,
+    () => false,
+  );
+}
+
+async function changeMark(server: Server, {mark}: Look, change: Partial<Mark>): Promise<void> {
+  const next = {...(mark ?? newcomer), ...change};
+  if (mark === null || markText(next) !== markText(mark)) await writeMark(server, next);
+}

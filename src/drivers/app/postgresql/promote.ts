@@ -1,0 +1,124 @@
+/** Makes a standby the primary, and ends a primary. Clients wait for each step of these. */
+
+import {hasFile, isNewcomer, signalStandby, writeMark, writeSettings} from './files.ts';
+import {findPostmaster, halt, launch, running, type Postmaster} from './postmaster.ts';
+import {reload, renewSlots} from './replication.ts';
+import type {Look} from './rules/look.ts';
+import {doubtAbout, isFirstStart, type Candidate} from './rules/promotion.ts';
+import {asTrouble, Trouble, type Server} from './server.ts';
+import {foreignText} from './start.ts';
+
+/** pg_promote() itself looks only every 100 ms. */
+const untilPromoted =
+  'do $$ begin while pg_is_in_recovery() loop perform pg_sleep(0.005); end loop; end $$';
+/** How long a checkpoint may delay a stop. */
+const checkpointMs = 10_000;
+
+export async function candidateOf(server: Server, here: Postmaster): Promise<Candidate> {
+  const {node, context, memory, lastRun} = server;
+  const living = (context.roles?.living ?? []).filter((one) => one !== node);
+  const answers = living.map(async (name) => {
+    const look = await server.look(name).catch(asTrouble);
+    return look instanceof Trouble ? [] : [[name, look] as const];
+  });
+  const [own, ...others] = await Promise.all([server.look(here), ...answers]);
+  return {
+    node,
+    nodes: context.service.nodes,
+    living,
+    epoch: context.epoch,
+    own,
+    others: new Map(others.flat()),
+    proof: memory.proof,
+    lastRun,
+    lapses: context.roles?.lapses ?? 0,
+  };
+}
+
+export function noteProof(
+  {memory, lastRun, context}: Server,
+  {system, applied}: Look,
+  epoch: number,
+): void {
+  memory.proof = {
+    system,
+    applied,
+    epoch: Math.max(epoch, lastRun?.epoch ?? 0),
+    lapses: context.roles?.lapses ?? 0,
+  };
+}
+
+export async function promote(server: Server): Promise<string> {
+  const {context, memory} = server;
+  const here = await running(server);
+  if (!here.isOurs) throw new Trouble('busy', foreignText);
+  const candidate = await candidateOf(server, here);
+  const {own} = candidate;
+  if (own.writes) return 'PostgreSQL writes already';
+  const doubt = doubtAbout(candidate);
+  if (doubt !== null && (doubt.code !== 'outdated' || context.forced !== true)) {
+    throw new Trouble(doubt.code, doubt.detail);
+  }
+  const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
+  const awaited = isFirstStart(candidate) ? [] : server.others.filter((one) => !gone.includes(one));
+  const epoch = Math.max(1, context.epoch);
+  server.isTouched = true;
+  await writeMark(server, {
+    epoch,
+    timeline: own.mark?.timeline || own.timeline + 1,
+    isAlone: awaited.length === 0 || own.mark?.isAlone === true,
+    isForced: context.forced === true || own.mark?.isForced === true,
+  });
+  noteProof(server, own, epoch);
+  writeSettings(server, {awaited, isPromoting: true});
+  memory.isPromoting = true;
+  memory.mending = null;
+  // Slots that are made BEFORE the promotion keep the WAL that the other copies need.
+  const commands = [
+    reload,
+    ...renewSlots(server.others),
+    'select pg_promote(false)',
+    untilPromoted,
+  ];
+  await server.sql(here, commands, {action: 'start', withinMs: Infinity});
+  memory.isPromoting = false;
+  if (own.isRaised && gone.length === 0) {
+    // Only a start as the primary lowers a limit. A takeover does not wait for that.
+    await halt(server);
+    await launch(server, {isStandby: false});
+  }
+  return `PostgreSQL writes${doubt === null ? '' : `, although ${doubt.detail}`}`;
+}
+
+/** A primary can only end. It returns as a standby while the next one is promoted. */
+export async function demote(server: Server): Promise<string> {
+  const here = await findPostmaster(server);
+  if (here === null) return 'PostgreSQL does not run';
+  if (await isStandby(server, here)) return 'PostgreSQL is a standby';
+  // Clients still work during this checkpoint, and the one of the stop has little left to write.
+  const withinMs = Math.min(checkpointMs, server.restMs / 8);
+  await server.sql(here, ['checkpoint'], {withinMs}).catch(asTrouble);
+  return stopInstance(server);
+}
+
+async function isStandby(server: Server, here: Postmaster): Promise<boolean> {
+  if (!(await seemsStandby(server))) return false;
+  const own = await server.look(here).catch(asTrouble);
+  return own instanceof Trouble || !own.writes;
+}
+
+/** What the files say. An order to promote can not be taken back. */
+export async function seemsStandby(server: Server): Promise<boolean> {
+  if (server.memory.isPromoting || (await hasFile(server, 'promote'))) return false;
+  return hasFile(server, 'standby.signal');
+}
+
+export async function stopInstance(server: Server): Promise<string> {
+  const here = await findPostmaster(server);
+  const isNew = await isNewcomer(server);
+  if (here?.isOurs === false && isNew) throw new Trouble('busy', foreignText);
+  await halt(server);
+  // A broken disk must not fail the stop. The next start sets the signal too.
+  if (!isNew) await signalStandby(server).catch(asTrouble);
+  return 'PostgreSQL has ended';
+}

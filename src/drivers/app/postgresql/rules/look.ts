@@ -1,0 +1,146 @@
+/** All that is asked of a server, in one connection. Positions are bytes of WAL. */
+
+import {markFile, readMark, type Mark} from './mark.ts';
+import {sharedLimits} from './settings.ts';
+
+export interface Identity {
+  /** The system identifier, which all copies of a database cluster have in common. */
+  readonly system: string;
+  readonly major: number;
+}
+
+export interface Look extends Identity {
+  readonly writes: boolean;
+  readonly timeline: number;
+  /** The end of the WAL on its disk. */
+  readonly position: number;
+  /** What a restart reaches for sure: what was replayed, or the last checkpoint of a primary. */
+  readonly applied: number;
+  /** Where each timeline before the newest one ends. */
+  readonly history: readonly {readonly timeline: number; readonly end: number}[];
+  readonly checkpointTimeline: number;
+  /** Where the WAL that it still has begins. */
+  readonly oldest: number;
+  readonly segmentBytes: number;
+  readonly mark: Mark | null;
+  /** True if it has replayed its own WAL, and has asked for more. */
+  readonly hasAsked: boolean;
+  readonly receives: boolean;
+  readonly isPaused: boolean;
+  readonly standbys: readonly Standby[];
+  readonly slots: readonly string[];
+  /** `synchronous_standby_names` and `synchronous_commit`. */
+  readonly names: string;
+  readonly commitLevel: string;
+  /** When the oldest statement began that waits for a standby, if that is over a second ago. */
+  readonly waitsSince: string | null;
+  /** Changed settings that need a restart. */
+  readonly pending: readonly string[];
+  readonly limits: Readonly<Record<string, number>>;
+  /** True if one of `limits` was raised for the start. */
+  readonly isRaised: boolean;
+  /** A checksum of the stored password of the replication user. Only a superuser sees it. */
+  readonly login: string | null;
+}
+
+export interface Standby {
+  readonly node: string;
+  readonly streams: boolean;
+  readonly isAwaited: boolean;
+  readonly position: number;
+}
+
+const limitNames = Object.keys(sharedLimits)
+  .map((name) => `'${name}'`)
+  .join(', ');
+const fileText = (path: string): string =>
+  `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
+
+/** Only the replication protocol tells the timeline that a standby replays. */
+export function lookCommands(role: string | null): readonly string[] {
+  const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
+    where rolname = '${role}' and rolcanlogin and rolreplication)`;
+  const facts = `select jsonb_build_object(
+    'major', current_setting('server_version_num')::int / 10000,
+    'writes', not reads,
+    'applied', case when reads then pg_last_wal_replay_lsn() else redo_lsn end - '0/0',
+    'history', (select ${fileText(`'pg_wal/' || max(name)`)}
+      from pg_ls_waldir() where name like '%.history'),
+    'checkpointTimeline', timeline_id,
+    'oldest', (select min(substr(name, 9) collate "C") from pg_ls_waldir()
+      where name ~ '^[0-9A-F]{24}$'),
+    'segmentBytes', pg_size_bytes(current_setting('wal_segment_size')),
+    'mark', ${fileText(`'${markFile}'`)},
+    'hasAsked', pg_last_wal_receive_lsn() is not null,
+    'receives', exists(select from pg_stat_wal_receiver where status = 'streaming'),
+    'isPaused', case when reads then pg_is_wal_replay_paused() else false end,
+    'standbys', array(select jsonb_build_object('node', application_name,
+      'streams', state = 'streaming', 'isAwaited', sync_state = 'sync',
+      'position', least(sent_lsn, flush_lsn) - '0/0')
+      from pg_stat_replication where flush_lsn is not null),
+    'slots', array(select slot_name from pg_replication_slots
+      where slot_name ~ '^ha_' and slot_type = 'physical'),
+    'names', current_setting('synchronous_standby_names'),
+    'commitLevel', current_setting('synchronous_commit'),
+    'waitsSince', (select min(query_start) from pg_stat_activity
+      where wait_event = 'SyncRep' and query_start < now() - interval '1s'),
+    'pending', array(select name from pg_settings where pending_restart),
+    'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
+    from pg_is_in_recovery() reads, pg_control_checkpoint(),
+      (select jsonb_object_agg(name, setting::int) limits, bool_or(source = 'command line') raised
+        from pg_settings where name in (${limitNames})) settings`;
+  return [facts, 'IDENTIFY_SYSTEM'];
+}
+
+type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;
+
+/** Null if the output is not understood. */
+export function readLook(output: string): Look | null {
+  const found = /^(\{.*\})\n(\d+)\|(\d+)\|([0-9A-F]+\/[0-9A-F]+)\|/.exec(output);
+  if (found === null) return null;
+  try {
+    const facts = JSON.parse(found[1]!) as Omit<Look, keyof Texts> & Texts;
+    if (typeof facts.writes !== 'boolean' || !Array.isArray(facts.standbys)) return null;
+    const oldest = facts.oldest ?? '0'.repeat(16);
+    const ends = [...(facts.history ?? '').matchAll(/^(\d+)\t(\w+\/\w+)/gm)];
+    return {
+      ...facts,
+      system: found[2]!,
+      timeline: Number(found[3]),
+      position: positionOf(found[4]!),
+      history: ends.map(([, timeline, end]) => ({
+        timeline: Number(timeline),
+        end: positionOf(end!),
+      })),
+      oldest: hex(oldest.slice(0, 8)) * 2 ** 32 + hex(oldest.slice(8)) * facts.segmentBytes,
+      mark: readMark(facts.mark),
+    };
+  } catch {
+    return null; // The caller reports that the answer is not understood.
+  }
+}
+
+const hex = (digits: string): number => Number.parseInt(digits, 16);
+
+function positionOf(lsn: string): number {
+  const [high = '', low = ''] = lsn.split('/');
+  return hex(high) * 2 ** 32 + hex(low);
+}
+
+export function standbyOf({standbys}: Look, node: string): Standby | undefined {
+  return standbys.find((one) => one.node === node);
+}
+
+/** True if commits wait for the node, and it has all that was written up to `position`. */
+export function isInStep(primary: Look, node: string, position = 0): boolean {
+  const one = standbyOf(primary, node);
+  return one !== undefined && one.streams && one.isAwaited && one.position >= position;
+}
+
+/** Says how the local copy differs from that of `node`. Null if both are the same database. */
+export function strangeness(own: Identity, other: Identity, node: string): string | null {
+  if (own.major !== other.major)
+    return `is of PostgreSQL ${own.major}, but ${node} runs ${other.major}`;
+  if (own.system === other.system) return null;
+  return `belongs to another database cluster (${own.system}) than ${node} (${other.system})`;
+}

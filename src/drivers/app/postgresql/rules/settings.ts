@@ -1,0 +1,82 @@
+/** The configuration with which the server runs: defaults, the user's file, and what ha decides. */
+
+import type {PostgresqlResource} from '../type.ts';
+
+/** A standby needs each of these as high as its primary has it. With its name in pg_controldata. */
+export const sharedLimits = {
+  max_connections: 'max_connections',
+  max_worker_processes: 'max_worker_processes',
+  max_wal_senders: 'max_wal_senders',
+  max_prepared_transactions: 'max_prepared_xacts',
+  max_locks_per_transaction: 'max_locks_per_xact',
+} as const;
+
+export interface Course {
+  /** Each commit waits for all of these nodes. */
+  readonly awaited: readonly string[];
+  /** The node whose WAL it fetches. */
+  readonly follows?: string;
+  /** A standby without a primary may sleep for one interval before it heeds its promotion. */
+  readonly isPromoting?: true;
+}
+
+export interface Site {
+  readonly resource: PostgresqlResource;
+  readonly node: string;
+  /** Has the settings and the password. */
+  readonly folder: string;
+}
+
+export function settingsText(site: Site, {awaited, follows, isPromoting}: Course): string {
+  const {data, port, configFile, slotLimit} = site.resource;
+  const beside = configFile.slice(0, configFile.lastIndexOf('/'));
+  const lines = Object.entries({
+    hba_file: `${beside}/pg_hba.conf`,
+    ident_file: `${beside}/pg_ident.conf`,
+    listen_addresses: '*',
+    max_wal_senders: 32,
+    max_replication_slots: 32,
+    wal_sender_timeout: '10s',
+    wal_receiver_timeout: '10s',
+    wal_receiver_status_interval: '1s',
+    // The last value counts, so the user may change those above.
+    include: configFile,
+    data_directory: data,
+    port,
+    hot_standby: 'on',
+    wal_log_hints: 'on',
+    recovery_target_timeline: 'latest',
+    wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
+    max_slot_wal_keep_size: `${Math.ceil(slotLimit / 2 ** 20)}MB`,
+    primary_slot_name: slotOf(site.node),
+    primary_conninfo:
+      follows === undefined ? '' : `${connectionTo(site, follows)} application_name=${site.node}`,
+    synchronous_standby_names: namesOf(awaited),
+  }).map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
+  return `# Written by ha. Your settings belong in ${configFile}.\n${lines.join('')}`;
+}
+
+export function connectionTo({resource, folder}: Site, node: string): string {
+  const {addresses, port, replicationUser} = resource;
+  const login = `user=${replicationUser} passfile=${folder}/pgpass dbname=postgres`;
+  // A copy must not wait for hours if its source loses its power.
+  const patience = 'connect_timeout=2 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
+  return `host=${addresses.get(node) ?? node} port=${port} ${login} ${patience}`;
+}
+
+export function namesOf(nodes: readonly string[]): string {
+  return nodes.length === 0 ? '' : `${nodes.length} (${nodes.map((one) => `"${one}"`).join(', ')})`;
+}
+
+export function awaitedIn(settings: string): readonly string[] {
+  const [line = ''] = /^synchronous_standby_names = .*/m.exec(settings) ?? [];
+  return [...line.matchAll(/"([^"]+)"/g)].map(([, node]) => node!);
+}
+
+/** The name of a slot has only small letters, digits and `_`. */
+export function slotOf(node: string): string {
+  return `ha_${node.replaceAll(/[^a-z0-9]/g, (one) => `_${one.charCodeAt(0).toString(16)}`)}`.slice(
+    0,
+    63,
+  );
+}

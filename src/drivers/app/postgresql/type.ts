@@ -1,0 +1,135 @@
+/** `[app#N]` with `type = postgresql`: each node has a copy of a database, and one writes. */
+
+import {key} from '../../../config/read/key.ts';
+import {
+  defineType,
+  mustBe,
+  type Resource,
+  type ResourceKind,
+} from '../../../config/resources/kind.ts';
+
+const keys = {
+  data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
+  password_file: key.path('File with the password of `replication_user`, mode 0600.', {
+    required: '/etc/ha/db.password',
+  }),
+  port: key.integer('The port of PostgreSQL on each node.', {
+    range: [1, 65_535],
+    default: 5432,
+    agree: true,
+  }),
+  address: key.word('Where the other nodes reach it: `address@node1 = 10.0.1.1`.', {
+    otherwise: 'the name of the node',
+    scoped: true,
+    check: (text) =>
+      /^[\w.:%-]+$/.test(text) ? null : mustBe('address', 'a host name or an address', text),
+  }),
+  slot_limit: key.size('How much WAL the primary keeps for a standby that is away.', {
+    otherwise: '`4g`',
+    check: (size) =>
+      Number(size) >= 2 ** 20
+        ? null
+        : mustBe('slot_limit', 'at least 1m', `${Number(size) || size}`),
+    scoped: true,
+  }),
+  programs: key.path('The folder with `pg_ctl` and `psql`.', {
+    otherwise: 'follows from `data`',
+    scoped: true,
+  }),
+  config_file: key.path('Your `postgresql.conf`.', {
+    otherwise: 'follows from `data`',
+    scoped: true,
+  }),
+  user: key.name('The user that runs it, and its superuser.', {default: 'postgres', ownOnly: true}),
+  replication_user: key.word('The role with which the nodes connect. `ha` creates it.', {
+    default: 'ha_replica',
+    agree: true,
+    check: (text) =>
+      /^(?!pg_)[a-z_][a-z0-9_]{0,62}$/.test(text)
+        ? null
+        : mustBe('replication_user', 'a name such as ha_replica', text),
+  }),
+};
+
+interface Layout {
+  readonly programs: string;
+  readonly configFile: string;
+  /** Takes what the server prints. */
+  readonly logFile: string;
+}
+
+export type PostgresqlResource = Resource<
+  'app.postgresql',
+  Omit<typeof keys, 'address' | 'slot_limit'>
+> &
+  Layout & {
+    readonly slotLimit: number;
+    /** The address of each node of the service. */
+    readonly addresses: ReadonlyMap<string, string>;
+  };
+
+const slotLimitDefault = 4 * 2 ** 30;
+/** A start may have to fetch the whole database. */
+const startMsMin = 3_600_000;
+
+export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
+  type: 'app.postgresql',
+  holdsData: true,
+  keys,
+  read({address: _address, ...settings}, {values, nodes, base, refuse}) {
+    const data = settings.data.replace(/\/+$/, '');
+    // pg_ctl passes it through a shell, and copies are made beside it.
+    if (!/^(?:\/[\w+@-][\w.+@-]*){2,}$/.test(data)) {
+      return refuse('data', mustBe('data', 'a plain path such as /srv/db/data', settings.data));
+    }
+    const layout = layoutOf(data);
+    const programs = settings.programs ?? layout.programs;
+    if (programs === undefined) {
+      const message = `${data} is not where a package keeps its data, so "programs" is needed`;
+      return refuse('data', {message, hint: 'Write programs = /usr/lib/postgresql/15/bin.'});
+    }
+    if (settings.replicationUser === settings.user) {
+      const message = 'the superuser can not be "replication_user": ha would replace its password';
+      return refuse('replication_user', {message, hint: 'Remove the key.'});
+    }
+    const addresses = new Map(nodes.map((node) => [node, values.on(node).get('address') ?? node]));
+    if (new Set(addresses.values()).size < addresses.size) {
+      const hint = 'Write address@NODE for each node.';
+      return refuse('address', {message: 'two nodes have the same "address"', hint});
+    }
+    const isTimed = values.has('start_timeout') || values.has('timeout');
+    return {
+      ...settings,
+      data,
+      programs,
+      configFile: settings.configFile ?? layout.configFile ?? `${data}/postgresql.conf`,
+      logFile: layout.logFile ?? `${data}.log`,
+      slotLimit: Number(settings.slotLimit ?? slotLimitDefault),
+      addresses,
+      startMs: isTimed ? base.startMs : Math.max(base.startMs, startMsMin),
+    };
+  },
+  needs: ({part, programs, passwordFile}) =>
+    part === 'primary' ? {} : {scripts: [`${programs}/pg_ctl`], secrets: [passwordFile]},
+  thing: ({data}) => data,
+  isPromotable: () => true,
+  keepsCopy: ({part}) => part === 'primary',
+  tracked: 'start',
+  guardReach: 'cgroup',
+  mayBreak: true,
+});
+
+/** The packages of Debian, those of PGDG for RHEL, and those of RHEL itself. */
+function layoutOf(data: string): Partial<Layout> {
+  const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
+  if (version !== undefined) {
+    return {
+      programs: `/usr/lib/postgresql/${version}/bin`,
+      configFile: `/etc/postgresql/${version}/${name}/postgresql.conf`,
+      logFile: `/var/log/postgresql/postgresql-${version}-${name}.log`,
+    };
+  }
+  const [, major] = /^\/var\/lib\/pgsql\/(\d+)\/[^/]+$/.exec(data) ?? [];
+  if (major !== undefined) return {programs: `/usr/pgsql-${major}/bin`};
+  return data === '/var/lib/pgsql/data' ? {programs: '/usr/bin'} : {};
+}

@@ -1,0 +1,42 @@
+/** The driver on real servers. test/replicas/postgresql-driver.test.ts has the rarer faults. */
+
+import {existsSync} from 'node:fs';
+import {readFile} from 'node:fs/promises';
+import {expect, test} from 'vitest';
+import {canRun, password, World, type Node} from './nodes.ts';
+
+const real = test.skipIf(!canRun);
+
+real('a database is copied, moved, taken over and rewound', {timeout: 400_000}, async () => {
+  const world = await World.of(2);
+  const [one, two] = world.nodes as [Node, Node];
+  expect(await two.act('start', 'instance')).toMatchObject({code: 'absent', untouched: true});
+  await world.begin();
+  await one.sql('insert into t values (1)');
+
+  await one.must('stop', 'primary');
+  expect(await one.probe('instance')).toMatchObject({state: 'down'});
+  await world.promote(two);
+  await one.must('start', 'instance');
+  await world.settle([one]);
+  await two.sql('insert into t values (2)');
+  expect(world.lines.filter((line) => line.includes('/pg_rewind'))).toEqual([]);
+
+  await one.must('stop', 'instance');
+  await two.sql('set synchronous_commit = local', 'insert into t values (99)');
+  await two.crash();
+  world.out = [two];
+  await one.must('start', 'instance');
+  await world.promote(one);
+  await one.sql('insert into t values (3)');
+
+  world.out = [];
+  await two.must('start', 'instance');
+  await world.settle([two]);
+  await one.sql('set synchronous_commit = remote_apply', 'insert into t values (4)');
+  expect(await two.sql('select array_agg(n order by n) from t')).toBe('{1,2,3,4}');
+  expect(world.lines.filter((line) => line.includes('/pg_rewind'))).toHaveLength(1);
+  expect(existsSync(`${two.data}.old`)).toBe(false);
+  const logs = [...world.lines, await readFile(`${one.data}.log`, 'utf8')];
+  expect(logs.filter((text) => text.includes(password) || text.includes('$4096:'))).toEqual([]);
+});

@@ -1,0 +1,232 @@
+/** Real servers on loopback addresses, each with its own driver. The test plays the engine. */
+
+import {execFile} from 'node:child_process';
+import {randomInt} from 'node:crypto';
+import {existsSync} from 'node:fs';
+import {appendFile, chmod, mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {promisify} from 'node:util';
+import {expect, onTestFinished} from 'vitest';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import type {Part, Roles} from '../../../src/base/common/roles.ts';
+import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
+import type {PostgresqlResource} from '../../../src/drivers/app/postgresql/type.ts';
+import type {DriverContext} from '../../../src/failover/types.ts';
+import {accept} from '../../config/support.ts';
+import {asking, contextFor} from '../scripts.ts';
+
+const programs = '/usr/lib/postgresql/15/bin';
+export const canRun = process.getuid?.() === 0 && existsSync(`${programs}/postgres`);
+export const password = String.raw`it's a: \secret`;
+const port = '25432';
+const exec = promisify(execFile);
+
+export async function asOwner(...argv: readonly string[]): Promise<string> {
+  const {stdout} = await exec('runuser', ['-u', 'postgres', '--', ...argv], {
+    cwd: '/',
+    timeout: 120_000,
+  });
+  return stdout.trim();
+}
+
+/** Each try starts programs, so there is a pause between two. */
+export async function eventually(check: () => Promise<unknown>): Promise<void> {
+  const dueMs = performance.now() + 90_000;
+  while (performance.now() < dueMs) {
+    if (
+      await check().then(
+        () => true,
+        () => false,
+      )
+    )
+      return;
+    await sleep(150);
+  }
+  await check();
+}
+
+export class World {
+  readonly nodes: Node[] = [];
+  readonly lines: string[] = [];
+  readonly network = `127.${randomInt(100, 250)}.${randomInt(256)}`;
+  base = '';
+  primary: Node | null = null;
+  out: readonly Node[] = [];
+  epoch = 0;
+  lapses = 0;
+
+  static async of(count: number): Promise<World> {
+    const world = new World();
+    world.base = await mkdtemp('/tmp/ha-pg-');
+    onTestFinished(async () => {
+      for (const node of world.nodes) await node.crash();
+      await rm(world.base, {recursive: true, force: true});
+    }, 120_000);
+    await chmod(world.base, 0o755);
+    await writeFile(`${world.base}/password`, `${password}\n`, {mode: 0o600});
+    for (let at = 1; at <= count; at += 1) world.nodes.push(new Node(world, at));
+    for (const node of world.nodes) await node.install();
+    await world.nodes[0]!.initdb();
+    return world;
+  }
+
+  /** The first node writes, and has the table `t`. */
+  async begin(): Promise<void> {
+    const [first, ...others] = this.nodes;
+    await first!.must('start', 'instance');
+    await this.promote(first!);
+    await first!.sql('create table t (n int)');
+    for (const node of others) await node.must('start', 'instance');
+    await this.settle(others);
+  }
+
+  async promote(node: Node, changes: Partial<DriverContext> = {}): Promise<void> {
+    this.primary = null;
+    this.epoch += 1;
+    await node.must('start', 'primary', changes);
+    this.primary = node;
+    await eventually(async () => {
+      const {state, impaired, detail} = await node.probe('primary');
+      expect([state, impaired], detail).toEqual(['up', undefined]);
+    });
+  }
+
+  settle(standbys: readonly Node[]): Promise<void> {
+    return eventually(async () => {
+      for (const node of standbys) await node.probe('instance');
+      const seen = await this.primary!.probe('primary');
+      expect(seen.shared, seen.detail).toBe(true);
+      for (const node of standbys) {
+        const {word, detail} = await node.ready();
+        expect(word, detail).toBe('ready');
+      }
+    });
+  }
+
+  get roles(): Roles {
+    return {
+      primary: this.primary?.name ?? null,
+      promoting: null,
+      demoting: null,
+      ahead: null,
+      lapses: this.lapses,
+      living: this.nodes.filter((one) => !this.out.includes(one)).map(({name}) => name),
+      out: this.out.map(({name}) => name),
+    };
+  }
+}
+
+export class Node {
+  readonly name;
+  readonly root;
+  readonly data;
+  readonly address;
+  /** Outside of the data, as on Debian. */
+  configFile: string | null;
+  readonly #world: World;
+  #driver;
+
+  constructor(world: World, at: number) {
+    this.#world = world;
+    this.name = nodeName(`node${at}`);
+    this.address = `${world.network}.${at}`;
+    this.root = `${world.base}/${this.name}`;
+    this.data = `${this.root}/lib/data`;
+    this.configFile = `${this.root}/postgresql.conf`;
+    this.#driver = createPostgresqlDriver({node: this.name, root: this.root});
+  }
+
+  async install(): Promise<void> {
+    for (const name of ['lib', 'run']) await mkdir(`${this.root}/${name}`, {recursive: true});
+    const lines = [
+      'local all all peer',
+      'host postgres,replication ha_replica 127.0.0.0/8 scram-sha-256',
+    ];
+    await writeFile(`${this.root}/pg_hba.conf`, `${lines.join('\n')}\n`);
+    await this.configure(`listen_addresses = '${this.address}'
+unix_socket_directories = '${this.root}/run/postgresql'
+shared_buffers = 2MB
+dynamic_shared_memory_type = mmap
+max_wal_size = 8MB
+min_wal_size = 2MB
+log_statement = ddl
+wal_sender_timeout = 10min
+wal_receiver_timeout = 10min
+fsync = off`);
+    await exec('chmod', ['-R', 'a+rX', this.root]);
+    await exec('chown', ['postgres', `${this.root}/lib`]);
+  }
+
+  configure(text: string): Promise<void> {
+    return appendFile(`${this.root}/postgresql.conf`, `${text}\n`);
+  }
+
+  async initdb(): Promise<void> {
+    await asOwner(`${programs}/initdb`, '-N', '--no-locale', '--wal-segsize=1', this.data);
+  }
+
+  sql(...commands: readonly string[]): Promise<string> {
+    const words = [
+      '-XqtA',
+      '-v',
+      'ON_ERROR_STOP=1',
+      '-h',
+      `${this.root}/run/postgresql`,
+      '-p',
+      port,
+    ];
+    return asOwner(`${programs}/psql`, ...words, ...commands.flatMap((one) => ['-c', one]));
+  }
+
+  /** Ends PostgreSQL, if it runs, and the daemon. */
+  async crash(): Promise<void> {
+    this.#driver.close();
+    this.#driver = createPostgresqlDriver({node: this.name, root: this.root});
+    if (this.#world.primary === this) this.#world.primary = null;
+    if (!existsSync(`${this.data}/postmaster.pid`)) return;
+    await asOwner(`${programs}/pg_ctl`, 'stop', '-m', 'immediate', '-D', this.data);
+  }
+
+  probe(part: Part, changes: Partial<DriverContext> = {}) {
+    return this.#driver.probe(...this.#order(part, changes));
+  }
+
+  ready() {
+    const [resource, context] = this.#order('instance', {});
+    return this.#driver.ready(resource, asking(context));
+  }
+
+  act(action: 'start' | 'stop', part: Part, changes: Partial<DriverContext> = {}) {
+    return this.#driver[action](...this.#order(part, changes));
+  }
+
+  async must(...order: Parameters<Node['act']>): Promise<void> {
+    const {kind, detail} = await this.act(...order);
+    expect(kind, detail).toBe('done');
+  }
+
+  #order(part: Part, changes: Partial<DriverContext>): [PostgresqlResource, DriverContext] {
+    const {base, nodes, epoch, roles, lines} = this.#world;
+    const names = `nodes = ${nodes.map(({name}) => name).join(' ')}`;
+    const text = `[DEFAULT]\n${names}
+[app#1]
+type = postgresql
+data = ${this.data}
+programs = ${programs}
+${this.configFile === null ? '' : `config_file = ${this.configFile}`}
+port = ${port}
+slot_limit = 16m
+password_file = ${base}/password
+${nodes.map(({name, address}) => `address@${name} = ${address}\n`).join('')}`;
+    const service = accept({
+      'cluster.conf': `[cluster]\n${names}\n[hb#1]\ntype = multicast\niface = lo\n`,
+      'db.conf': text,
+    }).services[0]!;
+    const resource = service.resources.find((one) => one.part === part) as PostgresqlResource;
+    const log = (line: string): void => void lines.push(line);
+    return [
+      resource,
+      contextFor(resource, {service, epoch, roles, log, deadlineMs: 120_000, ...changes}),
+    ];
+  }
+}

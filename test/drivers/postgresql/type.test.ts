@@ -1,0 +1,31 @@
+import {expect, test} from 'vitest';
+import {accept, parse, withDisk} from '../../config/support.ts';
+
+const head =
+  '[DEFAULT]\nnodes = node1 node2\n[app#1]\ntype = postgresql\npassword_file = /etc/ha/pw';
+const files = (lines: string) => ({'cluster.conf': withDisk, 'db.conf': `${head}\n${lines}\n`});
+
+test.each([
+  ['/var/lib/postgresql/17/shop/', '/usr/lib/postgresql/17/bin', '/etc/postgresql/17/shop'],
+  ['/var/lib/pgsql/16/data', '/usr/pgsql-16/bin', '/var/lib/pgsql/16/data'],
+  ['/var/lib/pgsql/data', '/usr/bin', '/var/lib/pgsql/data'],
+])('the package is known by its data in %s', (data, programs, folder) => {
+  const layout = {programs, configFile: `${folder}/postgresql.conf`};
+  expect(accept(files(`data = ${data}`)).services[0]!.resources).toMatchObject([
+    {...layout, part: 'instance', startMs: 3_600_000},
+    {...layout, part: 'primary'},
+  ]);
+});
+
+test.each([
+  'data = /srv/db/data',
+  'data = /data\nprograms = /usr/bin',
+  'data = /srv/$x/data\nprograms = /usr/bin',
+  'replication_user = postgres\ndata = /var/lib/pgsql/data',
+  'replication_user = a;b\ndata = /var/lib/pgsql/data',
+  'slot_limit = 10%\ndata = /var/lib/pgsql/data',
+  'address = 192.0.2.1\ndata = /var/lib/pgsql/data',
+])('%j is refused at its line', (lines) => {
+  const errors = parse(files(lines)).findings.filter(({severity}) => severity === 'error');
+  expect(errors).toMatchObject([{code: 'HA_CONF_BAD_VALUE', line: 6}]);
+});
