@@ -7,6 +7,7 @@ import type {ClusterConfig} from '../config/types.ts';
 import type {Chance} from '../base/common/chance.ts';
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import {nodeLoad} from '../base/common/node-load.ts';
+import {primaryRid} from '../base/common/roles.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import {Resource} from './resource.ts';
 import type {Behaviour} from './resource.ts';
@@ -86,6 +87,10 @@ export class Machine {
         this.#resources.set(`${name}/${rid}`, resource);
         return resource;
       });
+      for (const {rid} of resources.filter(({part}) => part === 'instance')) {
+        const instance = this.#resources.get(`${name}/${rid}`)!;
+        this.#resources.get(`${name}/${primaryRid(rid)}`)!.promotes(instance);
+      }
       services.set(name, own);
     }
     this.#services = services;
@@ -149,8 +154,8 @@ export class Machine {
     return this.#services.get(this.#firstName(service)) ?? [];
   }
 
-  /** True if any resource of the service runs here. */
+  /** True if any resource of the service runs here, apart from a mere standby. */
   isActive(service: ServiceName): boolean {
-    return this.resourcesOf(service).some((resource) => resource.active);
+    return this.resourcesOf(service).some((resource) => resource.active && !resource.isInstance);
   }
 }

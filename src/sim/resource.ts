@@ -80,6 +80,9 @@ export class Resource {
   readonly #clock: VirtualClock;
   readonly #onChange: () => void;
   readonly #processes = new Set<Running>();
+  /** The other part of a promotable resource. */
+  #instance: Resource | null = null;
+  #primary: Resource | null = null;
   #up = false;
   #foreignSinceMs: number | null = null;
   /** The scripts that the daemon has recorded as started, but not yet as finished. */
@@ -93,6 +96,16 @@ export class Resource {
     this.#clock = clock;
     this.behaviour = behaviour;
     this.#onChange = onChange;
+  }
+
+  /** Makes this resource the promotion of `instance`: it is up only while that one is. */
+  promotes(instance: Resource): void {
+    this.#instance = instance;
+    instance.#primary = this;
+  }
+
+  get isInstance(): boolean {
+    return this.#primary !== null;
   }
 
   get up(): boolean {
@@ -267,6 +280,7 @@ export class Resource {
    */
   strike(): boolean {
     const {nature} = this.behaviour;
+    this.#instance?.strike();
     for (const process of this.#processes) if (!process.stuck) process.release();
     if (this.#up && (nature === 'program' || nature === 'address')) this.#set(false);
     return !this.survivesKill;
@@ -311,6 +325,8 @@ export class Resource {
   }
 
   #set(up: boolean): void {
+    if (up && this.#instance?.up === false) return;
+    if (!up && this.#primary !== null) this.#primary.#set(false);
     this.#up = up;
     this.#afterStop = null;
     if (!up) this.#foreignSinceMs = null;

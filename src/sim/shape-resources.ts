@@ -5,6 +5,7 @@ import type {Place} from '../config/findings/place.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
 import {Chance} from '../base/common/chance.ts';
 import {resourceId} from '../base/common/ids.ts';
+import {primaryRid} from '../base/common/roles.ts';
 import type {Nature} from './resource.ts';
 
 /** Resources are named by their numbers, counted from 1. A list is absent if it would be empty. */
@@ -23,6 +24,8 @@ export interface ResourcesShape {
   readonly unkillable?: readonly number[];
   /** True if the service has blocking triggers before and after its start and its stop. */
   readonly triggers?: true;
+  /** True if the first resource is an instance on each node, and the second one its promotion. */
+  readonly promotable?: true;
 }
 
 /** The fields of `ResourcesShape` that are lists. */
@@ -50,14 +53,18 @@ export const everyTrigger: readonly Trigger[] = (['start', 'stop'] as const).fla
   })),
 );
 
-type Arranged = Pick<ScriptResource, 'rid' | 'optional' | 'parallel' | 'subset' | 'requires'>;
+type Arranged = Pick<ScriptResource, 'rid' | 'optional' | 'parallel' | 'subset' | 'requires' | 'standby' | 'part'>;
 
 /** The part of a resource's configuration that follows from its number. */
 export function arrange(shape: ResourcesShape, number: number, place: Place): Arranged {
   const parallel = shape.parallel?.includes(number) === true;
   const required = number === shape.resources ? (shape.requires ?? []) : [];
+  const part = shape.promotable && (['instance', 'primary'] as const)[number - 1];
+  const rid = resourceId(shape.resources === 1 ? 'script' : `script#${number}`);
   return {
-    rid: resourceId(shape.resources === 1 ? 'script' : `script#${number}`),
+    rid: part === 'primary' ? primaryRid(resourceId('script#1')) : rid,
+    ...(part !== undefined && {part}),
+    standby: part === 'instance',
     optional: shape.optional?.includes(number) === true,
     parallel,
     subset: parallel ? 'together' : baseDefaults.subset,

@@ -40,6 +40,7 @@ export function formatShape(shape: ClusterShape): readonly string[] {
 
 function formatService(service: ServiceShape): string {
   const standard = defaultService;
+  const {flex} = service;
   const text = fields({
     class: [service.serviceClass, standard.serviceClass],
     orchestrate: [service.orchestrate, standard.orchestrate],
@@ -51,6 +52,8 @@ function formatService(service: ServiceShape): string {
       resourceLists.map((name) => [name, [service[name]?.join('+') ?? '', ''] as const]),
     ),
     triggers: [service.triggers === true ? 'yes' : 'no', 'no'],
+    flex: [flex === undefined ? '' : `${flex.min}+${flex.target}+${flex.max}`, ''],
+    promotable: [service.promotable === true ? 'yes' : 'no', 'no'],
     probe: [service.probe ? 'yes' : 'no', 'yes'],
     start: [formatDuration(service.startMs), formatDuration(standard.startMs)],
     stop: [formatDuration(service.stopMs), formatDuration(standard.stopMs)],
@@ -67,6 +70,7 @@ function formatService(service: ServiceShape): string {
     failback: [service.failbackMs === undefined ? '' : formatDuration(service.failbackMs), ''],
     placement: [service.placement?.replace(' ', '-') ?? '', ''],
     parents: [service.parents?.join('+') ?? '', ''],
+    soft: [service.softParents?.join('+') ?? '', ''],
     affinity: [service.affinity?.join('+') ?? '', ''],
     anti: [service.antiAffinity?.join('+') ?? '', ''],
   });
@@ -132,7 +136,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 
 const serviceFields = (
   'class orchestrate origin nodes drp resources optional parallel requires weak ' +
-  'addresses loose unkillable triggers probe start stop failback ' +
+  'addresses loose unkillable triggers probe start stop failback flex promotable soft ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
 
@@ -162,7 +166,20 @@ export function parseService(text: string, faults: string[]): ServiceShape {
     ...(given['failback'] === undefined ? {} : {failbackMs: duration(given['failback'], 0)}),
     ...arrangement(given),
     ...relations(given),
+    ...instances(given, faults),
   };
+}
+
+function instances({flex, promotable, resources}: Fields, faults: string[]): Partial<ServiceShape> {
+  if (promotable === 'yes') {
+    if (flex !== undefined) faults.push('expected flex or promotable, found both');
+    return {promotable: true, resources: Math.max(2, count(resources, 2))};
+  }
+  if (flex === undefined) return {};
+  const [min = NaN, target = NaN, max = NaN] = numbers(flex);
+  const isSorted = min <= target && target <= max;
+  if (!isSorted) faults.push(`expected flex=MIN+TARGET+MAX, found flex=${flex}`);
+  return {flex: {min, target, max}};
 }
 
 function arrangement(given: Fields): Partial<ServiceShape> {
@@ -179,6 +196,7 @@ function relations(given: Fields): Partial<ServiceShape> {
   return {
     ...(policy === undefined ? {} : {placement: policy}),
     ...(given['parents'] === undefined ? {} : {parents: list('parents')}),
+    ...(given['soft'] === undefined ? {} : {softParents: list('soft')}),
     ...(given['affinity'] === undefined ? {} : {affinity: list('affinity')}),
     ...(given['anti'] === undefined ? {} : {antiAffinity: list('anti')}),
   };

@@ -15,6 +15,7 @@ import type {
   ClusterConfig,
   DiskConfig,
   FenceConfig,
+  Flex,
   LinkConfig,
   QuorumConfig,
   ServiceClass,
@@ -70,13 +71,16 @@ export interface ServiceShape extends ResourcesShape {
   readonly trackMs?: number;
   /** The `failback_delay`. Absent if the service does not fail back. */
   readonly failbackMs?: number;
+  /** Present for a service with `topology = flex`. */
+  readonly flex?: Flex;
   /** The placement policy. If absent, it is `last start`. */
   readonly placement?: PlacementPolicy;
   /**
-   * The service's dependencies on other services, as in the keys `parents`, `hard_affinity` and
-   * `hard_anti_affinity`. Each is absent if it would be empty.
+   * The service's dependencies on other services, as in the keys `parents`, `soft_parents`,
+   * `hard_affinity` and `hard_anti_affinity`. Each is absent if it would be empty.
    */
   readonly parents?: readonly string[];
+  readonly softParents?: readonly string[];
   readonly affinity?: readonly string[];
   readonly antiAffinity?: readonly string[];
 }
@@ -312,12 +316,14 @@ function diskOf(shape: ClusterShape, number: number, nodes: readonly NodeName[])
   return diskConfig(places, numbers, clockErrorRatio);
 }
 
-function placementOf({placement, parents, affinity, antiAffinity}: ServiceShape): Placement {
+function placementOf(shape: ServiceShape): Placement {
+  const {placement, parents, softParents, affinity, antiAffinity} = shape;
   const names = (list: readonly string[] = []) => list.map(serviceName);
   return {
     ...plainPlacement,
     policy: placement ?? plainPlacement.policy,
     parents: parents ?? [],
+    ...(softParents !== undefined && {softParents: names(softParents)}),
     hardAffinity: names(affinity),
     hardAntiAffinity: names(antiAffinity),
   };
@@ -365,6 +371,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     monitorActions: [],
     origin,
     placement: placementOf(shape),
+    ...(shape.flex !== undefined && {flex: shape.flex}),
     ...trackOf(shape),
     ...(shape.failbackMs !== undefined && {failback: {delayMs: shape.failbackMs}}),
     ...(shape.triggers === true ? {triggers: everyTrigger} : {}),

@@ -23,6 +23,8 @@ export interface Placement {
    * Services that must be up before this one starts: `db` on any node, or `db@node1` on that node.
    */
   readonly parents: readonly string[];
+  /** Services that start before this one and stop after it, if both do so. Absent if empty. */
+  readonly softParents?: readonly ServiceName[];
   /** The service only starts on a node where all of these services run. */
   readonly hardAffinity: readonly ServiceName[];
   /** The service only starts on a node where none of these services runs. */
@@ -69,7 +71,8 @@ export function isPlain(placement: Placement): boolean {
  * where it last ran, or else on the first node that can run it. Unlike in `isPlain`, `parents` may
  * be set, because it only decides when the service starts, not where.
  */
-export function isByOrder({policy, parents: _parents, ...beside}: Placement): boolean {
+export function isByOrder(placement: Placement): boolean {
+  const {policy, parents: _parents, softParents: _soft, ...beside} = placement;
   return policy === plainPlacement.policy && Object.values(beside).every((one) => one.length === 0);
 }
 

@@ -11,6 +11,7 @@ import type {Machine} from '../machine.ts';
 import type {Sender} from '../network.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
+import {startsService} from './rule.ts';
 import {PairMap} from './pair-map.ts';
 
 /** Another machine, as a node saw it when it decided to start a service. */
@@ -193,7 +194,7 @@ export class Circumstances implements Observer {
   #noteStarts(turn: Turn, isClone: boolean): void {
     const {world} = this.#ledger;
     for (const effect of turn.effects) {
-      if (effect.type !== 'run-plan' || effect.plan.kind !== 'start') continue;
+      if (effect.type !== 'run-plan' || !startsService(effect.plan)) continue;
       const {service, id} = effect.plan;
       const records = recordsOf(turn.effects, service);
       if (records.some(({data}) => data['plan'] === id && data['repair'] === true)) continue;

@@ -17,7 +17,7 @@ import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report, RuleId} from './rule.ts';
+import {startsService, type Report, type RuleId} from './rule.ts';
 
 /** A tolerance in ms. It allows for a heartbeat in transit, and for an engine that runs late. */
 const slackMs = 100;
@@ -54,10 +54,10 @@ export class Grants implements Observer {
   onEffects({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'record') this.#noteTransition(node, effect.entry);
-      if (effect.type !== 'run-plan' || effect.plan.kind !== 'start') continue;
+      if (effect.type !== 'run-plan' || !startsService(effect.plan)) continue;
       const {plan} = effect;
       const record = recordOf(plan, effects);
-      if (record?.data['repair'] === true) continue;
+      if (record?.data['repair'] === true || this.#ledger.isFlex(plan.service)) continue;
       const heardMs = this.#ledger.world.nodes.map(
         (other) => [other, this.#ledger.heardMade(node, other).atMs] as const,
       );
@@ -89,7 +89,7 @@ export class Grants implements Observer {
         );
     } else if (record.cause.detail === '')
       this.#fail('S2', start, 'the journal record of this action gives no reason');
-    const isStart = plan.kind === 'start' && record?.data['repair'] !== true;
+    const isStart = startsService(plan) && record?.data['repair'] !== true;
     if (isStart && (this.#ledger.facts(node, plan.service)?.epoch ?? 0) < plan.epoch) {
       this.#fail(
         'S2',
@@ -97,7 +97,7 @@ export class Grants implements Observer {
         `the first start script ran before the new epoch (start number ${plan.epoch}) was saved`,
       );
     }
-    if (isStart) this.#checkEpoch(start);
+    if (isStart && !this.#ledger.isFlex(plan.service)) this.#checkEpoch(start);
   }
 
   #checkPeers(start: Start, reason: string, effects: readonly Effect[]): void {

@@ -11,7 +11,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import type {Circumstances} from './circumstances.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {startsService, type Report} from './rule.ts';
 
 const leaseReasons: ReadonlySet<string> = new Set([
   'disk-lease-expired',
@@ -32,7 +32,7 @@ export class LeaseMonotony implements Observer {
 
   onScript(call: ScriptCall): void {
     const {node, plan} = call;
-    if (call.action !== 'start' || plan.kind !== 'start') return;
+    if (call.action !== 'start' || !startsService(plan) || this.#ledger.isFlex(plan.service)) return;
     const verdicts = this.#ledger.verdicts(node, plan.service);
     for (const verdict of verdicts) {
       if (verdict.epoch !== plan.epoch || !leaseReasons.has(verdict.reason)) continue;

@@ -191,6 +191,12 @@ export class Ledger implements Observer {
     return this.#old.has(node) || sharesMachine(this.world.config);
   }
 
+  /** True if the service has instances on several nodes, which are no rivals. */
+  isFlex(service: ServiceName): boolean {
+    const first = this.world.firstName(service);
+    return this.world.firstConfig.services.some(({name, flex}) => name === first && flex !== undefined);
+  }
+
   isNodeFrozen(node: NodeName): boolean {
     return this.#nodeFrozen.get(node) ?? false;
   }

@@ -37,7 +37,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const service of world.config.services) {
     checkConverged(views, service, report);
     checkTrue(world, views, {service, report});
-    checkRuns(views, service, report);
+    if (service.flex === undefined) checkRuns(views, service, report);
     checkMoves(views, service, report);
   }
 }

@@ -19,7 +19,7 @@ const startsMax = 4;
 
 export class Restless implements Observer {
   readonly #report: Report;
-  readonly #starts = new Map<ServiceName, number>();
+  readonly #starts = new Map<string, number>();
   /** Services whose last start failed, as `node/service`. */
   readonly #failed = new Set<string>();
   #sinceMs = 0;
@@ -43,7 +43,7 @@ export class Restless implements Observer {
     this.#sinceMs = atMs;
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onEffects({node, engine, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service, data} = effect.entry;
@@ -53,8 +53,10 @@ export class Restless implements Observer {
       if (data['to'] === 'START_FAILED') this.#failed.add(`${node}/${service}`);
       if (!isStart || service === null || !this.#isWatched(service)) continue;
       if (this.#failed.delete(`${node}/${service}`)) continue;
-      const starts = (this.#starts.get(service) ?? 0) + 1;
-      this.#starts.set(service, starts);
+      const isFlex = engine.byName.get(service)?.config.flex !== undefined;
+      const key = isFlex ? `${node}/${service}` : service;
+      const starts = (this.#starts.get(key) ?? 0) + 1;
+      this.#starts.set(key, starts);
       if (starts <= startsMax) continue;
       const forMs = Math.round(atMs - this.#sinceMs);
       const text =

@@ -1,3 +1,4 @@
+import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
 /** docs/safety-evidence.md describes the rules. */
@@ -20,6 +21,7 @@ export type RuleId =
   | 'S16'
   | 'S17'
   | 'S18'
+  | 'S19'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -70,4 +72,9 @@ export function isSameDefect(left: Violation, right: Violation): boolean {
 
 function kindOf({kind, text}: Violation): string {
   return kind ?? text.replaceAll(/(?<![A-Za-z\d])\d+(?:\.\d+)?/g, '#');
+}
+
+/** True if the action starts more than standby resources, which need no ownership. */
+export function startsService({kind, steps}: ActionPlan): boolean {
+  return kind === 'start' && !steps.every(({standby}) => standby);
 }

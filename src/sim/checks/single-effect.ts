@@ -1,7 +1,8 @@
 /**
  * Checks safety rule S1: at most one machine runs a service. A service counts as running from the
  * call of its start script to the end of its stop script, whatever the daemons report, and whatever
- * name they have for it. Only the cases of `excuses.ts` are no violation.
+ * name they have for it. Only the cases of `excuses.ts` are no violation. A service with
+ * `topology = flex` is exempt. If both machines have promoted a resource, the rule is S19.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
@@ -36,7 +37,7 @@ export class SingleEffect implements Observer {
   onTruth(_node: NodeName, name: ServiceName, atMs: number): void {
     const {services} = this.#witnesses.ledger.world.firstConfig;
     const service = services.find((one) => one.name === name);
-    if (service !== undefined) this.#look(service, atMs);
+    if (service !== undefined && service.flex === undefined) this.#look(service, atMs);
   }
 
   /** Checks that two starts of the same resource never overlap, not even on the same node. */
@@ -104,10 +105,12 @@ export class SingleEffect implements Observer {
         ? `a clone of ${node}`
         : `${node} ${ledger.state(node, service.name)?.state ?? 'UNKNOWN'}`,
     );
-    const text =
-      `the service (class ${serviceClass}) is active on more than one node: ` +
-      states.join(' and ');
-    this.#report({rule: 'S1', node: null, service: service.name, text});
+    const isPromoted = service.resources.some(
+      ({part, rid}) => part === 'primary' && pair.every((one) => one.resource(service.name, rid).active),
+    );
+    const what = isPromoted ? 'has two primaries' : 'is active on more than one node';
+    const text = `the service (class ${serviceClass}) ${what}: ${states.join(' and ')}`;
+    this.#report({rule: isPromoted ? 'S19' : 'S1', node: null, service: service.name, text});
     return false;
   }
 }

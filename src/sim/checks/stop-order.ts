@@ -9,7 +9,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {view} from '../../engine/index.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {startsService, type Report} from './rule.ts';
 
 const harmlessVerbs: ReadonlySet<Command['verb']> = new Set([
   'stop',
@@ -60,7 +60,7 @@ export class StopOrder implements Observer {
     for (const effect of effects) {
       if (effect.type === 'persist-service' && effect.facts.frozen !== null)
         this.#holders.get(effect.service)?.add(node);
-      if (effect.type !== 'run-plan' || effect.plan.kind !== 'start') continue;
+      if (effect.type !== 'run-plan' || !startsService(effect.plan)) continue;
       const {service} = effect.plan;
       const holders = this.#holders.get(service);
       if (holders === undefined) continue;
