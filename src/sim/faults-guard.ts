@@ -27,15 +27,19 @@ export function withGuardTroubles(schedule: Schedule): Schedule {
 }
 
 function drawShape(chance: Chance, shape: ClusterShape): ClusterShape {
+  const needsNew = shape.services.some(
+    (one) => (one.flex ?? one.promotable ?? one.softParents) !== undefined,
+  );
   return {
     ...shape,
     ...(chance.percent(20) ? {reset: 'no'} : {}),
-    ...(chance.percent(10) ? {old: [chance.between(1, 2)]} : {}),
+    ...(chance.percent(10) && !needsNew ? {old: [chance.between(1, 2)]} : {}),
     services: shape.services.map((service) => drawService(chance, service)),
   };
 }
 
 function drawService(chance: Chance, service: ServiceShape): ServiceShape {
+  if (service.promotable === true) return service;
   const last = [service.resources];
   // A real address is always probed.
   const isProbed = service.probe && service.monitorMs > 0;

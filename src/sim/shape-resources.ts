@@ -53,7 +53,10 @@ export const everyTrigger: readonly Trigger[] = (['start', 'stop'] as const).fla
   })),
 );
 
-type Arranged = Pick<ScriptResource, 'rid' | 'optional' | 'parallel' | 'subset' | 'requires' | 'standby' | 'part'>;
+type Arranged = Pick<
+  ScriptResource,
+  'rid' | 'optional' | 'parallel' | 'subset' | 'requires' | 'standby' | 'part'
+>;
 
 /** The part of a resource's configuration that follows from its number. */
 export function arrange(shape: ResourcesShape, number: number, place: Place): Arranged {

@@ -13,6 +13,7 @@ import {drawRare} from './faults-rare.ts';
 import {drawRollbacks, drawStartFaults, withShortPauses} from './faults-starts.ts';
 import {etcdFaultKinds, faultKinds, fenceFaultKinds} from './faults.ts';
 import type {Draw, FaultKind} from './faults.ts';
+import {withRelatives} from './relatives.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {withFailback} from './shape-failback.ts';
 import {drawResources} from './shape-resources.ts';
@@ -61,7 +62,7 @@ export function drawSchedule(seed: number, options: SwarmOptions): Schedule {
     ...rough,
   };
   const sited = withDisasterSites(seed, withShortPauses(seed, withClientNetworks(seed, whole)));
-  const shape = withFailback(seed, sited);
+  const shape = withRelatives(seed, withFailback(seed, sited));
   const actions = drawBoot(chance.fork(), shape);
   for (let layer = 0; layer < (options.density ?? 1); layer += 1) {
     actions.push(...drawFaults(chance.fork(), shape));

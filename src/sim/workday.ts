@@ -9,6 +9,7 @@ import type {Action} from './actions.ts';
 import {withGuardTroubles} from './faults-guard.ts';
 import {chores, notePresence, troubles} from './workday-events.ts';
 import type {Day, Event} from './workday-events.ts';
+import {withRelatives} from './relatives.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {withFailback} from './shape-failback.ts';
 import {defaultService, defaultShape} from './shape.ts';
@@ -31,7 +32,7 @@ const eveningMs = 45_000;
 
 export function drawWorkday(seed: number, options: {readonly nodes: number | null}): Schedule {
   const chance = new Chance(seed ^ 0x0da7_0000);
-  const shape = withFailback(seed, drawShape(chance.fork(), options.nodes));
+  const shape = withRelatives(seed, withFailback(seed, drawShape(chance.fork(), options.nodes)));
   const nodes = nodesOf(shape);
   const services = shape.services.map(({name}) => name);
   const day: Day = {chance, shape, nodes, away: new Set(), services, timesFactor: 1};

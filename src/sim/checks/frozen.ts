@@ -45,7 +45,7 @@ export class FrozenSilence implements Observer {
   readonly #saved = new Map<string, number>();
   /**
    * Services that were being stopped when the daemon exited. The restarted daemon completes the
-   * stop, even if the service is frozen.
+   * stop, even if the service is frozen. So does a daemon whose stop has waited for children.
    */
   readonly #unfinished = new Set<string>();
   /** For `node/other`: `Ledger.turn` when `other` had first heard the node's freeze. */
@@ -99,6 +99,8 @@ export class FrozenSilence implements Observer {
       else this.#running.delete(key);
       const {reason} = cause;
       const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
+      const mayStop = !this.#frozen.has(key) || stopVerbs.has(this.#lastVerb.get(key) ?? 'probe');
+      if (data['to'] === 'STOPPING' && mayStop) this.#unfinished.add(key);
       if (!stops || !automaticStops.has(reason) || !this.#isAnswered(node)) return;
       const text = `the service is stopped (${reason}) although the node is frozen`;
       this.#report({rule: 'S6', node, service, text});

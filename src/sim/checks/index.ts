@@ -7,6 +7,7 @@ import {Authenticity} from './authentic.ts';
 import {StallBarrier} from './barrier.ts';
 import {Bounds} from './bounds.ts';
 import {ByHand} from './by-hand.ts';
+import {ChildOrder} from './child-order.ts';
 import {Circumstances} from './circumstances.ts';
 import {Clients} from './clients.ts';
 import {Contact} from './contact.ts';
@@ -20,6 +21,7 @@ import {LeaseMonotony} from './lease.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness} from './liveness.ts';
 import {NeedlessFence} from './needless-fence.ts';
+import {NumberKept} from './number-kept.ts';
 import {Orders} from './orders.ts';
 import {Overdue} from './overdue.ts';
 import {Restless} from './restless.ts';
@@ -77,6 +79,8 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       new Restraint(ledger, contact, report),
       new Idle(ledger, contact, report),
       new Clients(ledger, contact, report),
+      new NumberKept(ledger, contact, report),
+      new ChildOrder(ledger, contact, report),
       failbacks,
       new Restless(world, report),
       new Retries(world, report),

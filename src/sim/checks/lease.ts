@@ -32,7 +32,8 @@ export class LeaseMonotony implements Observer {
 
   onScript(call: ScriptCall): void {
     const {node, plan} = call;
-    if (call.action !== 'start' || !startsService(plan) || this.#ledger.isFlex(plan.service)) return;
+    if (call.action !== 'start' || !startsService(plan) || this.#ledger.isFlex(plan.service))
+      return;
     const verdicts = this.#ledger.verdicts(node, plan.service);
     for (const verdict of verdicts) {
       if (verdict.epoch !== plan.epoch || !leaseReasons.has(verdict.reason)) continue;

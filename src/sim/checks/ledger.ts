@@ -194,7 +194,9 @@ export class Ledger implements Observer {
   /** True if the service has instances on several nodes, which are no rivals. */
   isFlex(service: ServiceName): boolean {
     const first = this.world.firstName(service);
-    return this.world.firstConfig.services.some(({name, flex}) => name === first && flex !== undefined);
+    return this.world.firstConfig.services.some(
+      ({name, flex}) => name === first && flex !== undefined,
+    );
   }
 
   isNodeFrozen(node: NodeName): boolean {

@@ -8,6 +8,7 @@
 import {view} from '../../engine/index.ts';
 import {isDown} from '../../engine/state/claims.ts';
 import type {EngineView, InstanceView} from '../../engine/state/view.ts';
+import {parentOf} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {World} from '../world.ts';
@@ -165,12 +166,22 @@ function isUnclear(own: InstanceView | undefined): boolean {
   return own?.state === 'STOPPED' && isMute(probe);
 }
 
-/** True if the hard affinities of the service allow it on this node. */
+/** True if the parents and the hard affinities of the service allow it on this node. */
 function fits(seen: EngineView, {placement}: ServiceConfig, node: NodeName): boolean {
   const stateOf = (name: ServiceName) => instance(seen, {name}, node)?.state;
   const isUp = (name: ServiceName): boolean => stateOf(name) === 'STARTED';
   const mayBeUp = (name: ServiceName): boolean => !isDown(stateOf(name));
-  return placement.hardAffinity.every(isUp) && !placement.hardAntiAffinity.some(mayBeUp);
+  const hasParents = placement.parents
+    .map(parentOf)
+    .every(({service: name, node: only}) =>
+      seen.nodes.some(
+        (one) =>
+          (only ?? one.name) === one.name && instance(seen, {name}, one.name)?.state === 'STARTED',
+      ),
+    );
+  return (
+    hasParents && placement.hardAffinity.every(isUp) && !placement.hardAntiAffinity.some(mayBeUp)
+  );
 }
 
 function mayRun(seen: EngineView, own: InstanceView | undefined): boolean {

@@ -1,7 +1,7 @@
 /**
  * Checks rule L8: a service must not keep restarting without a cause. After each fault, repair or
  * command, only a few starts are allowed. This check ignores two cases, which other rules cover:
- * - retries after a failed start (L9)
+ * - retries after a failed start (L9), and the starts of a child that follows its parent
  * - services of class `address` or `none`, which packet loss can cause to move repeatedly (L3)
  */
 
@@ -20,7 +20,7 @@ const startsMax = 4;
 export class Restless implements Observer {
   readonly #report: Report;
   readonly #starts = new Map<string, number>();
-  /** Services whose last start failed, as `node/service`. */
+  /** Services whose last start failed, or that stopped for a parent, as `node/service`. */
   readonly #failed = new Set<string>();
   #sinceMs = 0;
   readonly #world: World;
@@ -46,11 +46,13 @@ export class Restless implements Observer {
   onEffects({node, engine, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
-      const {service, data} = effect.entry;
+      const {service, data, cause} = effect.entry;
       // A failed rollback is a new fault: its node may be fenced, with all its other services.
       if (data['from'] === 'STARTING' && data['to'] === 'STOP_FAILED') this.#starts.clear();
       const isStart = data['from'] === 'STARTING' && data['to'] === 'STARTED';
       if (data['to'] === 'START_FAILED') this.#failed.add(`${node}/${service}`);
+      if (data['to'] === 'STOPPING' && cause.reason === 'parent-down')
+        this.#failed.add(`${node}/${service}`);
       if (!isStart || service === null || !this.#isWatched(service)) continue;
       if (this.#failed.delete(`${node}/${service}`)) continue;
       const isFlex = engine.byName.get(service)?.config.flex !== undefined;

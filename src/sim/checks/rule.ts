@@ -22,6 +22,8 @@ export type RuleId =
   | 'S17'
   | 'S18'
   | 'S19'
+  | 'S20'
+  | 'S21'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -38,6 +40,8 @@ export type RuleId =
   | 'L14'
   | 'L15'
   | 'L16'
+  | 'L17'
+  | 'L18'
   | 'X1'
   | 'X2';
 

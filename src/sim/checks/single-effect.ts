@@ -2,7 +2,8 @@
  * Checks safety rule S1: at most one machine runs a service. A service counts as running from the
  * call of its start script to the end of its stop script, whatever the daemons report, and whatever
  * name they have for it. Only the cases of `excuses.ts` are no violation. A service with
- * `topology = flex` is exempt. If both machines have promoted a resource, the rule is S19.
+ * `topology = flex` may run on `flex_max` nodes (S20). If two machines have promoted a resource,
+ * the rule is S19.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
@@ -16,6 +17,12 @@ import type {Suspect} from './suspect.ts';
 
 /** While a service runs twice, its excuse is checked at this interval, ms. */
 const lookMs = 50;
+
+const texts = {
+  S1: 'is active on more than one node',
+  S19: 'has two primaries',
+  S20: 'has more instances than flex_max',
+} as const;
 
 type Witnesses = Pick<Suspect, 'ledger' | 'circumstances' | 'byHand'>;
 
@@ -37,7 +44,7 @@ export class SingleEffect implements Observer {
   onTruth(_node: NodeName, name: ServiceName, atMs: number): void {
     const {services} = this.#witnesses.ledger.world.firstConfig;
     const service = services.find((one) => one.name === name);
-    if (service !== undefined && service.flex === undefined) this.#look(service, atMs);
+    if (service !== undefined) this.#look(service, atMs);
   }
 
   /** Checks that two starts of the same resource never overlap, not even on the same node. */
@@ -51,7 +58,9 @@ export class SingleEffect implements Observer {
   #look(service: ServiceConfig, nowMs: number): void {
     const {world} = this.#witnesses.ledger;
     const active = world.machines.filter((machine) => machine.isActive(service.name));
-    if (active.length < 2) {
+    const {flex} = service;
+    const count = flex === undefined ? active.length : new Set(active.map(({node}) => node)).size;
+    if (count <= (flex?.max ?? 1)) {
       this.#duals.delete(service.name);
       return;
     }
@@ -59,14 +68,20 @@ export class SingleEffect implements Observer {
     const duals = known ?? new Map<string, number>();
     const before = new Map(duals);
     duals.clear();
+    const unexcused: (readonly Machine[])[] = [];
     for (const [index, left] of active.entries()) {
       for (const right of active.slice(index + 1)) {
         const key = `${left.bootId}/${right.bootId}`;
         const sinceMs = before.get(key) ?? nowMs;
         duals.set(key, sinceMs);
         if (this.#reported.has(duals)) continue;
-        if (!this.#judge(service, [left, right], sinceMs)) this.#reported.add(duals);
+        if (!this.#isExcused(service, [left, right], sinceMs)) unexcused.push([left, right]);
       }
+    }
+    // Of a clone, one instance that another could not know of explains the surplus.
+    if (unexcused.length >= (flex === undefined ? 1 : duals.size)) {
+      this.#reported.add(duals);
+      this.#complain(service, flex === undefined ? unexcused[0]! : active);
     }
     if (known !== undefined) return;
     this.#duals.set(service.name, duals);
@@ -82,14 +97,10 @@ export class SingleEffect implements Observer {
     });
   }
 
-  /** Reports a double run unless it is excused. Returns true if it is. */
-  #judge(service: ServiceConfig, pair: readonly [Machine, Machine], sinceMs: number): boolean {
+  #isExcused(service: ServiceConfig, pair: readonly [Machine, Machine], sinceMs: number): boolean {
     const {ledger, circumstances} = this.#witnesses;
     const starts = pair.map((machine) => circumstances.start(machine, service.name));
-    const [later] = starts
-      .filter((start) => start !== undefined)
-      .toSorted((left, right) => right.atMs - left.atMs);
-    const {serviceClass} = later ?? service;
+    const serviceClass = this.#classOf(service, pair);
     const nowMs = ledger.world.clock.nowMs();
     const common = {...this.#witnesses, service, serviceClass, sinceMs, nowMs};
     const suspects = pair.map((machine, index): Suspect => {
@@ -99,18 +110,31 @@ export class SingleEffect implements Observer {
     });
     if (suspects.some((suspect) => excuses.some(({covers}) => covers(suspect)))) return true;
     // A stop that begins during a double run ends one whose cause was judged before.
-    if (suspects.some((suspect) => (stoppingSinceMs(suspect) ?? -1) > sinceMs)) return true;
-    const states = pair.map(({node, isClone}) =>
+    return suspects.some((suspect) => (stoppingSinceMs(suspect) ?? -1) > sinceMs);
+  }
+
+  /** The class under which the latest of these instances was started. */
+  #classOf(service: ServiceConfig, machines: readonly Machine[]): ServiceConfig['serviceClass'] {
+    const [later] = machines
+      .flatMap((machine) => this.#witnesses.circumstances.start(machine, service.name) ?? [])
+      .toSorted((left, right) => right.atMs - left.atMs);
+    return (later ?? service).serviceClass;
+  }
+
+  #complain(service: ServiceConfig, machines: readonly Machine[]): void {
+    const {ledger} = this.#witnesses;
+    const serviceClass = this.#classOf(service, machines);
+    const states = machines.map(({node, isClone}) =>
       isClone
         ? `a clone of ${node}`
         : `${node} ${ledger.state(node, service.name)?.state ?? 'UNKNOWN'}`,
     );
     const isPromoted = service.resources.some(
-      ({part, rid}) => part === 'primary' && pair.every((one) => one.resource(service.name, rid).active),
+      ({part, rid}) =>
+        part === 'primary' && machines.every((one) => one.resource(service.name, rid).active),
     );
-    const what = isPromoted ? 'has two primaries' : 'is active on more than one node';
-    const text = `the service (class ${serviceClass}) ${what}: ${states.join(' and ')}`;
-    this.#report({rule: isPromoted ? 'S19' : 'S1', node: null, service: service.name, text});
-    return false;
+    const rule = service.flex === undefined ? (isPromoted ? 'S19' : 'S1') : 'S20';
+    const text = `the service (class ${serviceClass}) ${texts[rule]}: ${states.join(' and ')}`;
+    this.#report({rule, node: null, service: service.name, text});
   }
 }
