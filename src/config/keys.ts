@@ -306,7 +306,12 @@ export const defaultKeys = {
     agree: true,
   }),
   parents: key.instances(
-    'Services that must be up first: `db` on any node, `db@node1` on that node.',
+    'Services that this one [needs](order.md): it starts after them, and stops before them. ' +
+      '`db` on any node, `db@node1` on that node, `db@{nodename}` on its own.',
+    {agree: true},
+  ),
+  soft_parents: key.names(
+    'Services that start first and stop last, if both start or stop anyway.',
     {agree: true},
   ),
   children: key.names('Services that have this one as a parent.', {agree: true}),

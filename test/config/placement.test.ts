@@ -54,6 +54,29 @@ describe('the placement of a service', () => {
     expect(web!.hardAffinity).toEqual(['db']);
   });
 
+  test('needs a parent on its own node, beside parents with other references', () => {
+    const {web} = placements({db: '', web2: '', web: 'parents = db@{nodename} {svcname}2@node1\n'});
+    expect(web).toEqual({...plainPlacement, parents: ['db', 'web2@node1'], hardAffinity: ['db']});
+  });
+
+  test('has soft parents, on which the nodes must agree', () => {
+    expect(placements({db: '', web: 'soft_parents = db\n'})['web']).toEqual({
+      ...plainPlacement,
+      softParents: ['db'],
+    });
+    const digests = ['', 'parents = db\n', 'soft_parents = db\n'].map(
+      (web) => accept(texts({db: '', web})).digest,
+    );
+    expect(new Set(digests).size).toBe(3);
+  });
+
+  test('may have an affinity in both directions, as in earlier releases', () => {
+    expect(Object.keys(placements({a: 'hard_affinity = b\n', b: 'hard_affinity = a\n'}))).toEqual([
+      'a',
+      'b',
+    ]);
+  });
+
   test('changes the digest where it asks for something, and only there', () => {
     const digest = (lines: string): string =>
       accept(texts({db: '', web: lines})).services.find(({name}) => name === 'web')!.digest;
@@ -81,6 +104,16 @@ describe('the placement of a service', () => {
       'these services wait for each other through the key "parents", ' +
         'so none of them can\n  start: a -> b -> a',
     ],
+    ['a circle with a soft parent', {a: 'soft_parents = b\n', b: 'parents = a\n'}, 'a.conf:3'],
+    ['a circle of children', {a: 'children = b\n', b: 'children = a\n'}, 'b.conf:3'],
+    ['a circle with an affinity', {a: 'hard_affinity = b\n', b: 'parents = a\n'}, 'b -> a -> b'],
+    [
+      'a circle of affinities with a clone',
+      {a: 'hard_affinity = b\n', b: 'topology = flex\nhard_affinity = a\n'},
+      'a -> b -> a',
+    ],
+    ['an unknown soft parent', {web: 'soft_parents = bd\n'}, 'soft_parents'],
+    ['an unknown parent on the own node', {web: 'parents = bd@{nodename}\n'}, 'service bd,'],
     ['an unknown policy', {web: 'placement = best\n'}, '"placement" must be'],
     ['no policy at all', {web: 'placement = none\n'}, '"placement" must be'],
   ])('refuses %s', (_name, files, message) => {

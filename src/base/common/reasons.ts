@@ -102,6 +102,9 @@ export const reasons = {
   'better-placed-peer':
     'another node comes earlier in the placement order and is ready to start the service',
   'parent-down': 'a parent service is down',
+  'parent-first': 'the start waits for a service in soft_parents',
+  'children-first': 'the stop waits until the children of the service are down',
+  'children-left': 'the service stops although one of its children is not down yet',
   'affinity': 'an affinity rule keeps the service off this node',
   'isolated': 'all links of this node are down, so this node is cut off',
   'stalled':

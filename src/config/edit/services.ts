@@ -36,6 +36,7 @@ export interface Renaming {
 const needKeys = ['parents', 'hard_affinity'];
 const relationKeys = [
   ...needKeys,
+  'soft_parents',
   'children',
   'hard_anti_affinity',
   'soft_affinity',

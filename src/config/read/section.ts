@@ -21,6 +21,7 @@ import {inForce, isEmptyScope, nobody, scopeWords} from '../language/members.ts'
 import {checkSources} from '../language/shell-command.ts';
 import {mayRefer} from '../language/template.ts';
 import {nearest} from './nearest.ts';
+import {ownNodeSuffix, readInstances} from './own-node.ts';
 import type {Place} from '../findings/place.ts';
 import {checkValue, readBoolean, refersToOthers, type CheckedValue} from './value.ts';
 
@@ -200,6 +201,12 @@ function valueReader(written: Written, context: SectionContext): Cell['valueOn']
     const refers = language === undefined && refersToOthers(entry, report);
     const value = refers ? null : checkValue(entry, spec, report);
     return () => value;
+  }
+  if (spec.type === 'instances' && entry.raw.includes(ownNodeSuffix)) {
+    const list = readInstances(entry.raw, (raw) =>
+      evaluated({...written, entry: {...entry, raw}}, null, {report, language}),
+    );
+    return () => list;
   }
   const values = new Map<string | null, CheckedValue | null>();
   const valueOn = (node: string | null): CheckedValue | null => {

@@ -7,6 +7,8 @@ import {digestText} from '../../base/common/hash.ts';
 import {compareNames, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import type {Report} from '../findings/findings.ts';
 import {didYouMean} from '../read/nearest.ts';
+import {withoutOwnNode} from '../read/own-node.ts';
+import {tiesToParents} from './order.ts';
 import type {Place} from '../findings/place.ts';
 import {
   type PlacementPolicy,
@@ -24,6 +26,7 @@ import type {ServiceConfig} from '../types.ts';
  */
 export const relationKeys = {
   parents: 'parents',
+  soft_parents: 'softParents',
   children: null,
   hard_affinity: 'hardAffinity',
   hard_anti_affinity: 'hardAntiAffinity',
@@ -57,7 +60,7 @@ export function placeServices(
     const relation = written.get(name)?.relations[key];
     if (relation === undefined) return [];
     return relation.names.filter((text) => {
-      const fault = relationFault(text, name, nodesOf);
+      const fault = relationFault(withoutOwnNode(text), name, nodesOf);
       if (fault === null) return true;
       report('HA_CONF_BAD_VALUE', relation.place, `${key} ${fault.message}`, fault.hint);
       return false;
@@ -71,12 +74,17 @@ export function placeServices(
     }
   }
   const placed = services.map((service) => {
-    const own = read(service, 'parents');
+    const entries = read(service, 'parents');
+    const own = entries.map(withoutOwnNode);
+    const affinity = read(service, 'hard_affinity');
+    const beside = own.filter((name, at) => name !== entries[at] && !affinity.includes(name));
+    const softParents = read(service, 'soft_parents').map(serviceName);
     const parents = [...new Set([...own, ...(above.get(service.name) ?? [])])].sort(compareNames);
     const placement: Placement = {
       policy: written.get(service.name)?.policy ?? plainPlacement.policy,
       parents,
-      hardAffinity: read(service, 'hard_affinity').map(serviceName),
+      ...(softParents.length > 0 && {softParents}),
+      hardAffinity: [...affinity, ...beside].map(serviceName),
       hardAntiAffinity: read(service, 'hard_anti_affinity').map(serviceName),
       softAffinity: read(service, 'soft_affinity').map(serviceName),
       softAntiAffinity: read(service, 'soft_anti_affinity').map(serviceName),
@@ -85,7 +93,7 @@ export function placeServices(
     const digest = digestText([service.digest, ...placementLines(placement)].join('\n'));
     return {...service, placement, digest};
   });
-  reportCircles(placed, report);
+  reportCircles(placed, written, report);
   return placed;
 }
 
@@ -114,37 +122,73 @@ function relationFault(
   return {message, hint: didYouMean(node, nodes, `Its nodes are: ${nodes.join(' ')}.`)};
 }
 
-/** Reports services that wait for each other, because they would never start. */
-function reportCircles(services: readonly ServiceConfig[], report: Report): void {
-  const byName = new Map(services.map((one) => [one.name, one]));
-  for (const service of services) {
-    const chain = circleFrom(service, byName);
-    if (chain === null || chain.toSorted(compareNames)[0] !== service.name) continue;
+/** The service `from` starts only after `to`, because of `key`. */
+interface Wait {
+  readonly from: ServiceName;
+  readonly to: ServiceName;
+  readonly key: RelationKey;
+}
+
+const tieKeys = {hard: 'parents', soft: 'soft_parents', beside: 'hard_affinity'} as const;
+
+/**
+ * Reports services that wait for each other. A circle of nothing but `hard_affinity` between
+ * failover services orders no stop, and earlier releases accept it.
+ */
+function reportCircles(
+  services: readonly ServiceConfig[],
+  written: ReadonlyMap<ServiceName, WrittenPlacement>,
+  report: Report,
+): void {
+  const ordered = services
+    .flatMap(({name}) => tiesToParents(services, name))
+    .map(({child, parent, kind}): Wait => ({from: child.name, to: parent.name, key: tieKeys[kind]}))
+    .toSorted((one, other) => compareNames(one.from, other.from));
+  const beside = services.flatMap(({name, placement}) =>
+    placement.hardAffinity.map((to): Wait => ({from: name, to, key: 'hard_affinity'})),
+  );
+  const waits = Map.groupBy([...ordered, ...beside], ({from}) => from);
+  const told = new Set<ServiceName>();
+  for (const first of ordered) {
+    const circle = told.has(first.from) ? null : circleFrom(first, waits);
+    if (circle === null) continue;
+    for (const {from} of circle) told.add(from);
+    const lines = circle.map((wait) => lineOf(wait, written));
+    const keys = [...new Set(lines.map(({key}) => `"${key}"`))];
     const message =
-      'these services wait for each other through the key "parents", so none of them can start: ' +
-      [...chain, service.name].join(' -> ');
-    report('HA_CONF_CIRCULAR', service.place, message, 'Remove one of these parents.');
+      `these services wait for each other through the ${keys.length === 1 ? 'key' : 'keys'} ` +
+      `${keys.join(' and ')}, so none of them can start: ` +
+      [first.from, ...circle.map(({to}) => to)].join(' -> ');
+    report('HA_CONF_CIRCULAR', lines[0]!.place, message, 'Remove one of these relations.');
   }
 }
 
-/**
- * If the service waits for itself through its parents, returns this chain of services. Otherwise
- * returns null.
- */
-function circleFrom(
-  start: ServiceConfig,
-  byName: ReadonlyMap<ServiceName, ServiceConfig>,
-): readonly ServiceName[] | null {
-  const seen = new Set<ServiceName>();
-  const ways: (readonly ServiceName[])[] = [[start.name]];
-  for (let way = ways.shift(); way !== undefined; way = ways.shift()) {
-    const parents = byName.get(way.at(-1)!)?.placement.parents ?? [];
-    for (const parent of parents.map((text) => parentOf(text).service)) {
-      if (parent === start.name) return way;
-      if (seen.has(parent)) continue;
-      seen.add(parent);
-      ways.push([...way, parent]);
-    }
+/** Where the relation is written: in the file of the child, or else as `children`. */
+function lineOf(
+  {from, to, key}: Wait,
+  written: ReadonlyMap<ServiceName, WrittenPlacement>,
+): {readonly key: RelationKey; readonly place: Place} {
+  for (const one of [key, 'parents'] as const) {
+    const own = written.get(from)?.relations[one];
+    if (own?.names.some((text) => text.split('@')[0] === to) === true)
+      return {key: one, place: own.place};
   }
-  return null;
+  return {key: 'children', place: written.get(to)!.relations.children.place};
+}
+
+/** The shortest circle that begins with `first`. Null if there is none. */
+function circleFrom(
+  first: Wait,
+  waits: ReadonlyMap<ServiceName, readonly Wait[]>,
+): readonly Wait[] | null {
+  const reachedBy = new Map([[first.to, first]]);
+  for (const name of reachedBy.keys()) {
+    for (const wait of waits.get(name) ?? [])
+      if (!reachedBy.has(wait.to)) reachedBy.set(wait.to, wait);
+  }
+  const last = reachedBy.get(first.from);
+  if (last === undefined) return null;
+  const circle = [last];
+  while (circle[0] !== first) circle.unshift(reachedBy.get(circle[0]!.from)!);
+  return circle;
 }

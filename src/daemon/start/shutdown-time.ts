@@ -3,6 +3,7 @@
  * some services still run.
  */
 
+import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {stopAllMs} from '../../failover/stop-time.ts';
 
@@ -13,5 +14,6 @@ const timerMsMax = 2 ** 31 - 1;
 
 /** Returns the time to stop all services plus the time for the rest of the shutdown. */
 export function shutdownMs(services: Iterable<ServiceConfig>): number {
-  return Math.min(stopAllMs(services) + shutdownSlackMs, timerMsMax);
+  const all = [...services];
+  return Math.min(stopAllMs(all) + longestChildrenWaitMs(all) + shutdownSlackMs, timerMsMax);
 }

@@ -8,6 +8,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import type {Answer, Asked} from '../state/types.ts';
 import {answer, cause, reply} from '../state/emit.ts';
+import {orderDelayMs} from '../service/children-first.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
@@ -71,13 +72,15 @@ export function drainServices(
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
       moving.push(service, ...along.flatMap((name) => engine.byName.get(name) ?? []));
     } else if (followsInstance(engine, service)) moving.push(service);
-    else staying.push(`${config.name} stays: ${target.text}`);
+    else staying.push(`${config.name} stays${unlessParent(service)}: ${target.text}`);
   }
   const drain: Drain = {
     id: asked.id,
     moving: moving.map(({config}) => config.name),
     staying,
-    deadlineMs: engine.nowMs + 2 * Math.max(0, ...moving.map(orderBudgetMs)),
+    deadlineMs:
+      engine.nowMs +
+      2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderDelayMs(engine, one))),
     restMs: engine.nowMs + restDeads * engine.config.timing.deadMs,
   };
   engine.drains = [...engine.drains, drain];
@@ -157,4 +160,10 @@ function settle(engine: Engine, drain: Drain): boolean {
   const text = [head, ...moved, ...drain.staying].join('\n');
   reply(engine, drain.id, answer(isWell ? exitCodes.done : exitCodes.failed, text));
   return true;
+}
+
+function unlessParent({config}: ServiceRuntime): string {
+  return config.placement.parents.length === 0
+    ? ''
+    : ' (if a parent moves, it is down until ha undrain)';
 }

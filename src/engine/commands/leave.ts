@@ -5,6 +5,7 @@
  * wait.
  */
 
+import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
@@ -53,7 +54,7 @@ export function beginLeave(
   const configs = engine.services.map(({config}) => config);
   engine.leaveOrder = {
     id: asked.id,
-    deadlineMs: engine.nowMs + stopAllMs(configs) + slackMs,
+    deadlineMs: engine.nowMs + stopAllMs(configs) + longestChildrenWaitMs(configs) + slackMs,
     idleMsMax: longestStopMs(configs) + slackMs,
     idleSinceMs: null,
   };

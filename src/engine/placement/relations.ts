@@ -3,13 +3,14 @@
  * and anti-affinity. A condition about a service whose state is unknown counts as not met.
  */
 
+import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
 import type {Placement} from '../../config/service/placement.ts';
 import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {loadsOf, rankedName} from './load.ts';
 import {placementOrder} from './placement.ts';
@@ -37,13 +38,18 @@ export function stateOn(engine: Engine, name: ServiceName, node: NodeName): Serv
 
 /** The node on which the service is up. Null if there is none. Silent nodes are not considered. */
 export function upNode(engine: Engine, name: ServiceName): NodeName | null {
+  return upNodes(engine, name)[0] ?? null;
+}
+
+function upNodes(engine: Engine, name: ServiceName): readonly NodeName[] {
   const nodes = engine.byName.get(name)?.config.nodes ?? [];
-  const isHere = (node: NodeName): boolean => {
-    if (node === engine.node) return true;
-    const peer = engine.peers.get(node);
-    return peer !== undefined && (peer.state === 'alive' || peer.state === 'degraded');
-  };
-  return nodes.find((node) => isHere(node) && isUpState(stateOn(engine, name, node))) ?? null;
+  return nodes.filter((node) => isUpState(presentState(engine, name, node)));
+}
+
+/** Like `stateOn`, but what a silent node said last does not count. */
+export function presentState(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
+  const peer = engine.peers.get(node);
+  return peer === undefined || isAlive(peer) ? stateOn(engine, name, node) : 'UNKNOWN';
 }
 
 /** Returns why relations to other services prevent a start on this node. Null if they do not. */
@@ -63,11 +69,12 @@ export function unmetHere(engine: Engine, service: ServiceRuntime): Cause | null
 function missingParent(engine: Engine, {parents}: Placement): string | null {
   for (const text of parents) {
     const {service, node} = parentOf(text);
-    const up = upNode(engine, service);
-    if (up === null)
+    const up = upNodes(engine, service);
+    if (up.length === 0)
       return `the parent service ${service} must be up first, but is not up on any node`;
-    if (node !== null && up !== node) {
-      return `the parent service ${service} must be up on ${node} first, but is up on ${up}`;
+    if (node !== null && !up.includes(node)) {
+      const where = up.join(', ');
+      return `the parent service ${service} must be up on ${node} first, but is up on ${where}`;
     }
   }
   return null;
@@ -136,13 +143,15 @@ function pushesOut(engine: Engine, config: ServiceConfig, node: NodeName): strin
 
 /**
  * The services running on this node that have a `hard_affinity` to `service`, directly or through
- * another service.
+ * another service. The instances of a clone neither move along nor take others along.
  */
 export function companionsOf(engine: Engine, service: ServiceRuntime): readonly ServiceRuntime[] {
+  if (service.config.flex !== undefined) return [];
   const group = [service];
   for (const {config} of group) {
     for (const one of engine.services) {
-      const needs = one.config.placement.hardAffinity.includes(config.name);
+      const needs =
+        one.config.flex === undefined && one.config.placement.hardAffinity.includes(config.name);
       if (needs && activeStates.includes(one.state) && !group.includes(one)) group.push(one);
     }
   }
@@ -162,15 +171,19 @@ export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeNa
  * Returns an error message if `service` must not be stopped yet, because a running service lists it
  * in `parents`. Otherwise returns null.
  * If the stop is part of a move (`moves`), `service` will soon be up on another node. A dependent
- * service then blocks the stop only if it requires `service` on this very node (`NAME@NODE`).
+ * service then blocks the stop only if it requires `service` on this very node (`NAME@NODE`). The
+ * same holds if only this `instance` of a clone stops, and another one is up.
  */
 export function neededBy(
   engine: Engine,
   service: ServiceRuntime,
-  {moves}: {readonly moves: boolean},
+  {moves, instance = false}: {readonly moves: boolean; readonly instance?: boolean},
 ): string | null {
   const {name} = service.config;
-  const wanted = moves ? [`${name}@${engine.node}`] : [name, `${name}@${engine.node}`];
+  const isClone = service.config.flex !== undefined;
+  const stays = isClone && instance && upNodes(engine, name).some((node) => node !== engine.node);
+  const nodes = isClone && !instance && !moves ? service.config.nodes : [engine.node];
+  const wanted = [...(moves || stays ? [] : [name]), ...nodes.map((node) => `${name}@${node}`)];
   for (const {config} of engine.services) {
     if (!config.placement.parents.some((parent) => wanted.includes(parent))) continue;
     const node = upNode(engine, config.name);
@@ -218,10 +231,18 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
 }
 
 /**
- * Re-evaluates the stopped or started services that have a relation to the service `name`. Called
+ * Re-evaluates the services that have a relation to the service `name`. Called
  * when the state of `name` has changed on any node.
  */
 export function wakeRelated(engine: Engine, name: ServiceName): void {
+  const {services} = engine.config;
+  for (const {parent, child} of [
+    ...tiesToParents(services, name),
+    ...tiesToChildren(services, name),
+  ]) {
+    const relative = engine.byName.get(parent.name === name ? child.name : parent.name);
+    if (relative !== undefined) markDirty(engine, relative);
+  }
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of engine.services) {
     const {placement} = service.config;

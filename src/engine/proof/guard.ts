@@ -125,7 +125,7 @@ function termOf(
   {rights, isLeased}: {readonly rights: BothRights; readonly isLeased: boolean},
 ): Omit<Term, 'services'> | null {
   const {state, plan, config} = service;
-  const isStopping = state === 'STOPPING' || plan?.aborted === true;
+  const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
   if (isLeased) {
     if (isBeyondLease(engine)) return null;
     const {deadlines, spent} = engine.guard;

@@ -29,6 +29,9 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
     return;
   }
   const why = cause('affinity', broken.detail);
+  service.resumes = config.placement.hardAffinity.some(
+    (name) => engine.byName.get(name)?.resumes === true,
+  );
   notice(engine, 'warning', service, why);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }

@@ -11,6 +11,7 @@ import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {announceService} from '../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../state/emit.ts';
+import {beginStop} from './children-first.ts';
 import {noteRetry} from './failed-start.ts';
 import {withdrawStart} from './orders.ts';
 import {startPlan} from './plans.ts';
@@ -49,9 +50,9 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
   }
   const to = stateOf(after);
   if (to !== from) enter(engine, service, {from, to, cause: event.cause});
-  // Only a proposal can lead to a start, so the intent is a stop. `startPlan` saves the state.
+  // Only a proposal can lead to a start, so the intent is a stop. `beginStop` saves the state.
   if (engine.intents.splice(0).length === 0) persistChanged(engine, service);
-  else startPlan(engine, service, {type: 'stop', cause: event.cause});
+  else beginStop(engine, service, from, event.cause);
   markDirty(engine, service);
   return true;
 }

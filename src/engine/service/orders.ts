@@ -17,6 +17,7 @@ import {claimOf, markDirty} from '../state/state.ts';
 import type {Engine, Order} from '../state/state.ts';
 import type {Answer, Command} from '../state/types.ts';
 import {instanceOn} from '../state/instances.ts';
+import {orderDelayMs} from './children-first.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */
 const orderSlackMs = 30_000;
@@ -68,7 +69,7 @@ export function openOrder(
     ...order,
     service: service.config.name,
     startedMs: engine.nowMs,
-    deadlineMs: engine.nowMs + 2 * orderBudgetMs(service),
+    deadlineMs: engine.nowMs + 2 * orderBudgetMs(service) + orderDelayMs(engine, service),
     epoch: service.epoch,
   });
   markDirty(engine, service);
@@ -79,6 +80,7 @@ export function openOrder(
  * after it. Otherwise they could happen later, when nobody expects it.
  */
 export function withdrawStart(service: ServiceRuntime): void {
+  service.resumes = false;
   service.ordered = null;
   service.startPart = null;
   service.startForced = false;

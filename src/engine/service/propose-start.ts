@@ -23,6 +23,7 @@ import {weakest} from '../../ownership/permit.ts';
 import {noteArrival} from './failback.ts';
 import {roleRefusal} from './role-commands.ts';
 import {trackRefusal} from './track-checks.ts';
+import {awaitSoftParents} from './soft-parents.ts';
 import {makeRoom} from './affinity.ts';
 import {electionRefusal} from './election.ts';
 
@@ -35,7 +36,7 @@ export const preferences: Preferences = {
   },
   undamped: ({engine, service, over}) => damping(engine, service, over),
   first: ({engine, service}) => electionRefusal(engine, service) ?? ranking(engine, service),
-  room: ({engine, service}) => makeRoom(engine, service),
+  room: ({engine, service}) => awaitSoftParents(engine, service) ?? makeRoom(engine, service),
 };
 
 /** Takes a service that is STOPPED or START_READY one step further. Returns why not, or null. */

@@ -209,6 +209,10 @@ export interface ServiceRuntime {
   ordered: 'start' | 'takeover' | 'restart' | null;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
+  /** True if it was stopped for a parent, and is to come back after it. */
+  resumes?: boolean;
+  /** When to look again at the parents or the children. */
+  relativesDueMs?: number;
   takenOverAtMs: number | null;
   dual: boolean;
   dirty: boolean;
@@ -247,6 +251,8 @@ export interface RunningPlan {
   readonly repair: boolean;
   /** True if the action was cancelled, and what it has changed is being undone. */
   readonly aborted: boolean;
+  /** Set for a stop that has not begun, because it waits for the children. It has no `id` yet. */
+  readonly isHeld?: true;
 }
 
 /** An action for some resources, which does not change the state of the service. */

@@ -7,6 +7,8 @@
 import {isAcross} from '../../config/service/sites.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
+import {awaitChildren} from '../service/children-first.ts';
+import {followParents, resumeChild} from '../service/follow-parents.ts';
 import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
@@ -52,6 +54,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   // The wait for clients only exists while `followClients` renews it.
   service.reach.waiting = service.reach.dueMs = null;
+  service.relativesDueMs = Infinity;
   settleName(engine, service);
   obeyOrders(engine, service);
   noteSpared(engine, service);
@@ -69,6 +72,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       lookAtUnknown(engine, service);
       break;
     case 'STOPPED':
+      resumeChild(engine, service, reading);
       lookAtStopped(engine, service, reading);
       if (isAtRest(service)) keepStandby(engine, service);
       if (isAtRest(service)) keepRest(engine, service);
@@ -82,12 +86,14 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       if (service.plan?.aborted === true) break;
       if (rightLost || reading.rights.isOver(service))
         giveUp(engine, service, {rightLost, reading});
+      followParents(engine, service, reading);
       break;
     case 'STARTED':
       if (!service.isSpared && (rightLost || reading.rights.isOver(service)))
         giveUp(engine, service, {rightLost, reading});
       else freezeOnceStarted(engine, service);
       stopIfUnfit(engine, service);
+      followParents(engine, service, reading);
       keepAffinity(engine, service);
       followClients(engine, service);
       tendInstance(engine, service, reading);
@@ -106,6 +112,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
     case 'FROZEN_START':
       break;
   }
+  awaitChildren(engine, service, {rightLost, reading});
   tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
   settleOrders(engine, service);
@@ -237,6 +244,7 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
     service.waitUntilMs ?? Infinity,
     service.nextProbeMs ?? Infinity,
     service.handUntilMs ?? Infinity,
+    service.relativesDueMs ?? Infinity,
     service.reach.dueMs ?? Infinity,
     service.failback.lookMs ?? Infinity,
     readyDueMs(service),

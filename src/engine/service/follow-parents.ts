@@ -1,0 +1,57 @@
+/** The child's side of the order: it stops when a parent goes down, and comes back after it. */
+
+import {tiesToParents} from '../../config/service/order.ts';
+import {isDisasterNode} from '../../config/service/sites.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import {forbidden} from '../../ownership/own-conditions.ts';
+import {passOthers} from '../../ownership/instance.ts';
+import {parentState} from '../placement/parent-state.ts';
+import {unmetHere, upNode} from '../placement/relations.ts';
+import {cause, notice} from '../state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {awaitsItsMove, keepsOrder} from './children-first.ts';
+import {sendEvent} from './machine.ts';
+import {abortPlan} from './plans.ts';
+
+/** Stops a service that runs or starts without its parent. An unknown parent stops nothing. */
+export function followParents(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+  const {state, plan, config, freeze} = service;
+  if ((state !== 'STARTED' && state !== 'STARTING') || plan?.aborted === true) return;
+  service.resumes = false;
+  for (const tie of tiesToParents(engine.config.services, config.name)) {
+    if (tie.kind === 'soft') continue;
+    const parent = parentState(engine, tie, {on: engine.node, reading});
+    if (parent === 'up') continue;
+    const isFree =
+      freeze === null && keepsOrder(engine, engine.node) && !awaitsItsMove(engine, config);
+    if (parent === 'unknown' || !isFree) {
+      // A proof comes with time, not with a change of state that would wake the service.
+      service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
+      continue;
+    }
+    const node = tie.kind === 'beside' ? engine.node : tie.node;
+    const where = node === null ? '' : ` on ${node}`;
+    const why = cause('parent-down', `it needs ${tie.parent.name}${where}, which stops or is down`);
+    notice(engine, 'warning', service, why);
+    service.resumes = true;
+    abortPlan(engine, service);
+    sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+    return;
+  }
+}
+
+/** Brings a child back that no rule would start: nobody has ordered it to stay down. */
+export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+  if (service.resumes !== true) return;
+  const {config} = service;
+  const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
+  const isElsewhere = config.flex === undefined && upNode(engine, config.name) !== null;
+  if (startsByRule || isElsewhere) {
+    service.resumes = false;
+    return;
+  }
+  if ((unmetHere(engine, service) ?? forbidden(engine, service)) !== null) return;
+  if (passOthers({engine, service, reading}).ok) service.ordered ??= 'restart';
+  else service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
+}
