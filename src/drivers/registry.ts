@@ -25,6 +25,7 @@ import type {CopyRun} from './array/hp3par/driver.ts';
 import type {ReplicaFencing} from './disk/drbd/driver.ts';
 import type {TaskDriver} from './task/driver.ts';
 import {factoryOf, type DriverOf} from './load.ts';
+import type {AgentNews} from '../base/common/agent-news.ts';
 
 export interface DriverRegistry extends ReplicaFencing {
   readonly driverFor: (resource: ResourceConfig) => Driver;
@@ -37,6 +38,11 @@ export interface DriverRegistry extends ReplicaFencing {
   ) => Promise<StepOutcome>;
   readonly processesOf: (service: ServiceConfig) => Promise<ServiceProcesses>;
   readonly storageIdsOf: (service: ServiceConfig) => Promise<StorageIds>;
+  /** Answers the instance of a promotable agent on another node. Null if there is none here. */
+  readonly hearAgent: (
+    service: ServiceConfig,
+    news: AgentNews & {readonly rid: string},
+  ) => Promise<readonly string[] | null>;
   /** Gives the processes of a resource to the one that has adopted it. */
   readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** Closes the connections that drivers keep, such as those to storage arrays. */
@@ -116,6 +122,12 @@ function registryOf(
     runTriggers: serviceTriggers(host),
     between: (order, work) => actBetween({host, ...order}, work),
     tasks: {run: (task, ...order) => driverOf(task).run(task, ...order)},
+    async hearAgent(service, news) {
+      const one = service.resources.find(
+        ({rid, part, disabled}) => rid === news.rid && part && !disabled,
+      );
+      return one?.type === 'app.ocf' ? driverOf(one).hear(one, service, news) : null;
+    },
     copierOf: (copy) => driverOf(copy),
     runCopy: (copy, ...order) =>
       (driverOf(copy) as {run: DriverRegistry['runCopy']}).run(copy, ...order),

@@ -62,6 +62,7 @@ describe('a request', () => {
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
     ['hardware', {...base, op: 'hardware'}],
+    ['agent-news', {...base, op: 'agent-news', service: 'web', rid: 'ocf#1', lines: ['a']}],
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['connections', {...base, op: 'connections'}],
@@ -136,7 +137,8 @@ describe('a request', () => {
         'outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'storage-ids, connections, hardware, still-asked, forget, hello, found "reboot"',
+        'storage-ids, agent-news, connections, hardware, still-asked, forget, hello, ' +
+        'found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [

@@ -40,9 +40,10 @@ export const agentCodes = {
   },
   HA_CONF_OCF_PROMOTABLE: {
     severity: 'error',
-    sentence: 'An agent has a promoted (master) role, but ha never promotes a resource.',
+    sentence: 'The key "promotable" does not fit the roles that the agent has.',
     remedy:
-      'If the agent also works without promotion, as pgsql and mysql do, write unpromoted = yes.',
+      'For a primary and standbys write promotable = yes. For a single instance that works ' +
+      'without promotion, as pgsql and mysql do, write unpromoted = yes.',
   },
   HA_CONF_HAST_FILE: {
     severity: 'warning',

@@ -30,6 +30,7 @@ import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {serviceCommands} from './service-commands.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
 import {askStorage} from './storage-of-peers.ts';
+import {agentPeers} from './agent-peers.ts';
 
 export interface LocalServicesPorts {
   readonly options: DaemonOptions;
@@ -89,6 +90,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     lastRun: (service) => copies().lastRun(service),
     storageOn: (other, service) => askStorage(ports.peer(other), service, node),
     hardwareOn: (other) => askHardware(ports.peer(other), node),
+    agents: agentPeers({...ports, node, log: (line) => news.line(known.renamed(line))}),
     relabelled: () => {
       labels = null;
     },
@@ -109,7 +111,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   const runner = runnerOf({registry, leftovers, news, guard, known}, give);
   const wake = wakeOf({...ports, node, driverFor: registry.driverFor});
   return {
-    registry: {...registry, processesOf: (one) => registry.processesOf(known.asStarted(one))},
+    registry: asStarted(registry, known),
     leftovers,
     news,
     runner,
@@ -137,6 +139,14 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       // A start in progress is rolled back: no daemon would manage the half-started service.
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },
+  };
+}
+
+function asStarted(registry: DriverRegistry, known: KnownServices): DriverRegistry {
+  return {
+    ...registry,
+    processesOf: (service) => registry.processesOf(known.asStarted(service)),
+    hearAgent: (service, news) => registry.hearAgent(known.asStarted(service), news),
   };
 }
 

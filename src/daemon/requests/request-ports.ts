@@ -41,7 +41,13 @@ export interface RequestPorts {
   give(input: Input, done: () => void): boolean;
   readonly registry: Pick<
     DriverRegistry,
-    'driverFor' | 'outdateCopy' | 'copyPart' | 'isCopyWritten' | 'processesOf' | 'storageIdsOf'
+    | 'driverFor'
+    | 'outdateCopy'
+    | 'copyPart'
+    | 'isCopyWritten'
+    | 'processesOf'
+    | 'storageIdsOf'
+    | 'hearAgent'
   >;
   readonly log: Log;
   /**

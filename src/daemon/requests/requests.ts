@@ -42,6 +42,7 @@ const peerOnly: readonly Request['op'][] = [
   'log-part',
   'ready-checks',
   'storage-ids',
+  'agent-news',
   'connections',
   'hardware',
   'outdate-copy',
@@ -160,6 +161,7 @@ export class Requests {
         return done('', this.checks.own(request.services));
       case 'processes':
       case 'storage-ids':
+      case 'agent-news':
         return this.#ofService(request).then((found) => done('', found));
       case 'connections':
         return this.#ports.wake.serve(origin.peer!, exchange);
@@ -223,10 +225,13 @@ export class Requests {
     return {...narrowView(this.#ports.view(), about, true), services: part.services};
   }
 
-  async #ofService(request: Extract<Request, {op: 'processes' | 'storage-ids'}>): Promise<unknown> {
+  async #ofService(
+    request: Extract<Request, {op: 'processes' | 'storage-ids' | 'agent-news'}>,
+  ): Promise<unknown> {
     const service = this.#ports.config().services.find((one) => one.name === request.service);
     if (service === undefined) return null;
-    const {processesOf, storageIdsOf} = this.#ports.registry;
+    const {processesOf, storageIdsOf, hearAgent} = this.#ports.registry;
+    if (request.op === 'agent-news') return hearAgent(service, request);
     return request.op === 'processes' ? processesOf(service) : storageIdsOf(service);
   }
 

@@ -11,7 +11,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {StorageIds} from '../../base/common/disk-source.ts';
 import type {HostId} from '../../base/common/host-id.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import type {LastRun} from '../../base/common/copy-readiness.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {containerOf, entryFault, wordsInside} from '../container/enter.ts';
@@ -27,7 +27,8 @@ import {run, type RunResult} from '../../base/host/run.ts';
 import {launchFault} from '../../base/host/run-as.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
-import {instanceOf} from '../../base/common/roles.ts';
+import {instanceOf, type Roles} from '../../base/common/roles.ts';
+import type {AgentNews} from '../../base/common/agent-news.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -77,6 +78,20 @@ export interface DriverHost {
   readonly actions?: Pick<ActionRecords, 'begin'>;
   /** The cgroups of the resources. The registry sets this. If absent, no cgroup is made. */
   readonly groups?: ResourceGroups;
+  /** Absent without a daemon. */
+  readonly agents?: AgentPeers;
+}
+
+/** What the instance of a promotable agent needs between its calls. */
+export interface AgentPeers {
+  roles(service: ServiceName): Roles | undefined;
+  /** Resolves to the answer, or to null if there is none before the signal. */
+  tell(
+    node: NodeName,
+    news: AgentNews & {readonly service: ServiceName; readonly rid: ResourceId},
+    signal: AbortSignal,
+  ): Promise<unknown>;
+  readonly log: (service: ServiceName, rid: ResourceId, line: string) => void;
 }
 
 export interface Call {

@@ -13,11 +13,17 @@ import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import {trialSteps} from '../../base/common/trial.ts';
 import {applyOperations} from './apply-types.ts';
 import {cases, choice, count, flag, object, only, optional, orNull} from './fields.ts';
-import {service, text, texts, type Field} from './fields.ts';
+import {node, service, text, texts, type Field} from './fields.ts';
 import {checkedServicesMax} from './parse-checks.ts';
 import {command} from './parse-command.ts';
 import {patchOperations} from './parse-patch.ts';
 import {aboutCharsMax, noteCharsMax, runDetailCharsMax} from './text-limits.ts';
+import {
+  agentLineCharsMax,
+  agentLinesMax,
+  agentMoments,
+  agentOperations,
+} from '../../base/common/agent-news.ts';
 
 /** The longest name that ZFS allows. */
 const snapshotCharsMax = 255;
@@ -179,6 +185,15 @@ export const operations = {
   'processes': {service},
   /** Returns the UUIDs of a service's storage (`StorageIds`). Only between daemons. */
   'storage-ids': {service},
+  /** Exchanges the values of a promotable agent, and notifies it. Only between daemons. */
+  'agent-news': {
+    service,
+    rid,
+    lines: texts(agentLinesMax, agentLineCharsMax),
+    notice: optional(
+      object({moment: choice(agentMoments), operation: choice(agentOperations), node}),
+    ),
+  },
   /** Returns the clients' connections and then their changes, as events. Only between daemons. */
   'connections': {},
   /** Returns the hardware addresses of the node that answers. Only between daemons. */

@@ -109,6 +109,9 @@ const harmlessAgents = [
   'varnish',
 ];
 
+/** These agents manage an address, and have the parameter `nic` for its interface. */
+const addressAgents = ['IPaddr', 'IPaddr2', 'IPv6addr'];
+
 export const ocfKind: ResourceKind<OcfResource> = {
   type: 'app.ocf',
   sections: [{section: 'ocf', types: 'any'}],
@@ -123,6 +126,10 @@ export const ocfKind: ResourceKind<OcfResource> = {
   mayStandBy: () => false,
   faultInside: () => null,
   needs: ({provider, agent}) => ({agents: [`${provider}/${agent}`]}),
+  inClone: ({agent, parameters}) =>
+    addressAgents.includes(agent)
+      ? (parameters.get('ip') ?? parameters.get('ipv6addr') ?? false)
+      : harmlessAgents.includes(agent),
   isPromotable: ({promotable}) => promotable !== undefined,
   digest: ({provider, agent, parameters}) => [
     `${provider}:${agent}`,
@@ -133,10 +140,9 @@ export const ocfKind: ResourceKind<OcfResource> = {
   ],
   guardReach: 'cgroup',
   checkHost: checkOcfHost,
-  // These agents manage an address, and have the parameter `nic` for its interface.
   trackedInterface({agent, parameters}) {
     const [device = ''] = (parameters.get('nic') ?? '').split(':');
-    return ['IPaddr', 'IPaddr2', 'IPv6addr'].includes(agent) && isInterface(device) ? device : null;
+    return addressAgents.includes(agent) && isInterface(device) ? device : null;
   },
   tracked: 'start',
   isToldName: true,
@@ -183,7 +189,8 @@ function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfR
       parameters: together,
       checkLevel: settings.checkLevel,
       unpromoted: settings.unpromoted,
-      ...(promotable && {promotable}),
+      // A standby has newer data than a primary that is started again from its disk.
+      ...(promotable && {promotable, restart: values.get('restart') ?? 0}),
     };
     return {resource, startOrder: null, stopOrder: null};
   };

@@ -25,7 +25,7 @@ export function checkOcfHost(
   if (agents === undefined) return;
   for (const resource of resources) {
     const fact = agents.get(`${resource.provider}/${resource.agent}`);
-    if (fact !== undefined) checkAgent(resource, fact, report);
+    if (fact !== undefined && resource.part !== 'primary') checkAgent(resource, fact, report);
   }
 }
 
@@ -45,11 +45,30 @@ function checkAgent(resource: Agent, fact: AgentFact, report: Report): void {
   for (const fault of checkParameters(metadata, resource.parameters)) {
     tellParameter(resource, fault, report);
   }
-  if (hasAction(metadata, 'promote') && !resource.unpromoted) {
+  if (resource.part !== undefined) checkPromotable(resource, metadata, report);
+  else if (hasAction(metadata, 'promote') && !resource.unpromoted) {
     const found = `the agent ${nameOf(resource)} is promotable (it has the action "promote")`;
-    report('HA_CONF_OCF_PROMOTABLE', place, `${rid}: ${found}, but ha never promotes a resource`);
+    report('HA_CONF_OCF_PROMOTABLE', place, `${rid}: ${found}, but its section does not say so`);
   }
   checkTimeouts(resource, metadata, report);
+}
+
+function checkPromotable(resource: Agent, metadata: OcfMetadata, report: Report): void {
+  const refuse = (fault: string, hint: string): void =>
+    report(
+      'HA_CONF_OCF_PROMOTABLE',
+      resource.place,
+      `${resource.rid}: the agent ${nameOf(resource)} ${fault}`,
+      hint,
+    );
+  if (!hasAction(metadata, 'promote') || !hasAction(metadata, 'demote')) {
+    refuse('can not be promoted and demoted', 'Remove "promotable".');
+  } else if (resource.agent === 'galera') {
+    refuse(
+      'runs its database only where it is promoted, and ha promotes one node',
+      'Let systemd run Galera on each node, and ha only move an address.',
+    );
+  }
 }
 
 function nameOf({provider, agent}: Agent): string {

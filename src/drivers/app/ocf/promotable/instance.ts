@@ -1,0 +1,297 @@
+/**
+ * The instance of a promotable agent on this node: its actions, and the notifications around them.
+ *
+ * A node waits for the notifications of the others, except for the one after a promotion, in which
+ * a standby may copy all data. Each standby makes that one for itself when it learns of the
+ * promotion, however late, and is not ready before.
+ */
+
+import type {AgentNews, AgentNotice} from '../../../../base/common/agent-news.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
+import type {Readiness} from '../../../../base/common/readiness.ts';
+import {isVacant} from '../../../../base/common/roles.ts';
+import {apart} from '../../../../base/host/faults.ts';
+import type {RunResult} from '../../../../base/host/run.ts';
+import type {ProbeOutcome, StepOutcome} from '../../../../failover/types.ts';
+import {withRest} from '../../../kit/call.ts';
+import {outcomeOf} from '../../../kit/outcome.ts';
+import {answer} from '../../../kit/verdict.ts';
+import {ocfSentence, ocfVerdict} from '../codes.ts';
+import {meta, noticeVariables, type Variables} from '../variables.ts';
+import {Agent, asLongAs, type Action, type AgentPorts, type Order} from './agent.ts';
+
+/** The time for an exchange of values without a notification. */
+const exchangeMs = 2_000;
+/** The notifications before an action may take this share of its time, and so may those after. */
+const noticeShare = 1 / 4;
+/** Pacemaker's INFINITY. */
+const scoreMax = 1_000_000;
+/** `NODE EPOCH TIME` of the last promotion. */
+const promotionKey = 'cluster - #promotion';
+const busy = 'the agent is still busy with an earlier call';
+
+export class Instance {
+  readonly #ports: AgentPorts;
+  readonly #name: string;
+  readonly #node: NodeName;
+  readonly #agent: Agent;
+  readonly #closed = new AbortController();
+  #monitoring: Promise<ProbeOutcome> | null = null;
+  #wasUp = false;
+  #isActing = false;
+  #isFollowing = false;
+  #isExchanging = false;
+  #losses: Promise<void> | null = null;
+
+  constructor(ports: AgentPorts, name: string) {
+    this.#ports = ports;
+    this.#name = name;
+    this.#node = ports.host.node;
+    this.#agent = new Agent(ports, name);
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async probe(order: Order): Promise<ProbeOutcome> {
+    const seen = await this.#monitor(order);
+    if (order.resource.part === 'primary')
+      return seen.role === 'standby' ? {...seen, state: 'down'} : seen;
+    apart('an exchange with the other instances', () => this.#keepUp(this.unasked(order)));
+    return seen;
+  }
+
+  async ready(order: Order): Promise<Readiness> {
+    const sinceMs = performance.now();
+    const {roles, deadlineMs} = order.context;
+    await this.#agent.loaded;
+    await this.#agent.tell(within(order, Math.min(exchangeMs, deadlineMs * noticeShare)));
+    // Agents work out their scores in `monitor`.
+    if (roles !== undefined && isVacant(roles)) {
+      const seen = await this.#monitor(restOf(order, sinceMs));
+      if (seen.state !== 'up') return {word: 'not-ready', detail: seen.detail, bars: true};
+    }
+    const primary = this.#unfollowed(order);
+    if (primary === null) return this.#scored(order);
+    return {word: 'behind', detail: `its agent has not yet turned to the new primary ${primary}`};
+  }
+
+  #scored({context, resource}: Order): Readiness {
+    const own = (kind: string, name: string) =>
+      this.#agent.board.get(`${kind} ${this.#node} ${name}`);
+    const barred = {word: 'not-ready', bars: true} as const;
+    if (own('forever', '#ban') !== null) {
+      const instance = `--rid ${resource.rid} --node ${this.#node}`;
+      const remedy = `ha restart ${context.service.name} ${instance} --force`;
+      return {...barred, detail: 'its agent has banned this node', remedy};
+    }
+    const text = own('reboot', `master-${this.#name}`) ?? own('forever', `master-${this.#name}`);
+    if (text === null) return {...barred, detail: 'its agent has given it no promotion score'};
+    const score = /^\+?INFINITY$/.test(text) ? scoreMax : Number.parseInt(text, 10);
+    const detail = `its promotion score is ${text}`;
+    return score >= 0
+      ? {word: 'ready', detail, score: Math.min(score, scoreMax)}
+      : {...barred, detail};
+  }
+
+  async act(order: Order, operation: AgentNotice['operation']): Promise<StepOutcome> {
+    const sinceMs = performance.now();
+    this.#isActing = true;
+    try {
+      await this.#agent.loaded;
+      return {...(await this.#act(order, operation)), durationMs: performance.now() - sinceMs};
+    } finally {
+      this.#isActing = false;
+    }
+  }
+
+  async #act(order: Order, operation: AgentNotice['operation']): Promise<StepOutcome> {
+    const sinceMs = performance.now();
+    const {board} = this.#agent;
+    const node = this.#node;
+    const share = (): Order =>
+      within(restOf(order, sinceMs), order.context.deadlineMs * noticeShare);
+    if (operation === 'promote') await this.#tellLosses(share());
+    await this.#announce(share(), {moment: 'pre', operation, node});
+    if (operation === 'promote' && board.get(`forever ${node} #ban`) !== null) {
+      return {kind: 'failed', detail: this.#scored(order).detail, durationMs: 0, untouched: true};
+    }
+    const known = board.get(promotionKey);
+    const seesPrimary = [...this.#agent.roles(order).values()].includes('Promoted');
+    const lists = this.#lists(order, {operation, node});
+    const result = await this.#agent.call(restOf(order, sinceMs), operation, lists);
+    if (result === null) return {kind: 'unknown', code: 'timed-out', detail: busy, durationMs: 0};
+    if (result.code === 0) {
+      if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
+      if (operation === 'promote')
+        board.set(promotionKey, `${node} ${order.context.epoch} ${Date.now()}`);
+      if (operation === 'stop') board.set(`forever ${node} #ban`, null);
+      this.#wasUp = operation !== 'stop';
+      await this.#announce(share(), {moment: 'post', operation, node});
+    }
+    const called = this.#called(order, operation, result);
+    return {...outcomeOf(called), detail: ocfSentence(called)};
+  }
+
+  /** Answers another node. */
+  async hear(order: Order, {lines, notice}: AgentNews): Promise<readonly string[]> {
+    await this.#agent.loaded;
+    await this.#agent.merge(order, lines);
+    if (notice === undefined) apart('a notification', () => this.#follow(order));
+    else {
+      const isHeard = (): boolean => this.#agent.cluster(order).living.includes(notice.node);
+      await this.#notify(within(order, order.context.deadlineMs * noticeShare), notice, isHeard);
+    }
+    return this.#agent.board.lines();
+  }
+
+  /** An order for work that no plan and no probe waits for. */
+  unasked({
+    resource,
+    context: {service},
+  }: {
+    resource: Order['resource'];
+    context: Pick<Order['context'], 'service'>;
+  }): Order {
+    const log = (line: string): void =>
+      this.#ports.host.agents?.log(service.name, resource.rid, line);
+    const {signal} = this.#closed;
+    return {resource, context: {service, epoch: 0, deadlineMs: resource.startMs, signal, log}};
+  }
+
+  /** The probes of the instance and of the primary share one call. */
+  #monitor(order: Order): Promise<ProbeOutcome> {
+    const look = async (): Promise<ProbeOutcome> => {
+      await this.#agent.loaded;
+      const wasUp = this.#wasUp;
+      const interval = Math.max(1, order.context.service.monitorMs);
+      const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
+      const result = await this.#agent.call(order, 'monitor', recurring);
+      if (result === null) return answer('unknown', busy, 'timed-out');
+      const seen = ocfVerdict({...this.#called(order, 'monitor', result), wasUp});
+      if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';
+      if (seen.state !== 'up') return seen;
+      return {...seen, role: result.code === 8 || result.code === 191 ? 'primary' : 'standby'};
+    };
+    return (this.#monitoring ??= look().finally(() => (this.#monitoring = null)));
+  }
+
+  async #keepUp(order: Order): Promise<void> {
+    if (this.#isExchanging) return;
+    this.#isExchanging = true;
+    await this.#agent.tell(within(order, exchangeMs)).finally(() => (this.#isExchanging = false));
+    await this.#tellLosses(within(order, order.context.deadlineMs * noticeShare));
+    await this.#follow(order);
+  }
+
+  /** The primary of whose promotion this instance has yet to be notified. */
+  #unfollowed(order: Order): NodeName | null {
+    const {board} = this.#agent;
+    const promotion = board.get(promotionKey);
+    if (promotion === null || promotion === board.get(`reboot ${this.#node} #followed`))
+      return null;
+    const node = promotion.split(' ')[0] as NodeName;
+    return this.#role() === 'Unpromoted' && this.#agent.roles(order).get(node) === 'Promoted'
+      ? node
+      : null;
+  }
+
+  async #follow(order: Order): Promise<void> {
+    const node = this.#unfollowed(order);
+    if (node === null || this.#isFollowing || this.#isActing) return;
+    const {board} = this.#agent;
+    const promotion = board.get(promotionKey);
+    // An agent may wait for ever for a primary that is gone.
+    const isWanted = (): boolean => !this.#isActing && this.#unfollowed(order) === node;
+    this.#isFollowing = true;
+    try {
+      const isDone = await this.#notify(
+        order,
+        {moment: 'post', operation: 'promote', node},
+        isWanted,
+      );
+      if (isDone) board.set(`reboot ${this.#node} #followed`, promotion);
+    } finally {
+      this.#isFollowing = false;
+    }
+  }
+
+  /** The instance of a node that is out counts as demoted and stopped. */
+  #tellLosses(order: Order): Promise<void> {
+    const sinceMs = performance.now();
+    const {board} = this.#agent;
+    const tell = async (): Promise<void> => {
+      for (const node of [...this.#agent.cluster(order).out, ...(order.context.gone ?? [])]) {
+        const key = `reboot ${this.#node} #lost:${node}`;
+        const life = String(board.versionOf(`reboot ${node} #role`));
+        if (board.roleOf(node) === 'Stopped' || board.get(key) === life || !board.set(key, life))
+          continue;
+        const isReplaced = [...this.#agent.roles(order).values()].includes('Promoted');
+        const after = (operation: 'demote' | 'stop') =>
+          this.#notify(restOf(order, sinceMs), {moment: 'post', operation, node});
+        if (board.roleOf(node) === 'Promoted' && !isReplaced) await after('demote');
+        await after('stop');
+      }
+    };
+    return (this.#losses ??= tell().finally(() => (this.#losses = null)));
+  }
+
+  async #announce(order: Order, notice: AgentNotice): Promise<void> {
+    const isLeftToThem = notice.moment === 'post' && notice.operation === 'promote';
+    const isTold = !isLeftToThem && order.resource.promotable?.notifies === true;
+    const [silent] = await Promise.all([
+      isTold ? this.#agent.tell(order, notice) : this.#agent.tell(within(order, exchangeMs)),
+      this.#notify(order, notice),
+    ]);
+    if (silent.length === 0) return;
+    order.context.log(`${notice.moment}-${notice.operation}: no answer from ${silent.join(', ')}`);
+  }
+
+  /** Returns false if the agent has failed. As in Pacemaker, that stops nothing. */
+  async #notify(
+    order: Order,
+    notice: AgentNotice,
+    isWanted = (): boolean => true,
+  ): Promise<boolean> {
+    if (order.resource.promotable?.notifies !== true || this.#role() === 'Stopped') return true;
+    if (!(await this.#ports.hasAction(order, 'notify'))) return true;
+    const {moment, operation, node} = notice;
+    const variables = {
+      ...this.#lists(order, notice),
+      ...meta({notify_type: moment, notify_operation: operation}),
+    };
+    const result = await asLongAs(order, isWanted, (signal) =>
+      this.#agent.call({...order, context: {...order.context, signal}}, 'notify', variables),
+    );
+    const text = result === null ? busy : ocfSentence(this.#called(order, 'notify', result));
+    order.context.log(`${moment}-${operation} of ${node}: ${text}`);
+    return result?.code === 0;
+  }
+
+  #lists(order: Order, notice: Omit<AgentNotice, 'moment'>): Variables {
+    if (order.resource.promotable?.notifies !== true) return {};
+    const {living} = this.#agent.cluster(order);
+    return noticeVariables(notice, {name: this.#name, roles: this.#agent.roles(order), living});
+  }
+
+  #role(): string {
+    return this.#agent.board.roleOf(this.#node);
+  }
+
+  #called({resource, context}: Order, action: Action, result: RunResult) {
+    return {
+      program: `${this.#ports.pathOf(resource)} ${action}`,
+      result,
+      deadlineMs: context.deadlineMs,
+    };
+  }
+}
+
+function within({resource, context}: Order, mostMs: number): Order {
+  return {resource, context: {...context, deadlineMs: Math.min(context.deadlineMs, mostMs)}};
+}
+
+function restOf({resource, context}: Order, sinceMs: number): Order {
+  return {resource, context: withRest(context, sinceMs)};
+}
