@@ -109,6 +109,16 @@ function changeOf(
       `To avoid that, stop ${name} first`;
     return ['needs-restart', text];
   }
+  const missed = now.resources
+    .filter((one) => !one.disabled && !one.neutral)
+    .map(({rid}) => rid)
+    .filter((rid) => was.resources.every((one) => one.rid !== rid));
+  if (missed.length > 0) {
+    const text =
+      `${missed.join(', ')}: new. If a check on ${node} finds it down, that counts as a failure, ` +
+      `with a repair or a move. To start it now: ha restart ${name}`;
+    return ['needs-restart', text];
+  }
   if (rids.length > 0) {
     const text =
       `${rids.join(', ')} changed; it keeps running on ${node}. ` +
