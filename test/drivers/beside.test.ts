@@ -13,8 +13,10 @@ import {createRsyncDriver} from '../../src/drivers/copy/rsync/driver.ts';
 import type {DriverHost} from '../../src/drivers/kit/call.ts';
 import {ResourceGroups} from '../../src/drivers/kit/resource-groups.ts';
 import {createTaskDriver} from '../../src/drivers/task/driver.ts';
+import {seize} from '../cluster/kit/seize.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually, until} from '../eventually.ts';
+import {createRegistry} from './all-drivers.ts';
 import {makeFolder, type Folder} from './scripts.ts';
 
 let folder: Folder;
@@ -113,6 +115,18 @@ test('a killed worker fails its task, leaves nothing running, and is replaced', 
   expect(existsSync(at('told'))).toBe(true);
   for (const _ of [1, 2]) expect(await task('/bin/true').run()).toMatchObject({kind: 'done'});
   expect(workers).toHaveLength(2);
+});
+
+test('the guard ends a task without its worker', async () => {
+  const {resource, context, run} = task();
+  const ran = run();
+  const [, ...programs] = await family();
+  const grip = await createRegistry(host).driverFor(resource).grip!(resource, context);
+  send(worker(), 'SIGSTOP');
+  expect(await seize(grip)).toBe('done');
+  await expect.poll(() => programs.filter(isAlive)).toEqual([]);
+  send(worker(), 'SIGKILL');
+  await ran;
 });
 
 test('a stop ends a transfer whose worker hangs', async () => {
