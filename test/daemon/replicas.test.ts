@@ -119,9 +119,8 @@ describe('a service on replicated volumes', {timeout: 180_000}, () => {
     expect(told.text).toEqual(naming('local copy', 'lacks', 'written after'));
     expect(sent(bench)).toHaveLength(before);
     expect(existsSync(join(site.path, 'up.node1'))).toBe(false);
-    expect(await node1.command({verb: 'start', service: app, force: true})).toMatchObject({
-      exit: 0,
-    });
+    const forced = await node1.command({verb: 'start', service: app, force: true});
+    expect(forced.exit, forced.text).toBe(0);
     expect(sent(bench).slice(before)).toEqual([
       'array1: setrcopygroup failover -f -waittask MYRCG',
     ]);
