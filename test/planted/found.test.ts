@@ -5,17 +5,20 @@
 
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {describe, expect, it} from 'vitest';
+import {afterAll, describe, expect, it} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
 import {catalogue} from './catalogue.ts';
-import {hunt} from './scratch.ts';
+import {Scratch} from './scratch.ts';
 
 const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
 const fast = catalogue.filter((defect) => defect.fast === true);
 
+const scratch = new Scratch();
+afterAll(() => scratch.remove());
+
 describe('the planted defects', () => {
   it.each(fast)('$name: is found', {timeout: 120_000}, async (defect) => {
-    expect((await hunt(defect)).kind).toBe('found');
+    expect((await scratch.hunt(defect)).kind).toBe('found');
   });
 
   it('are missed where nothing is wrong', {timeout: 120_000}, async () => {
@@ -23,6 +26,6 @@ describe('the planted defects', () => {
       .split('\n')
       .find((one) => one.startsWith('export'))!;
     const change = {...fast[0]!, find: line, replace: `${line} // harmless`};
-    expect((await hunt(change)).kind).toBe('missed');
+    expect((await scratch.hunt(change)).kind).toBe('missed');
   });
 });

@@ -16,6 +16,8 @@ const vitest = await createVitest('test', {
   ...pinned,
   update: 'none',
   watch: false,
+  fsModuleCache: true,
+  fsModuleCachePath: `${tree}/.compiled`,
   pool: 'forks',
   maxWorkers: 1,
   reporters: [{}],

@@ -5,7 +5,7 @@
 
 import {catalogue} from './catalogue.ts';
 import type {Defect} from './defect.ts';
-import {hunt} from './scratch.ts';
+import {Scratch} from './scratch.ts';
 import type {Outcome} from './scratch.ts';
 
 const wanted = process.argv[2] ?? '';
@@ -24,14 +24,16 @@ function describe({by}: Defect, outcome: Outcome): string {
   }
 }
 
+const scratch = new Scratch();
 let missed = 0;
 for (const defect of catalogue.filter(({name}) => name.includes(wanted))) {
-  const outcome = await hunt(defect).catch((error: unknown): Outcome => ({
+  const outcome = await scratch.hunt(defect).catch((error: unknown): Outcome => ({
     kind: 'broken',
     text: String(error),
   }));
   if (outcome.kind !== 'found') missed += 1;
   process.stdout.write(`${defect.name} | ${describe(defect, outcome)}\n`);
 }
+scratch.remove();
 process.stdout.write(missed === 0 ? 'all were found\n' : `${missed} were not found\n`);
 process.exitCode = missed === 0 ? 0 : 1;

@@ -22,34 +22,34 @@ export type Outcome =
 
 /** One defect may take this long; a bound of seeds is reached well before. */
 const huntMsMax = 15 * 60_000;
-/** All of src/ that the simulator does not use. */
-const unused = /\/src\/(?:cli|daemon|journal)(?:\/|$)/;
-/** What tests read beside the source. */
-const besideSource = ['test', 'bin', 'conf', 'docs', 'model', 'scripts'];
+const copied = ['src', 'test', 'bin', 'conf', 'docs', 'model', 'scripts', 'package.json'];
 
-/** Plants the defect in a fresh copy, looks for it there, and takes the copy away. */
-export async function hunt(defect: Defect): Promise<Outcome> {
-  const tree = mkdtempSync(join(tmpdir(), 'ha-planted-'));
-  try {
-    copyInto(tree, {whole: 'test' in defect.by});
-    const path = join(tree, 'src', defect.file);
-    writeFileSync(path, planted(readFileSync(path, 'utf8'), defect));
-    return await look(tree, defect);
-  } finally {
-    rmSync(tree, {recursive: true, force: true});
-  }
-}
+/** One copy serves all defects, one at a time: Node keeps compiled code by path and content. */
+export class Scratch {
+  readonly #tree = mkdtempSync(join(tmpdir(), 'ha-planted-'));
 
-function copyInto(tree: string, {whole}: {readonly whole: boolean}): void {
-  cpSync(join(projectRoot, 'src'), join(tree, 'src'), {
-    recursive: true,
-    filter: (path) => whole || !unused.test(path),
-  });
-  for (const part of whole ? besideSource : []) {
-    cpSync(join(projectRoot, part), join(tree, part), {recursive: true});
+  constructor() {
+    for (const part of copied) {
+      cpSync(join(projectRoot, part), join(this.#tree, part), {recursive: true});
+    }
+    symlinkSync(join(projectRoot, 'node_modules'), join(this.#tree, 'node_modules'));
   }
-  symlinkSync(join(projectRoot, 'node_modules'), join(tree, 'node_modules'));
-  cpSync(join(projectRoot, 'package.json'), join(tree, 'package.json'));
+
+  /** Plants the defect, looks for it, and takes it out again. */
+  async hunt(defect: Defect): Promise<Outcome> {
+    const path = join(this.#tree, 'src', defect.file);
+    const sound = readFileSync(join(projectRoot, 'src', defect.file), 'utf8');
+    try {
+      writeFileSync(path, planted(sound, defect));
+      return await look(this.#tree, defect);
+    } finally {
+      writeFileSync(path, sound);
+    }
+  }
+
+  remove(): void {
+    rmSync(this.#tree, {recursive: true, force: true});
+  }
 }
 
 function commandOf(tree: string, {by}: Defect): readonly string[] {
