@@ -4,7 +4,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
-import {isFailed, isFrozenInstance, isPresent} from '../../operator/status/model.ts';
+import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {changesSite, confirmLoss, confirmSite} from '../ask-daemon/confirm-loss.ts';
@@ -20,6 +20,8 @@ import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Command} from '../../engine/state/types.ts';
 import type {InstanceView} from '../../engine/state/view.ts';
+import {cloneSteps} from '../ask-daemon/clone-steps.ts';
+import {misuse} from '../command-line/usage.ts';
 
 /** The service that the command names, as this node sees it now. */
 interface Target {
@@ -37,7 +39,13 @@ async function targetOf(invocation: Invocation): Promise<Target | number> {
   if (typeof seen === 'number') return seen;
   const service = findService(invocation.world, seen, invocation.operands[0]!);
   if (typeof service === 'number') return service;
-  return {view: seen, service, asked: nodeFlag(invocation)};
+  // OpenSVC's commands mean the local instance of a clone.
+  const isLocal = service.flex !== undefined && !ownNames.has(invocation.world.programName);
+  return {view: seen, service, asked: nodeFlag(invocation) ?? (isLocal ? seen.node : null)};
+}
+
+function isWholeClone({service, asked}: Target): boolean {
+  return service.flex !== undefined && asked === null;
 }
 
 /**
@@ -47,6 +55,7 @@ async function targetOf(invocation: Invocation): Promise<Target | number> {
 export async function start(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;
+  if (isWholeClone(target)) return runSteps(invocation, cloneSteps(invocation, 'start', target));
   const {view, service} = target;
   // Choose the node if `--node` is not given. `ha start` picks the best node. When called under an
   // OpenSVC name such as `svcmgr`, we start the service on the local node, as OpenSVC does.
@@ -125,7 +134,7 @@ function startSteps(
       title: `start ${service.name} on ${node}`,
       duty: 'needed',
     },
-    ...(orders.some((one) => one.node !== node) ? [everywhere] : []),
+    ...(service.flex === undefined && orders.some((one) => one.node !== node) ? [everywhere] : []),
     ...olderNodes(view, frozen)
       .filter((where) => where !== node)
       .map(unfreeze),
@@ -165,6 +174,7 @@ export async function stop(invocation: Invocation): Promise<number> {
   const owner = asked ?? service.owner ?? view.node;
   const select = selectionOf(invocation);
   if (select !== null) {
+    if (isWholeClone(target)) return runSteps(invocation, cloneSteps(invocation, 'stop', target));
     return actOnPart(invocation, {verb: 'stop', service, node: owner, select});
   }
   const force = invocation.flags['force'] === true ? {force: true} : {};
@@ -204,7 +214,10 @@ function stopSteps(
   const order = {...command, on: asked ?? '*'} as const;
   if (olderNodes(view, [owner]).length === 0) {
     const node = present.has(owner) ? owner : view.node;
-    return [...passive, {...stepOn(owner), node, command: order, orHere: true}];
+    const all = isWholeClone({view, service, asked}) && {
+      title: `stop ${service.name} on all nodes`,
+    };
+    return [...passive, {...stepOn(owner), ...all, node, command: order, orHere: true}];
   }
   const here = takesOrders(view) && asked === null ? [{...stepOn(view.node), command: order}] : [];
   return [...passive, ...here, stepOn(owner)];
@@ -213,6 +226,7 @@ function stopSteps(
 export async function restart(invocation: Invocation): Promise<number> {
   const target = await targetOf(invocation);
   if (typeof target === 'number') return target;
+  if (isWholeClone(target)) return runSteps(invocation, cloneSteps(invocation, 'restart', target));
   const {view, service, asked} = target;
   const node = asked ?? service.owner ?? view.node;
   const select = selectionOf(invocation);
@@ -261,7 +275,12 @@ export async function switchOver(invocation: Invocation): Promise<number> {
   const {view, service, asked} = target;
   const to = invocation.flags['to'];
   const toNode = typeof to === 'string' && to !== '' ? (to as NodeName) : null;
-  const node = asked ?? service.owner ?? view.node;
+  const up = isWholeClone(target) ? service.nodes.filter((node) => runningNodes(service).includes(node)) : [];
+  if (up.length > 1) {
+    const text = `${service.name} runs on ${up.join(', ')}: name the instance to move with --node`;
+    return misuse(invocation.world, invocation.command, text);
+  }
+  const node = asked ?? up[0] ?? service.owner ?? view.node;
   return runSteps(invocation, [
     {
       node,

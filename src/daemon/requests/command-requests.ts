@@ -13,6 +13,8 @@ import type {FanOut, NodeAnswer} from './fan-out.ts';
 import {followPeers} from './follow-peers.ts';
 import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
+import {cloneOf, leadRound, roundRefusal} from './clone-requests.ts';
+import type {ServiceRuntime} from '../../engine/state/service.ts';
 
 /**
  * How long a cluster-wide stop waits for the passive nodes to confirm that they will not take over
@@ -31,11 +33,30 @@ export class CommandRequests {
   }
 
   answer(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {
+    const clone = origin.forward ? cloneOf(request.command, () => this.#ports.engine()) : null;
+    if (clone !== null) return this.#eachInstance(clone, request, exchange);
     const all = origin.forward
       ? fanOutOf(request.command, this.#ports.view(serviceMeant(request.command)))
       : null;
     if (all === null) return this.#one(request, exchange, origin);
     return this.#askAll(all, request, exchange);
+  }
+
+  async #eachInstance(
+    service: ServiceRuntime,
+    request: CommandRequest,
+    exchange: Exchange,
+  ): Promise<void> {
+    const {command, wait} = request;
+    // Without `onGone`, the round does not end with its client.
+    const client: Exchange = wait ? {...nobody, reply: (line) => exchange.reply(line)} : nobody;
+    const ask = (node: NodeName) => this.#ask(node, {...request, wait: true}, client);
+    const round = {engine: this.#ports.engine(), service, ask};
+    const refusal = roundRefusal(command, round);
+    if (refusal !== null) return exchange.reply({kind: 'end', ...refusal, data: null});
+    const accepted = {exit: exitCodes.running, text: acceptedText(command)};
+    if (!wait) exchange.reply({kind: 'end', ...accepted, data: null});
+    client.reply({kind: 'end', ...(await leadRound(command, round)), data: null});
   }
 
   async #one(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {

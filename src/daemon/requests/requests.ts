@@ -28,6 +28,7 @@ import {CommandRequests} from './command-requests.ts';
 import {OtherNodes} from './other-nodes.ts';
 import type {Lane} from './reader-turns.ts';
 import {nobody, type Answering, type Origin, type RequestPorts} from './request-ports.ts';
+import {runningNodes} from '../../operator/status/model.ts';
 
 /** Requests that only daemons send to each other. Clients have no reason to use them. */
 const peerOnly: readonly Request['op'][] = [
@@ -295,7 +296,8 @@ export class Requests {
     const service = this.#ports
       .view(request.service)
       .services.find((one) => one.name === request.service);
-    const owner = service?.owner ?? null;
+    const up = service?.flex === undefined ? [] : (runningNodes(service) as NodeName[]);
+    const owner = up.includes(this.#ports.node) ? null : (up[0] ?? service?.owner ?? null);
     if (owner !== null && owner !== this.#ports.node && origin.forward) {
       this.#others.forward(owner, request, exchange);
       return;

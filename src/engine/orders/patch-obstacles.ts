@@ -9,18 +9,35 @@ export type Surprise = Omit<PatchStop, 'lines'>;
 
 const downStates = new Set(['STOPPED', 'START_FAILED', 'FROZEN_STOP']);
 
-function runnerOf({instances}: ServiceView): NodeName | undefined {
-  return instances.find(({state}) => state === 'STARTED' || state === 'FROZEN_START')?.node;
+function runnersOf({instances, flex}: ServiceView): readonly NodeName[] {
+  const up = instances.filter(({state}) => state === 'STARTED' || state === 'FROZEN_START');
+  return up.slice(0, flex === undefined ? 1 : undefined).map(({node}) => node);
+}
+
+function runnerOf(service: ServiceView): NodeName | undefined {
+  return runnersOf(service)[0];
+}
+
+/** True for a clone that keeps `flex_min` with one instance less, and starts that one again. */
+function hasOneToSpare(service: ServiceView): boolean {
+  return (
+    service.orchestrate === 'ha' && runnersOf(service).length > (service.flex?.min ?? Infinity)
+  );
 }
 
 /** The nodes that could take the service from `from`. A drain never moves it to the other site. */
-function heirsOf({instances, drpnodes = []}: ServiceView, from: NodeName): InstanceView[] {
+function heirsOf(service: ServiceView, from: NodeName): InstanceView[] {
+  const {instances, drpnodes = [], flex} = service;
+  if (flex !== undefined)
+    return instances.filter(
+      ({node, state}) => state !== 'FROZEN_STOP' && !runnersOf(service).includes(node),
+    );
   const isAway = (node: NodeName): boolean => drpnodes.includes(node);
   return instances.filter(({node}) => node !== from && isAway(node) === isAway(from));
 }
 
 export function servicesOn({services}: PatchScene, node: NodeName): readonly ServiceView[] {
-  return services.filter((service) => runnerOf(service) === node);
+  return services.filter((service) => runnersOf(service).includes(node));
 }
 
 /** Nodes with fewer services come first. Among equals, the operator's own node is the last. */
@@ -75,8 +92,12 @@ export function patchRefusal(scene: PatchScene): Surprise | null {
   for (const service of scene.services) {
     const runner = runnerOf(service);
     if (runner === undefined || heirsOf(service, runner).length > 0) continue;
-    const {name} = service;
-    const text = `no other node can take ${name} from ${runner}. Type first: ha stop ${name}`;
+    if (hasOneToSpare(service)) continue;
+    const {name, flex} = service;
+    const text =
+      flex === undefined || service.orchestrate !== 'ha'
+        ? `no other node can take ${name} from ${runner}. Type first: ha stop ${name}`
+        : `a drain would leave ${name} below flex_min = ${flex.min}. Lower it, and set flex_target`;
     return {reason: 'drain', text};
   }
   return surpriseIn(scene, patchOrder(scene));
@@ -89,7 +110,10 @@ function unrest(service: ServiceView): string | null {
     ({state}) => state !== 'STARTED' && state !== 'FROZEN_START' && !downStates.has(state),
   );
   if (busy !== undefined) return `${name} is ${busy.state} on ${busy.node}`;
-  const isResting = orchestrate !== 'ha' || instances.every(({state}) => state === 'FROZEN_STOP');
+  const isResting =
+    orchestrate !== 'ha' ||
+    service.flex?.min === 0 ||
+    instances.every(({state}) => state === 'FROZEN_STOP');
   return isResting || runnerOf(service) !== undefined ? null : `${name} runs nowhere`;
 }
 
@@ -145,6 +169,9 @@ export function whyNotBack(
     const runner = runnerOf(service);
     const own = runner && heirsOf(service, runner).find((one) => one.node === node);
     if (own === undefined) return null;
+    const isShort =
+      service.orchestrate === 'ha' && runnersOf(service).length < (service.flex?.target ?? 0);
+    if (isShort) return `${service.name} has not started on ${node} again`;
     const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
     return unready(service, own) ?? stale;
   };
