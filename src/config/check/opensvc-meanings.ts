@@ -111,7 +111,7 @@ function reportOrchestration(reading: Reading): void {
       'in OpenSVC it moved only by order';
     const hint = 'Write orchestrate = no in [DEFAULT] to keep that, or orchestrate = ha.';
     report('HA_CONF_VALUE_REPLACED', {file, line: head?.line ?? 0}, message, hint);
-  } else if (nodes.length - drpnodes.length < 2) return;
+  } else if (nodes.length - drpnodes.length < 2 || service.flex !== undefined) return;
   else if (orchestrate === 'start') {
     const message = `${name} may start on any of its nodes; OpenSVC started it only on the first`;
     report('HA_CONF_NOT_USED', written, message, 'To choose the node yourself, write "no".');

@@ -114,7 +114,7 @@ function onServiceCommand(
       else onPart(engine, service, command, asked);
       return;
     case 'stop':
-      if (isNeeded(engine, service, {asked})) return;
+      if (isNeeded(engine, service, {asked, instance: true})) return;
       if (command.select === undefined) orderStop(engine, service, command, asked);
       else onPart(engine, service, command, asked);
       return;
@@ -138,7 +138,7 @@ function onServiceCommand(
       // Refuse the stop if other services depend on this one. The exception is a service that runs
       // on two nodes at once (`dual`): it can be stopped here, because it keeps running on the
       // other node.
-      if (!service.dual && isNeeded(engine, service, {asked})) return;
+      if (!service.dual && isNeeded(engine, service, {asked, instance: command.on !== '*'})) return;
       onFreezeCommand(engine, command, asked);
       return;
     default:

@@ -15,9 +15,9 @@ import type {Asked} from '../state/types.ts';
 export function isNeeded(
   engine: Engine,
   service: ServiceRuntime,
-  {asked, moves = false}: {readonly asked: Asked; readonly moves?: boolean},
+  {asked, ...how}: {readonly asked: Asked; readonly moves?: boolean; readonly instance?: boolean},
 ): boolean {
-  const refused = neededBy(engine, service, {moves});
+  const refused = neededBy(engine, service, {moves: false, ...how});
   if (refused !== null) reply(engine, asked.id, answer(exitCodes.unsafe, refused));
   return refused !== null;
 }

@@ -91,6 +91,13 @@ describe('the number of instances', () => {
     expect(nodes.actions).toEqual([]);
   });
 
+  it('survives a new name without an action', () => {
+    const nodes = new Nodes(configOf([1, 2, 3]));
+    nodes.reload(configOf([1, 2, 3], {name: 'shop' as typeof web}));
+    expect(nodes.actions).toEqual([]);
+    expect([...nodes.desks.get(2)!.engine.byName.keys()]).toEqual(['shop']);
+  });
+
   it('is reached once with orchestrate = start', () => {
     const nodes = new Nodes(configOf([1, 2, 3], {orchestrate: 'start'}));
     nodes.crash(1);

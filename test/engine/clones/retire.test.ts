@@ -82,3 +82,12 @@ it('a stop on one node is made up for, and a stop on all is not', () => {
   expect([nodes.order([1], stop), nodes.runners()]).toEqual([[0], [2, 3]]);
   expect([nodes.order([1], {...stop, on: '*'}), nodes.runners()]).toEqual([[0], []]);
 });
+
+it('a child lets each instance stop but the last', () => {
+  const child = {...vip, placement: {...plainPlacement, parents: [web]}};
+  const nodes = new Nodes(configOf([1, 3, 3], {}, [child]));
+  const stop = {verb: 'freeze-stop', service: web, freeze} as const;
+  expect(nodes.order([1], {...stop, on: '*'})).toEqual([exitCodes.unsafe]);
+  expect([1, 2, 3].flatMap((at) => nodes.order([at], stop))).toEqual([0, 0, exitCodes.unsafe]);
+  expect(nodes.actions).toEqual(['stop web 1', 'stop web 2']);
+});
