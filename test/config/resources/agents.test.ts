@@ -175,3 +175,23 @@ describe('times of systemd', () => {
     ]);
   });
 });
+
+describe('promotable = yes', () => {
+  const section = '[ocf#1]\ntype = redis\npromotable = yes\n';
+
+  test('makes an instance and a primary, which is not restarted in place', () => {
+    expect(service(`${section}notify = no\npre_start = /bin/true\n`).resources).toMatchObject([
+      {rid: 'ocf#1', standby: true, triggers: [{action: 'start'}], promotable: {notifies: false}},
+      {rid: 'ocf#1.primary', standby: false, triggers: [], restart: 0},
+    ]);
+  });
+
+  test.each([
+    ['unpromoted = yes', 'HA_CONF_BAD_VALUE'],
+    ['notify = often', 'HA_CONF_BAD_VALUE'],
+    ['optional = yes', 'HA_CONF_STANDBY'],
+    ['[ocf#1.primary]\ntype = Dummy', 'HA_CONF_STANDBY'],
+  ])('is refused with %j', (line, code) => {
+    expect(complaint(`${section}${line}\n`)).toContain(code);
+  });
+});
