@@ -14,7 +14,15 @@ const text = '[DEFAULT]\nnodes = node1 node2\n[ocf#1]\ntype = own:db\npromotable
 const service = accept({'cluster.conf': twoLinks, 'web.conf': text}).services[0]!;
 const [instance, primary] = service.resources as [OcfResource, OcfResource];
 const [node1, node2] = [nodeName('node1'), nodeName('node2')];
-const context = {service, epoch: 1, deadlineMs: 60_000, signal: new AbortController().signal, log: () => undefined, isElsewhere: true, standsOnOthers: false};
+const context = {
+  service,
+  epoch: 1,
+  deadlineMs: 60_000,
+  signal: new AbortController().signal,
+  log: () => undefined,
+  isElsewhere: true,
+  standsOnOthers: false,
+};
 
 /** `NODE.ACTION` has further commands, and `NODE.code` what `monitor` answers. */
 const agent = `cd "$OCF_ROOT"
@@ -59,7 +67,9 @@ async function calls(node: NodeName, commands: string): Promise<string> {
 }
 
 async function untilFollows(): Promise<void> {
-  await expect.poll(async () => (await on(node2).ready(instance, context)).word, {timeout: 20_000}).toBe('ready');
+  await expect
+    .poll(async () => (await on(node2).ready(instance, context)).word, {timeout: 20_000})
+    .toBe('ready');
 }
 
 beforeEach(async () => {
@@ -79,10 +89,25 @@ test('each running instance is notified around each action, and of a lost primar
   for (const node of living) await calls(node, 'crm_master -v 5');
   await on(node1).start(primary, context);
   await untilFollows();
-  expect(await diary(node1)).toEqual(['start', 'post-start', 'pre-start', 'post-start', 'pre-promote node1', 'promote', 'post-promote node1']);
+  expect(await diary(node1)).toEqual([
+    'start',
+    'post-start',
+    'pre-start',
+    'post-start',
+    'pre-promote node1',
+    'promote',
+    'post-promote node1',
+  ]);
   living = [node2];
   await on(node2).start(primary, context);
-  expect((await diary(node2)).slice(2, -1)).toEqual(['pre-promote node1', 'post-promote node1', 'post-demote node1', 'post-stop', 'pre-promote node2', 'promote']);
+  expect((await diary(node2)).slice(2, -1)).toEqual([
+    'pre-promote node1',
+    'post-promote node1',
+    'post-demote node1',
+    'post-stop',
+    'pre-promote node2',
+    'promote',
+  ]);
 });
 
 test('a standby that has missed a promotion is behind until it was notified', async () => {
@@ -116,7 +141,9 @@ test('values reach the other node, stay text, and outlast a daemon', async () =>
   expect(await calls(node2, ask)).toBe(`:${value}\nname="gtid" host="node1" value="7"`);
   living = [node2];
   boot(node2);
-  await expect.poll(() => folder.read('node2/agents/web.ocf.1'), {timeout: 20_000}).toContain(value);
+  await expect
+    .poll(() => folder.read('node2/agents/web.ocf.1'), {timeout: 20_000})
+    .toContain(value);
   expect(await calls(node2, ask)).toBe(`:${value}\n105`);
 });
 
@@ -135,7 +162,10 @@ test.each([
 
 test.each(['crm_ticket -g', 'crm_mon -1', 'crm_attribute -z'])('%s fails by name', async (call) => {
   await folder.file('node1.start', `${call} || exit 1`);
-  expect(await on(node1).start(instance, context)).toMatchObject({kind: 'failed', detail: expect.stringContaining(call)});
+  expect(await on(node1).start(instance, context)).toMatchObject({
+    kind: 'failed',
+    detail: expect.stringContaining(call),
+  });
 });
 
 test.each([
@@ -154,14 +184,23 @@ test.each([
 });
 
 test('the values agree in any order, end with a boot, and have a limit', () => {
-  const lines = ['5 reboot a x =1', '5 reboot a x =2', '4 reboot a x -', '5 forever a y =1', 7, '?'];
+  const lines = [
+    '5 reboot a x =1',
+    '5 reboot a x =2',
+    '4 reboot a x -',
+    '5 forever a y =1',
+    7,
+    '?',
+  ];
   for (const order of [lines, lines.toReversed()]) {
     const board = new Board();
     board.merge(order);
     expect(board.get('reboot a x')).toBe('2');
     board.set('forever a #boot', 'next');
     expect([board.get('reboot a x'), board.get('forever a y')]).toEqual([null, '1']);
-    const taken = Array.from({length: 60}, (_, at) => board.set(`cluster - n${at}`, 'x'.repeat(999)));
+    const taken = Array.from({length: 60}, (_, at) =>
+      board.set(`cluster - n${at}`, 'x'.repeat(999)),
+    );
     expect([taken[0], taken.at(-1)]).toEqual([true, false]);
   }
 });

@@ -231,11 +231,13 @@ export async function restart(invocation: Invocation): Promise<number> {
   const node = asked ?? service.owner ?? view.node;
   const select = selectionOf(invocation);
   if (select !== null) return actOnPart(invocation, {verb: 'restart', service, node, select});
+  // If no node is named, the daemon restarts the standbys first.
+  const isAll = service.promotable === true && asked === null;
   return runSteps(invocation, [
     {
-      node,
+      node: isAll ? null : node,
       command: {verb: 'restart', service: service.name},
-      title: `restart ${service.name} on ${node}`,
+      title: `restart ${service.name} on ${isAll ? 'its standbys, then on ' : ''}${node}`,
       duty: 'needed',
     },
   ]);
@@ -275,7 +277,9 @@ export async function switchOver(invocation: Invocation): Promise<number> {
   const {view, service, asked} = target;
   const to = invocation.flags['to'];
   const toNode = typeof to === 'string' && to !== '' ? (to as NodeName) : null;
-  const up = isWholeClone(target) ? service.nodes.filter((node) => runningNodes(service).includes(node)) : [];
+  const up = isWholeClone(target)
+    ? service.nodes.filter((node) => runningNodes(service).includes(node))
+    : [];
   if (up.length > 1) {
     const text = `${service.name} runs on ${up.join(', ')}: name the instance to move with --node`;
     return misuse(invocation.world, invocation.command, text);

@@ -14,14 +14,14 @@ import type {Engine} from '../../engine/state/state.ts';
 import type {Command} from '../../engine/state/types.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
 
-interface Round {
+export interface Round {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  /** Gives the command to one node, and waits for its end. */
-  readonly ask: (node: NodeName) => Promise<NodeAnswer>;
+  /** Gives the command, or another, to one node, and waits for its end. */
+  readonly ask: (node: NodeName, other?: Command) => Promise<NodeAnswer>;
 }
 
-type Outcome = Omit<NodeAnswer, 'node'>;
+export type Outcome = Omit<NodeAnswer, 'node'>;
 
 const pollMs = 20;
 
@@ -127,7 +127,11 @@ async function notSeenUp(
   return missing();
 }
 
-/** An answer can overtake the heartbeat that says the same. Waits for at most a dead time. */
-async function until({config}: Engine, holds: () => boolean): Promise<void> {
-  for (let ms = 0; ms < config.timing.deadMs && !holds(); ms += pollMs) await delay(pollMs);
+/** An answer can overtake the heartbeat that says the same. By default this waits a dead time. */
+export async function until(
+  {config}: Engine,
+  holds: () => boolean,
+  mostMs = config.timing.deadMs,
+): Promise<void> {
+  for (let ms = 0; ms < mostMs && !holds(); ms += pollMs) await delay(pollMs);
 }

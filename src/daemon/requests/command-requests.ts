@@ -15,6 +15,7 @@ import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 import {cloneOf, leadRound, roundRefusal} from './clone-requests.ts';
 import type {ServiceRuntime} from '../../engine/state/service.ts';
+import {restartedWithStandbys, restartStandbysFirst, standbysRefusal} from './standby-restart.ts';
 
 /**
  * How long a cluster-wide stop waits for the passive nodes to confirm that they will not take over
@@ -33,8 +34,9 @@ export class CommandRequests {
   }
 
   answer(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {
-    const clone = origin.forward ? cloneOf(request.command, () => this.#ports.engine()) : null;
-    if (clone !== null) return this.#eachInstance(clone, request, exchange);
+    const asked = [request.command, () => this.#ports.engine()] as const;
+    const spread = origin.forward ? (cloneOf(...asked) ?? restartedWithStandbys(...asked)) : null;
+    if (spread !== null) return this.#eachInstance(spread, request, exchange);
     const all = origin.forward
       ? fanOutOf(request.command, this.#ports.view(serviceMeant(request.command)))
       : null;
@@ -50,13 +52,16 @@ export class CommandRequests {
     const {command, wait} = request;
     // Without `onGone`, the round does not end with its client.
     const client: Exchange = wait ? {...nobody, reply: (line) => exchange.reply(line)} : nobody;
-    const ask = (node: NodeName) => this.#ask(node, {...request, wait: true}, client);
+    const ask = (node: NodeName, other = command) =>
+      this.#ask(node, {...request, command: other, wait: true}, client);
     const round = {engine: this.#ports.engine(), service, ask};
-    const refusal = roundRefusal(command, round);
+    const isClone = service.config.flex !== undefined;
+    const refusal = isClone ? roundRefusal(command, round) : standbysRefusal(round);
     if (refusal !== null) return exchange.reply({kind: 'end', ...refusal, data: null});
     const accepted = {exit: exitCodes.running, text: acceptedText(command)};
     if (!wait) exchange.reply({kind: 'end', ...accepted, data: null});
-    client.reply({kind: 'end', ...(await leadRound(command, round)), data: null});
+    const outcome = await (isClone ? leadRound(command, round) : restartStandbysFirst(round));
+    client.reply({kind: 'end', ...outcome, data: null});
   }
 
   async #one(request: CommandRequest, exchange: Exchange, origin: Origin): Promise<void> {

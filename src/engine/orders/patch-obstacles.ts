@@ -40,11 +40,18 @@ export function servicesOn({services}: PatchScene, node: NodeName): readonly Ser
   return services.filter((service) => runnersOf(service).includes(node));
 }
 
-/** Nodes with fewer services come first. Among equals, the operator's own node is the last. */
+/**
+ * Nodes with fewer primaries come first, because a standby must not be older than its primary. Then
+ * those with fewer services. Among equals, the operator's own node is the last.
+ */
 export function patchOrder(scene: PatchScene): readonly NodeName[] {
   const weight = ({name, local}: NodeView): number =>
     2 * servicesOn(scene, name).length + Number(local);
-  return scene.nodes.toSorted((one, other) => weight(one) - weight(other)).map(({name}) => name);
+  const primaries = ({name}: NodeView): number =>
+    servicesOn(scene, name).filter(({promotable}) => promotable).length;
+  return scene.nodes
+    .toSorted((one, other) => primaries(one) - primaries(other) || weight(one) - weight(other))
+    .map(({name}) => name);
 }
 
 export function isHeard({state, local, keeping, leaving}: NodeView): boolean {

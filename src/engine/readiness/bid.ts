@@ -92,9 +92,11 @@ function ownBid(
     (stray && `${stray.rid} was not demoted`) ??
     (barring && `${barring.about}: ${barring.detail}`) ??
     null;
+  // A dry run asks nobody, and goes by the last answers.
+  const isDry = engine.preparing === null;
   const isMeasured =
     dead === undefined
-      ? measured?.roles === roles && measured.planCount === planCount
+      ? isDry || (measured?.roles === roles && measured.planCount === planCount)
       : held.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
   const isFinal = isVacant(roles) && side === null && isMeasured;
   const score = Math.min(sum, Number.MAX_SAFE_INTEGER);

@@ -194,6 +194,22 @@ describe('the beginning', () => {
     expect(patchOrder(sceneOf(given))).toEqual(['c', 'b', 'a']);
   });
 
+  test('puts a primary last, also behind a node with more services', () => {
+    const onB = {a: 'ready', b: 'STARTED'} as const;
+    const scene = sceneOf({
+      here: 'b',
+      nodes: {a: {}, b: {}},
+      services: {db: {a: 'STARTED', b: 'ready'}, web: onB, mail: onB},
+    });
+    const services = scene.services.map((one) =>
+      one.name === 'db' ? {...one, promotable: true as const} : one,
+    );
+    expect([patchOrder(scene), patchOrder({...scene, services})]).toEqual([
+      ['a', 'b'],
+      ['b', 'a'],
+    ]);
+  });
+
   test.each<readonly [string, Partial<Given>, string | undefined]>([
     ['all is well', {}, undefined],
     ['a node is silent', silent('b'), 'node'],

@@ -4,14 +4,23 @@ import {expect, it} from 'vitest';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Roles} from '../../../src/base/common/roles.ts';
 import type {Effect} from '../../../src/engine/index.ts';
+import {rehearse} from '../../../src/engine/rehearse.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {clusterConfig, Desk, serviceConfig, web} from '../rig.ts';
 import {part, resource} from './bench.ts';
 
 const nodes = ['node1', 'node2', 'node3'].map(nodeName);
-const resources = [resource('db', {part: 'instance', standby: true}), resource('db.primary', {part: 'primary'})];
+const resources = [
+  resource('db', {part: 'instance', standby: true}),
+  resource('db.primary', {part: 'primary'}),
+];
 // Without a monitor, only an event leads to a probe.
-const config = clusterConfig({change: {nodes, services: [serviceConfig({nodes, resources, monitorMs: 0})]}});
+const config = clusterConfig({
+  change: {
+    nodes,
+    services: [serviceConfig({nodes, resources, monitorMs: 0, serviceClass: 'exclusive'})],
+  },
+});
 
 function deskOf(options: ConstructorParameters<typeof Desk>[1]): Desk {
   return Object.assign(new Desk(config, options), {ready: null});
@@ -53,13 +62,25 @@ class Trio {
       for (const other of others) other.give({...effect, type: 'packet', from: '::1'});
     } else if (effect.type === 'probe') {
       this.told.set(node, effect.roles);
-      const seen = resources.map(({rid}) => ({rid, state: this.up.has(`${rid} ${node}`) ? 'up' : 'down', verifiable: true, detail: ''}) as const);
+      const seen = resources.map(
+        ({rid}) =>
+          ({
+            rid,
+            state: this.up.has(`${rid} ${node}`) ? 'up' : 'down',
+            verifiable: true,
+            detail: '',
+          }) as const,
+      );
       desk.give({type: 'probe-result', service: web, probe: mergeProbes(seen, resources)});
     } else if (effect.type === 'check-ready') {
       if (this.slow.has(node)) return void desk.effects.push(effect);
       const score = this.scores[nodes.indexOf(node)]!;
-      const own = score < 0 ? ({word: 'not-ready', bars: true} as const) : ({word: 'ready', score} as const);
-      const checks = [{about: 'db', detail: '', ...own}, {about: 'db.primary', detail: '', word: 'ready'}] as const;
+      const own =
+        score < 0 ? ({word: 'not-ready', bars: true} as const) : ({word: 'ready', score} as const);
+      const checks = [
+        {about: 'db', detail: '', ...own},
+        {about: 'db.primary', detail: '', word: 'ready'},
+      ] as const;
       desk.give({type: 'ready-result', service: web, checks});
     } else if (effect.type === 'run-plan') {
       for (const {action, rid} of effect.plan.steps) {
@@ -81,7 +102,8 @@ function running(...scores: readonly number[]): Trio {
 
 it('starts every instance, and promotes the one with the highest score', () => {
   const trio = new Trio(2 ** 40, 2 ** 40 + 1, 7).live();
-  expect(trio.steps).toEqual([...nodes.map((node) => `start db ${node}`), 'start db.primary node2']);
+  expect(trio.steps.slice(0, 3).toSorted()).toEqual(nodes.map((node) => `start db ${node}`));
+  expect(trio.steps.slice(3)).toEqual(['start db.primary node2']);
   expect(nodes.map((node) => trio.told.get(node)?.primary)).toEqual(['node2', 'node2', 'node2']);
 });
 
@@ -144,5 +166,17 @@ it.each([{}, {select: part('db'), force: true}])('restarts the primary in place:
   const trio = running(1, 9, 1);
   trio.scores = [9, 1, 1];
   trio.desks[1]!.command({verb: 'restart', service: web, ...how});
-  expect(trio.live().steps).toEqual(['stop db.primary', 'stop db', 'start db', 'start db.primary'].map((step) => `${step} node2`));
+  expect(trio.live().steps).toEqual(
+    ['stop db.primary', 'stop db', 'start db', 'start db.primary'].map((step) => `${step} node2`),
+  );
+});
+
+it('shows the promotion in a dry run', () => {
+  const command = {verb: 'start', service: web} as const;
+  const {plans} = rehearse(running(9, 1, 1).desks[1]!.engine, {
+    command,
+    handed: [web],
+    handedBy: nodes[0]!,
+  });
+  expect(plans.at(-1)?.steps.at(-1)).toMatchObject({action: 'start', rid: 'db.primary'});
 });

@@ -1,0 +1,82 @@
+/**
+ * `ha restart` for a service with a promotable resource: one standby after the other, and the
+ * primary last. So a binary or a setting that does not work is found while the primary still runs.
+ */
+
+import {setTimeout as delay} from 'node:timers/promises';
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {hasRoles} from '../../base/common/roles.ts';
+import {readyOn} from '../../engine/placement/ready-nodes.ts';
+import {orderBudgetMs} from '../../engine/service/orders.ts';
+import {rolesOf} from '../../engine/state/roles.ts';
+import type {ServiceRuntime} from '../../engine/state/service.ts';
+import {claimOf, type Engine} from '../../engine/state/state.ts';
+import type {Command} from '../../engine/state/types.ts';
+import {frozenBy} from '../../ownership/own-conditions.ts';
+import {until, type Outcome, type Round} from './clone-requests.ts';
+import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
+
+/** Null for any other command, and without a primary: the engine then says what is wrong. */
+export function restartedWithStandbys(
+  command: Command,
+  engine: () => Engine,
+): ServiceRuntime | null {
+  if (command.verb !== 'restart' || command.select !== undefined) return null;
+  const service = engine().byName.get(command.service);
+  if (service === undefined || !hasRoles(service.config)) return null;
+  return rolesOf(engine(), service).primary === null ? null : service;
+}
+
+/** Why no instance is touched. */
+export function standbysRefusal({engine, service}: Round): Outcome | null {
+  const frozen = rolesOf(engine, service).living.find((node) => {
+    const peer = engine.peers.get(node);
+    if (peer === undefined) return frozenBy(engine, service) !== null;
+    return peer.frozen || claimOf(service, peer)?.state.startsWith('FROZEN') === true;
+  });
+  if (frozen === undefined) return null;
+  const {name} = service.config;
+  return {
+    exit: exitCodes.frozen,
+    text: `${name} is frozen on ${frozen}. To see why: ha explain ${name}`,
+  };
+}
+
+export async function restartStandbysFirst(round: Round): Promise<Outcome> {
+  const {engine, service, ask} = round;
+  const {primary, living} = rolesOf(engine, service);
+  const left = [...living.filter((node) => node !== primary), primary!];
+  const answers: NodeAnswer[] = [];
+  while (left.length > 0 && answers.every(({exit}) => exit === exitCodes.done)) {
+    const node = left.shift()!;
+    answers.push(node === primary ? await ask(node) : await restartStandby(round, node));
+  }
+  const {exit, text} = mergeAnswers(answers, []);
+  const spared = [...left, ...service.config.nodes.filter((node) => !living.includes(node))];
+  return {exit, text: spared.length === 0 ? text : `${text}\nnot touched: ${spared.join(', ')}`};
+}
+
+async function restartStandby({engine, service, ask}: Round, node: NodeName): Promise<NodeAnswer> {
+  const {name, resources} = service.config;
+  const {primary} = rolesOf(engine, service);
+  const rid = resources
+    .flatMap((one) => (one.part === 'instance' && !one.disabled ? [one.rid] : []))
+    .join(',');
+  const select = {rid, tags: null, subset: null, upto: null, downto: null};
+  const answer = await ask(node, {verb: 'restart', service: name, select, force: true});
+  if (answer.exit !== exitCodes.done) return answer;
+  // The answer can overtake the heartbeat that takes the old "ready" back.
+  await delay(engine.config.timing.beatMs);
+  const isUpset = (): boolean => {
+    const now = rolesOf(engine, service);
+    return now.primary !== primary || !now.living.includes(node);
+  };
+  const isReady = (): boolean => readyOn(engine, service, node)?.word === 'ready';
+  await until(engine, () => isUpset() || isReady(), orderBudgetMs(service));
+  if (!isUpset() && isReady())
+    return {...answer, text: `the standby on ${node} was restarted, and is ready`};
+  const what = isUpset() ? 'it is gone, or the primary has changed' : 'it has not become ready';
+  const text = `${node} was restarted, but ${what}. To see why: ha status ${name}`;
+  return {node, exit: exitCodes.failed, text};
+}
