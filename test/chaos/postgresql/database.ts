@@ -27,8 +27,18 @@ export interface Roles {
 const keepLog = `setsid tail -s 0.2 -n 0 -F /var/log/postgresql/postgresql-15-main.log \\
   >>/run/logs/postgresql.log 2>/dev/null </dev/null &`;
 
-export async function setUp(cluster: Cluster, blocks: Blocks, pauseMs = 50): Promise<Database> {
-  const machines = await Machine.install(cluster, {}, {setup: [keepLog]});
+/** A power cut loses the cache of the node, never that of the host: no need to flush that. */
+const noFlush = 'mount -o remount,nobarrier /run/vda';
+
+export async function setUp(
+  cluster: Cluster,
+  blocks: Blocks,
+  {pauseMs = 50, isMeasured = false} = {},
+): Promise<Database> {
+  const setup = isMeasured ? [] : [keepLog, noFlush];
+  const machines = await Machine.install(cluster, {}, {setup});
+  // A folder that shows through from the host could not be renamed in one step.
+  await machines[0]!.type(`cd ${dataFolder}/..; mv main own; mv own main`);
   await typeBlocks(machines, blocks);
   await untilReady(machines, 'db');
   return {cluster, machines, clients: await Clients.start(cluster, serviceAddress, pauseMs)};
