@@ -32,7 +32,7 @@ const rows: readonly (readonly [pattern: RegExp, why: string, hint: string])[] =
   [
     /^flex_/,
     'without topology = flex a service runs on one node at a time',
-    'No action is needed if the service has topology = failover.',
+    'For several instances write topology = flex. Otherwise no action is needed.',
   ],
   [
     /^(?:slaves|scale)$/,

@@ -62,7 +62,12 @@ export function readFlex(
   if (target < min || target > max) {
     const message = `flex_target (${target}) must be between flex_min (${min}) and flex_max (${max})`;
     const place = values.placeOf(values.has('flex_target') ? 'flex_target' : 'flex_max');
-    report('HA_CONF_BAD_VALUE', place, message, 'Correct one of the three keys.');
+    report(
+      'HA_CONF_BAD_VALUE',
+      place,
+      message,
+      target < min ? `Write flex_min = ${target}.` : 'Raise flex_max.',
+    );
   }
   return {flex: {min, max, target}};
 }
