@@ -358,7 +358,6 @@ export function addService(
     lastAction: facts.lastAction,
     bootId: facts.bootId,
     peerLatch: facts.peerLatch,
-    outlasting: facts.outlasting ?? [],
     plan: null,
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
@@ -471,11 +470,12 @@ function recordStart(engine: Engine): void {
 /** What earlier daemons have heard about the service on other nodes. */
 function heardBefore(
   facts: ServiceFacts,
-): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives' | 'isSpared'> {
+): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives' | 'outlasting' | 'isSpared'> {
   return {
     isSpared: facts.spared === true,
     ahead: facts.ahead ?? null,
     holder: facts.holder ?? null,
     outlives: facts.outlives ?? null,
+    outlasting: facts.outlasting ?? [],
   };
 }

@@ -58,7 +58,7 @@ function faultOf(
   const isVouched = resource.tags.some((tag) => tag === 'clone' || tag === 'local');
   if (answer === true || isVouched || resource.standby) return null;
   if (answer === false) {
-    const hint = `${apart} If each node has its own, or it is made to be shared, write tags = clone.`;
+    const hint = `${apart} If each node has its own, or it can be shared, write tags = clone.`;
     return {why: 'it may do harm if it is up on two nodes at once', hint};
   }
   if (!others.some((one) => !one.disabled && kindOf(one).inClone?.(one) === answer)) return null;

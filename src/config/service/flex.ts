@@ -52,7 +52,7 @@ export function readFlex(
   const within = (name: Exclude<keyof typeof flexKeys, 'topology'>): number | null => {
     const value = values.get(name);
     if (value === null || value <= nodeCount) return value;
-    const message = `${name} = ${value} counts as ${nodeCount}: each node runs at most one instance`;
+    const message = `${name} = ${value} counts as ${nodeCount}, the number of nodes`;
     report('HA_CONF_VALUE_REPLACED', values.placeOf(name), message, 'Lower it, or add nodes.');
     return nodeCount;
   };
@@ -60,7 +60,8 @@ export function readFlex(
   const target = within('flex_target') ?? min;
   const max = within('flex_max') || nodeCount;
   if (target < min || target > max) {
-    const message = `flex_target (${target}) must be between flex_min (${min}) and flex_max (${max})`;
+    const range = `between flex_min (${min}) and flex_max (${max})`;
+    const message = `flex_target (${target}) must be ${range}`;
     const place = values.placeOf(values.has('flex_target') ? 'flex_target' : 'flex_max');
     report(
       'HA_CONF_BAD_VALUE',

@@ -150,9 +150,7 @@ export class Requests {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
     switch (request.op) {
-      // Nothing to do: `still-asked.ts` intercepts this request if a peer sends it, and it has no
-      // meaning if a local client sends it.
-      case 'still-asked':
+      case 'still-asked': // `still-asked.ts` intercepts it from a peer; no client has a use for it.
       case 'forget': // The session of the client has already handled `forget`.
       case 'hello':
         return done('', {v: protocolVersion, ...this.#ports.identity()});

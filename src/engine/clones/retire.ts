@@ -120,7 +120,7 @@ function nextInDrain(engine: Engine, service: ServiceRuntime): 'stop' | number |
   }
   if (count >= flex!.min) return strandedBy(engine, service, null) ?? 'stop';
   const way = `To stop it anyway: ha stop ${name} --node ${engine.node}`;
-  const left = `flex_min = ${flex!.min}, but ${count} would be left, and no node is ready for another`;
+  const left = `flex_min = ${flex!.min}, but ${count} would be left, and no spare is ready`;
   return cause('too-few-instances', `${left}. ${way}`);
 }
 

@@ -347,7 +347,8 @@ function clear(
   markDirty(engine, service);
   persistChanged(engine, service);
   const runner = runnerOf(engine, service) ?? engine.node;
-  const where = runner === engine.node ? '' : ` on ${engine.node}, and runs on ${runner}`;
+  const here = service.config.flex === undefined ? '' : ` on ${engine.node}`;
+  const where = runner === engine.node ? here : ` on ${engine.node}, and runs on ${runner}`;
   reply(engine, asked.id, answer(exitCodes.done, `${name} is ${service.state}${where}`));
 }
 

@@ -101,7 +101,7 @@ function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
   return state === 'STOPPING' || (state === 'STARTED' && whyStays(engine, service) === null);
 }
 
-/** Where a service runs that has left this node. Null if it has not, or if too little of it runs. */
+/** Where a service runs that has left this node. Null if it has not, or is below `flex_min`. */
 function newPlace(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   if (flex === undefined) return runnerOf(engine, service);

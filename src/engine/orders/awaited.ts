@@ -86,7 +86,7 @@ function stopEnded(
   const open = [{node: engine.node, state: service.state}, ...states].find(
     ({state}) => state !== undefined && !isDown(state),
   );
-  if (open === undefined) return here;
+  if (open === undefined) return service.config.flex === undefined ? here : here && awaited.answer;
   const isStuck = open.state === 'FROZEN_START' && ageMs > keepOffMs + patienceMs(engine);
   if (open.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
   const text = `${name} is ${open.state} on ${open.node}. To see why: ha explain ${name}`;

@@ -195,7 +195,8 @@ export function stopOutcome(
   const {state} = service;
   if (service.side?.kind === 'stop') return null;
   if (state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED') {
-    return answer(exitCodes.done, `${order.service} is ${state}`);
+    const what = service.config.flex === undefined ? '' : 'the instance of ';
+    return answer(exitCodes.done, `${what}${order.service} is ${state}`);
   }
   if (state === 'STOP_FAILED' && service.sinceMs >= order.startedMs && service.plan === null) {
     return answer(exitCodes.failed, `${order.service} is STOP_FAILED: ${service.cause.detail}`);

@@ -49,12 +49,7 @@ import {isBarredOn} from '../placement/ready-nodes.ts';
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const {rightLost} = service;
   service.rightLost = false;
-  // A wait that has run out must not wake the engine again. A stopped service renews its own.
-  const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
-  if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
-  // The wait for clients only exists while `followClients` renews it.
-  service.reach.waiting = service.reach.dueMs = null;
-  service.relativesDueMs = Infinity;
+  dropOldWaits(engine, service);
   settleName(engine, service);
   obeyOrders(engine, service);
   noteSpared(engine, service);
@@ -116,6 +111,15 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
   settleOrders(engine, service);
+}
+
+function dropOldWaits(engine: Engine, service: ServiceRuntime): void {
+  // A wait that has run out must not wake the engine again. A stopped service renews its own.
+  const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
+  if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
+  // The wait for clients only exists while `followClients` renews it.
+  service.reach.waiting = service.reach.dueMs = null;
+  service.relativesDueMs = Infinity;
 }
 
 /** True if the service is down here and is not about to start. */
