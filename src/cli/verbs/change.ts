@@ -232,7 +232,7 @@ export async function restart(invocation: Invocation): Promise<number> {
   const select = selectionOf(invocation);
   if (select !== null) return actOnPart(invocation, {verb: 'restart', service, node, select});
   // If no node is named, the daemon restarts the standbys first.
-  const isAll = service.promotable === true && asked === null;
+  const isAll = service.instances.some(({role}) => role !== undefined) && asked === null;
   return runSteps(invocation, [
     {
       node: isAll ? null : node,

@@ -48,7 +48,7 @@ export function patchOrder(scene: PatchScene): readonly NodeName[] {
   const weight = ({name, local}: NodeView): number =>
     2 * servicesOn(scene, name).length + Number(local);
   const primaries = ({name}: NodeView): number =>
-    servicesOn(scene, name).filter(({promotable}) => promotable).length;
+    servicesOn(scene, name).filter(({instances}) => instances.some(({role}) => role)).length;
   return scene.nodes
     .toSorted((one, other) => primaries(one) - primaries(other) || weight(one) - weight(other))
     .map(({name}) => name);

@@ -201,8 +201,9 @@ describe('the beginning', () => {
       nodes: {a: {}, b: {}},
       services: {db: {a: 'STARTED', b: 'ready'}, web: onB, mail: onB},
     });
+    const role = {word: 'unknown'} as const;
     const services = scene.services.map((one) =>
-      one.name === 'db' ? {...one, promotable: true as const} : one,
+      one.name === 'db' ? {...one, instances: one.instances.map((each) => ({...each, role}))} : one,
     );
     expect([patchOrder(scene), patchOrder({...scene, services})]).toEqual([
       ['a', 'b'],
