@@ -137,6 +137,12 @@ it('names the order that would close a circle of services', async () => {
   expect(namedIn(result, 'any')).toContain('c');
 });
 
+it('puts a node in standby behind its equals, and names what could use it', async () => {
+  const result = await crm('node node0 attributes standby=on');
+  expect(accepted(result).services.map(({nodes}) => nodes[2])).toEqual(['node0', 'node0', 'node0']);
+  expect(namedIn(result, 'any')).toEqual(['a', 'b', 'c']);
+});
+
 it('spreads services over equal nodes', async () => {
   const {services} = accepted(await crm(''));
   expect(services.map(({nodes}) => nodes[0])).toEqual(['node1', 'node2', 'node1']);

@@ -133,7 +133,7 @@ export class Cib {
       if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
       const way =
         name === 'standby'
-          ? 'to put this node in standby, type "ha drain"'
+          ? `to keep services away, type "ha drain" on ${uname} as soon as its daemon runs`
           : 'ha has no node attributes; rules for locations were evaluated with this value';
       this.#notes.missing(this.placeOf(node), `${uname} ${name}=${value}: ${way}`);
     }

@@ -63,7 +63,7 @@ export function planOf(source: PacemakerSource): Plan {
       source: path,
       cluster: [...head, ...ping, ...others],
       services,
-      notes: [...notes.list(), ...context.notes.list(), ...context.differences.list()],
+      notes: [...context.differences.list(), ...notes.list(), ...context.notes.list()],
     };
     const refusals = round === roundsMax ? [] : refusalsOf(plan, nodes[0]!);
     const hasChanged = refusals.some(({owner}) => owner === 'cluster')

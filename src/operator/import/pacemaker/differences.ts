@@ -20,7 +20,7 @@ export class Differences {
 
   /** The report names the setting itself by its line. This names the resources that it placed. */
   lost(primitives: readonly Primitive[], what: string): void {
-    const text = `may run on other nodes, or at other times, because ${what} is not carried over.`;
+    const text = `may run elsewhere, or at other times, because ha has no exact form of ${what}.`;
     this.add(primitives, {effect: 'any'}, text);
   }
 
@@ -28,8 +28,11 @@ export class Differences {
     return primitives.flatMap((one) => [...(this.#effects.get(one) ?? [])]);
   }
 
+  /** What does not run comes first, a mere choice of nodes last. */
   list(): readonly ImportNote[] {
-    return [...this.#byText].map(([text, {kind, ids}]) => ({
+    const rank = ({effect}: Kind): number => ['fewer', 'any', 'elsewhere'].indexOf(effect);
+    const lines = [...this.#byText].sort(([, one], [, other]) => rank(one.kind) - rank(other.kind));
+    return lines.map(([text, {kind, ids}]) => ({
       kind: 'changed',
       text: `${[...ids].join(', ')}: ${text}`,
       difference: {...kind, resources: [...ids]},

@@ -16,10 +16,18 @@ export function nameDoubts(
   for (const unit of units.filter(({runs}) => runs)) {
     nameEqualNodes(source, unit);
     nameSettings(source, unit);
-    for (const one of unit.enabled) nameMember(source, unit, one);
+    for (const one of unit.enabled) {
+      nameMember(source, unit, one);
+      nameNegative(source, one);
+    }
   }
   const active = relations.filter(({from, to}) => from.runs && to.runs);
-  for (const relation of active) nameRelation(source, relation);
+  for (const relation of active) {
+    nameRelation(source, relation);
+    nameInstanceRules(source, relation);
+  }
+  for (const relation of relations) nameInfluence(source, relation);
+  nameReserved(source, relations);
   nameFollowers(source, active);
 }
 
@@ -76,6 +84,28 @@ function nameMember(source: UnitSource, unit: Unit, one: Primitive): void {
   differences.add(unit.enabled, {effect: 'elsewhere'}, text);
 }
 
+function nameNegative({fates, differences}: UnitSource, one: Primitive): void {
+  const fate = fates.get(one)!;
+  const nodes = fate.unbanned.filter((node) => !fate.nodes.includes(node));
+  if (nodes.length === 0) return;
+  const text =
+    `never on ${nodes.join(', ')}, because of a negative score. In Pacemaker, stickiness or a ` +
+    'colocation could outweigh it.';
+  differences.add([one], {effect: 'fewer', nodes}, text);
+}
+
+/** Pacemaker applies these colocations instance by instance, with results that no key has. */
+function nameInstanceRules({differences}: UnitSource, {key, from, to}: Relation): void {
+  if (to.instances === null) return;
+  if (key === 'hard_anti_affinity' && from.instances !== null) {
+    const text = `Pacemaker could put an instance beside one of ${to.name}. ha never does.`;
+    differences.add(from.enabled, {effect: 'any'}, text);
+  } else if (/^soft_.*affinity$/.test(key)) {
+    const text = `Pacemaker could stop it for its colocation with ${to.name}. ${key} does not.`;
+    differences.add(from.enabled, {effect: 'any'}, text);
+  }
+}
+
 function nameRelation({differences}: UnitSource, {key, from, to, tie}: Relation): void {
   if (key === 'soft_parents') return;
   const least = Number(to.resources[0]!.meta.get('clone-min') ?? '1');
@@ -83,16 +113,34 @@ function nameRelation({differences}: UnitSource, {key, from, to, tie}: Relation)
   if (!key.startsWith('soft_')) {
     const others = from.enabled.filter((one) => !tie.second.members.includes(one));
     const text = `${key} = ${to.name} came from ${tie.second.id}, and binds all of ${from.name}.`;
-    differences.add(others, {effect: 'fewer'}, text);
+    // Where Pacemaker stopped the one member, ha may find another node for all of them.
+    const mayMove = key !== 'parents' && others.length > 0 && hasChoice(from);
+    differences.add(mayMove ? from.enabled : others, {effect: mayMove ? 'any' : 'fewer'}, text);
   } else if (hasChoice(from)) {
     const text =
       `Pacemaker weighed the colocation with ${to.name} against other scores. In ha, ${key} ` +
       `counts before "nodes", but only at a start, and does not wait for ${to.name}.`;
     differences.add(from.enabled, {effect: 'elsewhere'}, text);
   }
-  if (tie.kind === 'colocation' && hasChoice(to)) {
-    const text = `Pacemaker also weighed which nodes suit ${from.name}. ha does not.`;
-    differences.add(to.enabled, {effect: 'elsewhere'}, text);
+}
+
+/** Even a stopped resource pulls at the one that its colocation names. */
+function nameInfluence({differences}: UnitSource, {from, to, tie}: Relation): void {
+  if (tie.kind !== 'colocation' || !to.runs || !hasChoice(to)) return;
+  const text = `Pacemaker also weighed which nodes suit ${from.name}. ha does not.`;
+  differences.add(to.enabled, {effect: 'elsewhere'}, text);
+}
+
+/** Pacemaker also gives a node to a resource that can not start because of an order. */
+function nameReserved({differences}: UnitSource, relations: readonly Relation[]): void {
+  const waiting = new Set(relations.filter(({key}) => key === 'parents').map(({from}) => from));
+  for (const unit of waiting) {
+    for (const {key, from} of relations.filter(({to}) => to === unit)) {
+      if (key === 'hard_affinity') waiting.add(from);
+      if (!key.endsWith('anti_affinity') || !from.runs) continue;
+      const text = `unlike Pacemaker, ha keeps no node free while ${unit.name} waits for a parent.`;
+      differences.add(from.enabled, {effect: 'any'}, text);
+    }
   }
 }
 
@@ -107,7 +155,7 @@ function nameFollowers({differences}: UnitSource, relations: readonly Relation[]
       if (!effects.some((effect) => key !== 'parents' || effect !== 'elsewhere')) continue;
       open.delete(relation);
       const through = to.enabled.map(({id}) => id);
-      const text = `affected by what is said here about ${through.join(', ')}.`;
+      const text = `may move or stop if the place of ${through.join(', ')} changes.`;
       differences.add(from.enabled, {effect: 'any', through}, text);
     }
   }

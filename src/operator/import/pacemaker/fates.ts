@@ -18,6 +18,8 @@ export interface Fate {
   readonly why: string;
   /** For a promotable resource, the nodes that can have its primary. */
   readonly nodes: readonly string[];
+  /** `nodes`, and those with a negative score that other scores could have outweighed. */
+  readonly unbanned: readonly string[];
 }
 
 export interface FateSource extends Context {
@@ -42,20 +44,29 @@ export function fatesOf(source: FateSource): ReadonlyMap<Primitive, Fate> {
       const before = fates.get(need.who)!;
       const after = withNeed(before, need, fates.get(need.what)!);
       fates.set(need.who, after);
-      isOpen ||= after.word !== before.word || after.nodes.length < before.nodes.length;
+      isOpen ||= after.word !== before.word || sizeOf(after) < sizeOf(before);
     }
   }
   for (const [one, fate] of fates) nameFate(source, one, fate);
   return fates;
 }
 
-const nowhere = 'the constraints allow it on no node';
+const sizeOf = ({nodes, unbanned}: Fate): number => nodes.length + unbanned.length;
+
+function ifAnyNode(fate: Fate): Fate {
+  if (fate.nodes.length > 0) return fate;
+  return fate.unbanned.length === 0
+    ? {...fate, word: 'stopped', why: 'the constraints allow it on no node'}
+    : {...fate, word: 'held', why: 'all its nodes have a negative score'};
+}
 
 function ownFate({cib, locations, ties, refused}: FateSource, one: Primitive): Fate {
   const resource = cib.resourceOf(one);
   const {promoted, condition} = locations.of(one);
-  const nodes = locations.nodesOf(one).filter((node) => promoted.get(node) !== -infinity);
-  const fate = (word: Fate['word'], why: string): Fate => ({word, why, nodes});
+  const from = (least: number): readonly string[] =>
+    locations.nodesOf(one, least).filter((node) => promoted.get(node) !== -infinity);
+  const places = {nodes: from(0), unbanned: from(1 - infinity)};
+  const fate = (word: Fate['word'], why: string): Fate => ({word, why, ...places});
   const fault = isWorkload(one) ? (refused.get(one.id) ?? whyUnsupported(resource, one)) : null;
   if (fault !== null) return fate('dropped', fault);
   if (isStopped(one)) return fate('stopped', 'it has target-role=Stopped');
@@ -73,7 +84,7 @@ function ownFate({cib, locations, ties, refused}: FateSource, one: Primitive): F
     if (first.members.length === 0) return fate('held', lacking(first.id));
     if (strange !== null) return fate('held', `it depends on ${first.id} with ${strange}`);
   }
-  return nodes.length === 0 ? fate('stopped', nowhere) : fate('runs', '');
+  return ifAnyNode(fate('runs', ''));
 }
 
 const lacking = (id: string): string => `it depends on ${id}, which was not imported`;
@@ -93,13 +104,13 @@ function needsOf({cib, ties}: FateSource): readonly Need[] {
 }
 
 function withNeed(own: Fate, {what, isBeside}: Need, other: Fate): Fate {
-  const nodes = isBeside ? own.nodes.filter((node) => other.nodes.includes(node)) : own.nodes;
-  if (own.word !== 'runs') return {...own, nodes};
-  if (other.word === 'dropped') return {word: 'held', why: lacking(what.id), nodes};
-  if (other.word !== 'runs') {
-    return {word: other.word, why: `it depends on ${what.id}, which is not started`, nodes};
-  }
-  return nodes.length === 0 ? {word: 'stopped', why: nowhere, nodes} : {...own, nodes};
+  const common = (list: 'nodes' | 'unbanned'): readonly string[] =>
+    own[list].filter((node) => !isBeside || other[list].includes(node));
+  const next = {...own, nodes: common('nodes'), unbanned: common('unbanned')};
+  if (own.word !== 'runs') return next;
+  if (other.word === 'runs') return ifAnyNode(next);
+  if (other.word === 'dropped') return {...next, word: 'held', why: lacking(what.id)};
+  return {...next, word: other.word, why: `it depends on ${what.id}, which is not started`};
 }
 
 function nameFate({cib, notes, differences}: Context, one: Primitive, {word, why}: Fate): void {

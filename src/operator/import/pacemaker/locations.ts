@@ -47,8 +47,10 @@ export class Locations {
   }
 
   /** Pacemaker starts nothing on a node with a negative score, however small. */
-  nodesOf(primitive: Primitive): readonly string[] {
-    return this.#context.nodes.filter((node) => (this.of(primitive).scores.get(node) ?? -1) >= 0);
+  nodesOf(primitive: Primitive, least = 0): readonly string[] {
+    return this.#context.nodes.filter(
+      (node) => (this.of(primitive).scores.get(node) ?? -infinity) >= least,
+    );
   }
 
   /** The ids that a constraint is about, each with its role. */

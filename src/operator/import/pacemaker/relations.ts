@@ -85,7 +85,7 @@ function outcomeOf(source: UnitSource, tie: Tie, {units, found}: Known): Outcome
   if (to === from) return inside(tie, from);
   const relations = keysOf(source, tie, to).map((key) => ({key, from, to, tie}));
   if (relations.some(isWait) && waitsFor(to, from, found)) {
-    return lost(`the services ${from.name} and ${to.name} would wait for each other`);
+    return lost(`${to.name} already waits for ${from.name}, so ${from.name} now starts first`);
   }
   if (!first.isInstance && !second.isInstance) return {word: 'kept', relations};
   const {id} = first.isInstance ? first : second;

@@ -39,7 +39,7 @@ export function servicesOf(
   nameDoubts(source, units, relations);
   const watches = units.flatMap((unit) => watchesOf(source, unit));
   const tracking = new Tracking(context, watches);
-  const layout = {...source, relations, tracking, orders: nodeOrdersOf(units)};
+  const layout = {...source, relations, tracking, orders: nodeOrdersOf(context, units)};
   const services = units.map((unit) => ({
     unit,
     name: unit.name,
@@ -65,8 +65,13 @@ function nameJoined({ties, notes}: UnitSource, units: readonly Unit[]): void {
  * Sorts the nodes of each service by score. Equal nodes take turns, as first choice and as heir
  * of each node, so that the services do not pile up on one of them.
  */
-function nodeOrdersOf(units: readonly Unit[]): ReadonlyMap<Unit, readonly string[]> {
+function nodeOrdersOf(
+  {cib}: Context,
+  units: readonly Unit[],
+): ReadonlyMap<Unit, readonly string[]> {
   const uses = new Map<string, number>();
+  const rests = (node: string): number =>
+    Number(isTrue(cib.attributesOf(node).get('standby') ?? ''));
   const orderOf = ({scores, runs, instances}: Unit): readonly string[] => {
     const takesTurn = runs && instances !== scores.size;
     const left = [...scores.keys()];
@@ -75,7 +80,9 @@ function nodeOrdersOf(units: readonly Unit[]): ReadonlyMap<Unit, readonly string
     while (left.length > 0) {
       const best = left.toSorted(
         (one, other) =>
-          scores.get(other)! - scores.get(one)! || (takesTurn ? usesOf(one) - usesOf(other) : 0),
+          scores.get(other)! - scores.get(one)! ||
+          rests(one) - rests(other) ||
+          (takesTurn ? usesOf(one) - usesOf(other) : 0),
       )[0]!;
       if (takesTurn) uses.set([...order, best].join(' '), usesOf(best) + 1);
       order.push(...left.splice(left.indexOf(best), 1));
