@@ -48,7 +48,7 @@ real('the data of a node', slow, () => {
     await world.promote(one);
     await isRefused('mismatch');
     world.primary = null;
-    await writeFile(`${two.data}/PG_VERSION`, '14\n');
+    await writeFile(`${two.data}/PG_VERSION`, '12\n');
     await isRefused('mismatch');
     await rm(`${two.data}/PG_VERSION`);
     await isRefused('mismatch');
@@ -85,6 +85,13 @@ real('the data of a node', slow, () => {
     if (!existsSync(`${two.data}.old`)) await restartWhenBroken(two);
     await world.settle([two]);
     expect(await one.sql('select wal_status from pg_replication_slots')).toBe('reserved');
+    // The slot that the standby has ready must not fill its disk.
+    const end = await one.sql('select pg_current_wal_lsn()', 'checkpoint');
+    await eventually(async () => {
+      await two.probe('instance');
+      const moved = `select restart_lsn >= '${end}' from pg_replication_slots`;
+      expect(await two.sql('checkpoint', moved)).toBe('t');
+    });
   });
 });
 

@@ -15,7 +15,8 @@ import type {DriverContext} from '../../../src/failover/types.ts';
 import {accept} from '../../config/support.ts';
 import {asking, contextFor} from '../scripts.ts';
 
-const programs = '/usr/lib/postgresql/15/bin';
+/** `HA_TEST_POSTGRESQL` names the programs of another version. */
+const programs = process.env['HA_TEST_POSTGRESQL'] ?? '/usr/lib/postgresql/15/bin';
 export const canRun = process.getuid?.() === 0 && existsSync(`${programs}/postgres`);
 export const password = String.raw`it's a: \secret`;
 const port = '25432';
@@ -57,7 +58,8 @@ export class World {
 
   static async of(count: number): Promise<World> {
     const world = new World();
-    world.base = await mkdtemp('/tmp/ha-pg-');
+    // In memory, because each copy syncs a thousand files.
+    world.base = await mkdtemp('/dev/shm/ha-pg-');
     onTestFinished(async () => {
       for (const node of world.nodes) await node.crash();
       await rm(world.base, {recursive: true, force: true});

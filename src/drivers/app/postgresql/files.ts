@@ -62,6 +62,7 @@ export async function writeMark(server: Server, mark: Mark): Promise<void> {
 
 /** From now on the data starts as a standby, whoever starts it. */
 export async function signalStandby(server: Server): Promise<void> {
+  if (await hasFile(server, 'standby.signal')) return;
   await server.run(['touch', `${server.resource.data}/standby.signal`]);
 }
 

@@ -40,6 +40,9 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     return (await isNewcomer(server))
       ? answer('unknown', foreignText, 'busy')
       : broken(foreignText);
+  // Clients wait, and the promotion that comes next asks the server itself.
+  const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
+  if (isNext) return answer('up', 'PostgreSQL runs');
   const own = await server.look(here);
   const pending = pendingRestart(here, own);
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;

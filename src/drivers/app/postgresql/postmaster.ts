@@ -50,13 +50,23 @@ export function isOutdated({pid}: Postmaster): boolean {
   return system.processes.exeOf(pid).endsWith(' (deleted)');
 }
 
-/** `isStandby` raises the limits that are lower than those of the last primary. */
-export async function launch(server: Server, {isStandby = true} = {}): Promise<Postmaster> {
+/** Only for a server of ha. Commits may wait for this, so it runs no program. */
+export function reload({pid}: Postmaster): void {
+  process.kill(pid, 'SIGHUP');
+}
+
+/** A standby does not start with limits that are lower than those of its last primary. */
+export async function launch(server: Server): Promise<Postmaster> {
+  const started = await launchWith(server, []).catch(asTrouble);
+  if (!(started instanceof Trouble)) return started;
+  const limits = await raised(server).catch(asTrouble);
+  if (limits instanceof Trouble || limits.length === 0) throw started;
+  return launchWith(server, limits);
+}
+
+async function launchWith(server: Server, limits: readonly string[]): Promise<Postmaster> {
   const {data, logFile} = server.resource;
-  const settings = [
-    `config_file=${settingsFile(server)}`,
-    ...(isStandby ? await raised(server) : []),
-  ];
+  const settings = [`config_file=${settingsFile(server)}`, ...limits];
   const options = settings.map((one) => `-c ${one}`).join(' ');
   const seconds = String(Math.ceil(server.restMs / 1_000));
   const words = ['start', '-s', '-D', data, '-l', logFile, '-t', seconds, '-o', options];

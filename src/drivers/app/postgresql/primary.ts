@@ -6,12 +6,12 @@
 import {orLate} from '../../../base/host/in-time.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
-import {fullDisk, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
-import {findPostmaster, type Postmaster} from './postmaster.ts';
+import {fullDisk, hasFile, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
+import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {noteProof, seemsStandby} from './promote.ts';
-import {keepRole, keepSlots, reload} from './replication.ts';
+import {dropIdleSlots, keepRole} from './replication.ts';
 import {standbyOf, type Look} from './rules/look.ts';
-import {markText, newcomer, type Mark} from './rules/mark.ts';
+import {markFile, markText, newcomer, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isCovered, overridden, toAwait} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
@@ -20,6 +20,7 @@ import {foreignText} from './start.ts';
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
 const soonMs = 1_000;
 const checkpointMs = 3_600_000;
+const standby = answer('down', 'this copy is a standby');
 
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const {memory, context, node} = server;
@@ -28,9 +29,11 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const here = await findPostmaster(server);
   if (here === null) return answer('down', 'PostgreSQL does not run');
   if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
+  const isMarked = await hasFile(server, markFile);
+  if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
   const own = await server.look(here).catch(asTrouble);
   if (own instanceof Trouble || !own.writes) {
-    if (await seemsStandby(server)) return answer('down', 'this copy is a standby');
+    if (await seemsStandby(server)) return standby;
     if (own instanceof Trouble) throw own;
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
@@ -79,16 +82,16 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   // The mark is on disk BEFORE a commit is confirmed that no other copy has.
   if (awaited.length === 0 || overridden(first, before) !== null)
     await changeMark(server, first, {isAlone: true});
-  const isNew = writeSettings(server, {awaited}) || first.names !== namesOf(awaited);
+  if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
   const dead = out.filter((node) => standbyOf(first, node) !== undefined);
-  if (isNew || dead.length > 0) await server.sql(here, [reload, ...dead.map(disconnect)]);
+  if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   const own = first.names === namesOf(awaited) ? first : await server.look(here);
   if (isCovered(own, awaited)) await share(server, here, own, awaited);
   // A rewind needs it. While commits wait, it would delay the setting that frees them.
   else if (awaited.length === 0 && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= checkpoint(server, here);
   await keepRole(server, here, own);
-  await keepSlots(server, here, own, others);
+  await dropIdleSlots(server, here, own);
   const setting = overridden(own, awaited);
   if (setting !== null && others.length > 0) {
     throw new Trouble(

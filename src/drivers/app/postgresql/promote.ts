@@ -1,8 +1,8 @@
 /** Makes a standby the primary, and ends a primary. Clients wait for each step of these. */
 
 import {hasFile, isNewcomer, signalStandby, writeMark, writeSettings} from './files.ts';
-import {findPostmaster, halt, launch, running, type Postmaster} from './postmaster.ts';
-import {reload, renewSlots} from './replication.ts';
+import {findPostmaster, halt, launch, reload, running, type Postmaster} from './postmaster.ts';
+import {renewSlots} from './replication.ts';
 import type {Look} from './rules/look.ts';
 import {doubtAbout, isFirstStart, type Candidate} from './rules/promotion.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
@@ -71,11 +71,11 @@ export async function promote(server: Server): Promise<string> {
   });
   noteProof(server, own, epoch);
   writeSettings(server, {awaited, isPromoting: true});
+  reload(here);
   memory.isPromoting = true;
   memory.mending = null;
   // Slots that are made BEFORE the promotion keep the WAL that the other copies need.
   const commands = [
-    reload,
     ...renewSlots(server.others),
     'select pg_promote(false)',
     untilPromoted,
@@ -85,7 +85,7 @@ export async function promote(server: Server): Promise<string> {
   if (own.isRaised && gone.length === 0) {
     // Only a start as the primary lowers a limit. A takeover does not wait for that.
     await halt(server);
-    await launch(server, {isStandby: false});
+    await launch(server);
   }
   return `PostgreSQL writes${doubt === null ? '' : `, although ${doubt.detail}`}`;
 }

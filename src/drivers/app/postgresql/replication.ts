@@ -7,8 +7,6 @@ import type {Look} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
 
-export const reload = 'select pg_reload_conf()';
-
 /** A slot that has passed its limit keeps nothing any more, so it is made anew. */
 export function renewSlots(nodes: readonly string[]): readonly string[] {
   const names = `'{${nodes.map(slotOf).join(',')}}'::name[]`;
@@ -20,14 +18,25 @@ export function renewSlots(nodes: readonly string[]): readonly string[] {
   ];
 }
 
-/** Drops the slots of ha, except for those of these nodes. */
-export async function keepSlots(
-  server: Server,
-  here: Target,
-  own: Look,
-  nodes: readonly string[],
-): Promise<void> {
-  const idle = own.slots.filter((name) => !nodes.map(slotOf).includes(name));
+/**
+ * A standby has the slots ready that it needs as the primary. They keep what an absent node lacks,
+ * and all since the last checkpoint, where a rewind would begin.
+ */
+export async function prepareSlots(server: Server, here: Target, own: Look, primary: Look): Promise<void> {
+  const commands = server.others.flatMap((node) => {
+    const name = slotOf(node);
+    const from = own.slots[name] ?? null;
+    if (from === null) return renewSlots([node]);
+    const to = Math.min(own.checkpoint, primary.slots[name] ?? Infinity);
+    const lsn = `${Math.floor(to / 2 ** 32).toString(16)}/${(to % 2 ** 32).toString(16)}`;
+    return from < to ? [`select pg_replication_slot_advance('${name}', '${lsn}')`] : [];
+  });
+  if (commands.length > 0) await server.sql(here, commands);
+}
+
+/** Drops the slots of nodes that have left the service. */
+export async function dropIdleSlots(server: Server, here: Target, own: Look): Promise<void> {
+  const idle = Object.keys(own.slots).filter((name) => !server.others.map(slotOf).includes(name));
   if (idle.length === 0) return;
   await server.sql(here, [
     `select pg_drop_replication_slot(slot_name) from pg_replication_slots

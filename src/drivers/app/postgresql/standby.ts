@@ -6,12 +6,13 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
 import {fullDisk, passPassword, removeMark, writeSettings} from './files.ts';
-import {findPostmaster, type Postmaster} from './postmaster.ts';
+import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {candidateOf, noteProof} from './promote.ts';
-import {keepSlots, reload, renewSlots} from './replication.ts';
+import {dropIdleSlots, prepareSlots, renewSlots} from './replication.ts';
 import {mendingFor, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, type Look} from './rules/look.ts';
 import {doubtAbout} from './rules/promotion.ts';
+import {slotOf} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 
@@ -41,15 +42,17 @@ async function follow(server: Server, here: Postmaster, own: Look): Promise<void
   memory.mending = mendingFor(own, primary) ?? whenStuck(server, own, primary);
   if (memory.mending !== null) return;
   if (own.mark !== null) await removeMark(server);
-  if (!own.receives) await server.sql(leader, renewSlots([node]));
+  const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
+  if (!hasSlot) await server.sql(leader, renewSlots([node]));
   const isNew = writeSettings(server, {awaited: server.others, follows: leader});
-  if (isNew || !own.receives) await server.sql(here, [reload]);
-  await keepSlots(server, here, own, []);
+  if (isNew || !own.receives) reload(here);
   await measure(
     server,
     own,
     isNew ? await lookUntil(server, (one) => standbyOf(one, node)?.streams === true) : primary,
   );
+  await prepareSlots(server, here, own, primary);
+  await dropIdleSlots(server, here, own);
 }
 
 /** Returns the last look at the primary, whether it is as wanted or not. */

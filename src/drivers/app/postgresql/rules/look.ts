@@ -18,6 +18,8 @@ export interface Look extends Identity {
   readonly applied: number;
   /** Where each timeline before the newest one ends. */
   readonly history: readonly {readonly timeline: number; readonly end: number}[];
+  /** Where its last checkpoint began. */
+  readonly checkpoint: number;
   readonly checkpointTimeline: number;
   /** Where the WAL that it still has begins. */
   readonly oldest: number;
@@ -28,7 +30,8 @@ export interface Look extends Identity {
   readonly receives: boolean;
   readonly isPaused: boolean;
   readonly standbys: readonly Standby[];
-  readonly slots: readonly string[];
+  /** From where each slot of ha keeps the WAL. Null if it has passed its limit. */
+  readonly slots: Readonly<Record<string, number | null>>;
   /** `synchronous_standby_names` and `synchronous_commit`. */
   readonly names: string;
   readonly commitLevel: string;
@@ -66,6 +69,7 @@ export function lookCommands(role: string | null): readonly string[] {
     'applied', case when reads then pg_last_wal_replay_lsn() else redo_lsn end - '0/0',
     'history', (select ${fileText(`'pg_wal/' || max(name)`)}
       from pg_ls_waldir() where name like '%.history'),
+    'checkpoint', redo_lsn - '0/0',
     'checkpointTimeline', timeline_id,
     'oldest', (select min(substr(name, 9) collate "C") from pg_ls_waldir()
       where name ~ '^[0-9A-F]{24}$'),
@@ -78,8 +82,9 @@ export function lookCommands(role: string | null): readonly string[] {
       'streams', state = 'streaming', 'isAwaited', sync_state = 'sync',
       'position', least(sent_lsn, flush_lsn) - '0/0')
       from pg_stat_replication where flush_lsn is not null),
-    'slots', array(select slot_name from pg_replication_slots
-      where slot_name ~ '^ha_' and slot_type = 'physical'),
+    'slots', (select coalesce(jsonb_object_agg(slot_name,
+      case when wal_status <> 'lost' then restart_lsn - '0/0' end), '{}')
+      from pg_replication_slots where slot_name ~ '^ha_' and slot_type = 'physical'),
     'names', current_setting('synchronous_standby_names'),
     'commitLevel', current_setting('synchronous_commit'),
     'waitsSince', (select min(query_start) from pg_stat_activity
