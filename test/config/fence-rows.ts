@@ -74,4 +74,12 @@ export const fenceRows = [
     texts: cluster(`${withDisk}[fence#node2]\nagent = fence_ipmilan\n`),
     at: 'cluster.conf:13',
   },
+  {
+    code: 'HA_CONF_FENCE_STANDBY',
+    texts: {
+      ...cluster(withDisk),
+      'db.conf': '[app#1]\ntype = postgresql\ndata = /var/lib/pgsql/data\npassword_file = /pw\n',
+    },
+    at: 'db.conf:1',
+  },
 ] as const;

@@ -12,6 +12,7 @@ import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../service/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
 import type {ServiceClass, ServiceConfig} from '../types.ts';
+import {kindOf} from '../../drivers/types.ts';
 import {isUncapped} from '../service/flex.ts';
 
 /**
@@ -33,6 +34,7 @@ export function checkSafety(draft: ClusterDraft, report: Report): readonly Inequ
   }
   if (config.nodes.length > 1) {
     checkFences(draft, report);
+    checkStandbys(draft, report);
     checkProofs(draft, report);
   }
   return list;
@@ -50,6 +52,22 @@ function checkFences({config}: ClusterDraft, report: Report): void {
   const found = `${listNames(without)} can not be fenced`;
   const message = `not every node has a section [fence#NODE], so ${found}`;
   report('HA_CONF_FENCE_PARTIAL', first.place, message);
+}
+
+/** A lease proves nothing about a standby, which holds none. */
+function checkStandbys({config}: ClusterDraft, report: Report): void {
+  for (const {name, nodes, resources} of config.services) {
+    const primary = resources.find(
+      (one) => one.part === 'primary' && !one.disabled && kindOf(one).keepsCopy?.(one) === true,
+    );
+    if (primary === undefined || nodes.length === 1) continue;
+    const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
+    if (without.length === 0) continue;
+    const message =
+      `${listNames(without)} can not be fenced: if such a node fails as a standby, ` +
+      `the commits of ${name} wait until it is back, or until ha confirm-dead`;
+    report('HA_CONF_FENCE_STANDBY', primary.place, message);
+  }
 }
 
 /**

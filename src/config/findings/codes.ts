@@ -434,6 +434,10 @@ const fenceCodes = {
     'Type "chmod 600" with the path of the file. If somebody may have read the file, ' +
       'change the password.',
   ),
+  HA_CONF_FENCE_STANDBY: warning(
+    'Commits wait for a standby that has failed, until its node is proved off.',
+    'Add a [fence#NODE] section for each node of the service.',
+  ),
   HA_CONF_FENCE_PARTIAL: warning(
     'Some nodes can not be fenced, so fencing can not prove that they are off.',
     'Add a [fence#NODE] section for each node.',

@@ -75,11 +75,7 @@ export async function promote(server: Server): Promise<string> {
   memory.isPromoting = true;
   memory.mending = null;
   // Slots that are made BEFORE the promotion keep the WAL that the other copies need.
-  const commands = [
-    ...renewSlots(server.others),
-    'select pg_promote(false)',
-    untilPromoted,
-  ];
+  const commands = [...renewSlots(server.others), 'select pg_promote(false)', untilPromoted];
   await server.sql(here, commands, {action: 'start', withinMs: Infinity});
   memory.isPromoting = false;
   if (own.isRaised && gone.length === 0) {

@@ -22,7 +22,12 @@ export function renewSlots(nodes: readonly string[]): readonly string[] {
  * A standby has the slots ready that it needs as the primary. They keep what an absent node lacks,
  * and all since the last checkpoint, where a rewind would begin.
  */
-export async function prepareSlots(server: Server, here: Target, own: Look, primary: Look): Promise<void> {
+export async function prepareSlots(
+  server: Server,
+  here: Target,
+  own: Look,
+  primary: Look,
+): Promise<void> {
   const commands = server.others.flatMap((node) => {
     const name = slotOf(node);
     const from = own.slots[name] ?? null;

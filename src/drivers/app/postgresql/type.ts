@@ -80,7 +80,9 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     const data = settings.data.replace(/\/+$/, '');
     // pg_ctl passes it through a shell, and copies are made beside it.
     if (!/^(?:\/[\w+@-][\w.+@-]*){2,}$/.test(data)) {
-      return refuse('data', mustBe('data', 'a plain path such as /srv/db/data', settings.data));
+      const fault = mustBe('data', 'a plain path of two or more parts', settings.data);
+      const hint = 'New copies are made beside it, so it needs a folder of its own: /srv/db/data.';
+      return refuse('data', {...fault, hint});
     }
     const layout = layoutOf(data);
     const programs = settings.programs ?? layout.programs;
