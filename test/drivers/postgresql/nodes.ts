@@ -58,8 +58,7 @@ export class World {
 
   static async of(count: number): Promise<World> {
     const world = new World();
-    // In memory, because each copy syncs a thousand files.
-    world.base = await mkdtemp('/dev/shm/ha-pg-');
+    world.base = await mkdtemp('/tmp/ha-pg-');
     onTestFinished(async () => {
       for (const node of world.nodes) await node.crash();
       await rm(world.base, {recursive: true, force: true});

@@ -54,7 +54,13 @@ export function createPostgresqlDriver(
       if (!(found instanceof Trouble)) return found;
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
-    start: (resource, context) => act(serverOf(resource, context), partOf(resource).start),
+    async start(resource, context) {
+      const server = serverOf(resource, context);
+      const outcome = await act(server, partOf(resource).start);
+      const failure = outcome.kind === 'done' ? null : outcome.detail;
+      if (resource.part === 'instance') server.memory.failure = failure;
+      return outcome;
+    },
     stop: (resource, context) => act(serverOf(resource, context), partOf(resource).stop),
     close() {
       for (const memory of memories.values()) memory.interrupt();

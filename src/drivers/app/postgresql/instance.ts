@@ -35,7 +35,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
-  if (here === null) return answer('down', 'PostgreSQL does not run');
+  if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
     return (await isNewcomer(server))
       ? answer('unknown', foreignText, 'busy')
