@@ -13,6 +13,7 @@ import type {ServiceRuntime} from '../../engine/state/service.ts';
 import type {Engine} from '../../engine/state/state.ts';
 import type {Command} from '../../engine/state/types.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
+import {dependentsOn} from '../../engine/clones/number.ts';
 
 export interface Round {
   readonly engine: Engine;
@@ -64,7 +65,9 @@ async function inTurn(round: Round): Promise<Outcome> {
   const {engine, service, ask} = round;
   const {up, unknown} = countInstances(engine, service);
   const answers: NodeAnswer[] = [];
-  const left = [...up];
+  // A service that needs its instance leaves that node. It moves only once if that one is last.
+  const load = (node: NodeName): number => dependentsOn(engine, service, node).length;
+  const left = up.toSorted((one, other) => load(one) - load(other));
   while (left.length > 0 && answers.every(isDone)) {
     answers.push(await ask(left.shift()!));
     for (const node of await notSeenUp(round, answers)) {

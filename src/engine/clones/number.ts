@@ -58,7 +58,8 @@ function unneeded({engine, service}: Petition): Refusal | null {
   const taken = placesTaken(engine, service);
   if (taken.length >= target) {
     const where = taken.length === 0 ? '' : ` on ${taken.join(', ')}`;
-    const way = ordered === null ? '' : `; raise it, or move an instance: ha switch ${config.name}`;
+    const move = `ha switch ${config.name} --node ${taken.at(-1)} --to ${engine.node}`;
+    const way = ordered === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
     // The end of a maintenance is no event.
     const waitMs = peers.some(({keepingUntilMs}) => keepingUntilMs !== null)
       ? engine.config.timing.deadMs
