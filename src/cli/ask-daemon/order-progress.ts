@@ -25,6 +25,10 @@ export async function whereIsIt(
   if (service === undefined || moving.length === 0) return null;
   const states = moving.map((instance) => `${instance.node} ${instance.state}`);
   const local = service.instances.find((instance) => instance.local !== null)?.local ?? null;
+  const waiting = moving.find((instance) => instance.local !== null)?.local?.waiting;
+  if (waiting?.reason === 'children-first' || waiting?.reason === 'parent-first') {
+    return `${states.join(', ')}: ${waiting.detail}`;
+  }
   if (local === null || local.progress === null) return states.join(', ');
   const {action, rid, step: at, steps, phase, detail} = local.progress;
   if (phase === 'settling') return `${states.join(', ')}: ${rid}: ${detail}`;

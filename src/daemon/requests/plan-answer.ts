@@ -12,6 +12,8 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {linesOfPlan} from './plan-calls.ts';
+import {tiesToChildren} from '../../config/service/order.ts';
+import {runningNodes} from '../../operator/status/model.ts';
 
 export interface PlanAnswer {
   readonly exit: number;
@@ -55,7 +57,8 @@ export async function answerPlan(question: PlanQuestion): Promise<PlanAnswer> {
   ];
   const lines = plans.length === 0 ? none : await linesOf(plans, question);
   const there = await linesElsewhere(question);
-  return {exit: exitCodes.done, text: [head, ...lines, ...there].join('\n'), data: {plans}};
+  const text = [head, ...firstElsewhere(question), ...lines, ...there].join('\n');
+  return {exit: exitCodes.done, text, data: {plans}};
 }
 
 /**
@@ -80,7 +83,8 @@ async function answerOfNode(question: PlanQuestion): Promise<PlanAnswer> {
         ([name, state]) => `${name} is ${state} on this node and would stay in that state`,
       )
     : staying;
-  const text = [...wordsFor(command, plans.length), ...lines.flat(), ...more, ...left].join('\n');
+  const head = [...wordsFor(command, plans.length), ...firstElsewhere(question)];
+  const text = [...head, ...lines.flat(), ...more, ...left].join('\n');
   return {exit: exitCodes.done, text, data: {plans}};
 }
 
@@ -102,6 +106,31 @@ function wordOf({service, kind}: ActionPlan, {moves, heirs}: Rehearsal): string 
       ? `then ${heir} could start it`
       : `and no other node would start it: ${heir.refusal}`;
   return `${service} would be stopped here, ${next}`;
+}
+
+/** What other nodes would do before a stop here. The rehearsal plays only this node. */
+function firstElsewhere(question: PlanQuestion): readonly string[] {
+  const {rehearsal, services, configs, node, command} = question;
+  const viewOf = (name: ServiceName) => services.find((one) => one.name === name);
+  const isWhole = (name: ServiceName): boolean =>
+    (command.verb === 'restart' && command.select === undefined) || !rehearsal.stays.has(name);
+  const stops = rehearsal.plans
+    .filter(({kind, service}) => kind === 'stop' && isWhole(service))
+    .slice(0, plansShownMax);
+  return stops.flatMap(({service}) => {
+    const [flex, heir] = [viewOf(service)?.flex, rehearsal.moves.get(service)];
+    if (flex !== undefined && heir !== undefined && flex.up + flex.unknown < flex.max) {
+      return `first: the new instance of ${service} on ${heir} would be up before this one stops`;
+    }
+    return tiesToChildren(configs, service).flatMap(({kind, child, node: tied}) => {
+      const isLost = tied === node || (tied === null && (flex?.up ?? 1) === 1);
+      const view = kind === 'hard' && isLost ? viewOf(child.name) : undefined;
+      const others = view === undefined ? [] : runningNodes(view).filter((one) => one !== node);
+      return others.map(
+        (one) => `first: ${child.name} would stop on ${one} until ${service} is back`,
+      );
+    });
+  });
 }
 
 /** For the services that would move, returns the start commands that their new node would run. */

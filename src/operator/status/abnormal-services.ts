@@ -217,7 +217,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
         ...causeSentence(waiting),
         ...waitSentence(own.local.waitMs),
       ],
-      commands: remediesFor(waiting.reason, context),
+      commands: relativeCommands(view, service, waiting) ?? remediesFor(waiting.reason, context),
     },
   ];
 }
@@ -241,6 +241,16 @@ export function peerOf(
     state === 'silent' || (state === 'dead' && waiting.reason !== 'other-site');
   const silent = view.nodes.find(isOut);
   return judged?.node ?? silent?.name ?? null;
+}
+
+/** A service that waits for another one that is down points at that one. Its cause names it. */
+function relativeCommands(view: DaemonView, service: ServiceView, why: Cause): string[] | null {
+  if (why.reason !== 'parent-down' && why.reason !== 'affinity') return null;
+  const words = why.detail.split(/[ ,:@]/);
+  const needed = view.services.find(
+    (one) => one !== service && words.includes(one.name) && runningNodes(one).length === 0,
+  );
+  return needed === undefined ? null : [`ha explain ${needed.name}`];
 }
 
 function waitSentence(waitMs: number | null): readonly string[] {

@@ -7,7 +7,7 @@ import type {PlanIntent} from '../../../src/failover/plan.ts';
 import type {FenceConfig} from '../../../src/config/types.ts';
 import type {ActionPlan, Driver} from '../../../src/failover/types.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
-import {local, own, service} from '../../status/views.ts';
+import {local, other, own, service} from '../../status/views.ts';
 import type {Command} from '../../../src/engine/state/types.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
@@ -69,6 +69,24 @@ const planOf = (intent: PlanIntent, config = web): ActionPlan => {
 };
 
 describe('a dry run of an order for a service', () => {
+  it('names what other nodes do first: start an instance, or stop a child', async () => {
+    const command = {verb: 'switch', service: web.name, to: null} as const;
+    const rehearsal = {plans: [planOf(whole)], moves: new Map([[web.name, nodeName('node3')]])};
+    const child = {
+      ...web,
+      name: serviceName('shop'),
+      placement: {...web.placement, parents: [web.name]},
+    };
+    const there = service('shop', {instances: [own('STOPPED'), other('STARTED')]});
+    const firstOf = async (max: number): Promise<string | undefined> => {
+      const flex = {min: 1, target: 1, max, up: 1, starting: 0, unknown: 0};
+      const more = {configs: [web, child], services: [service(web.name, {flex}), there]};
+      return (await told(command, rehearsal, more)).text.split('\n')[1];
+    };
+    expect(await firstOf(2)).toEqual(naming(web.name, 'node3'));
+    expect(await firstOf(1)).toEqual(naming('shop', 'node2'));
+  });
+
   it('prints the steps and the exact commands of what would be run', async () => {
     const plans = [planOf({...whole, rids: new Set([resourceId('app#2')])})];
     const {exit, text} = await told({verb: 'stop', service: web.name}, {plans});
