@@ -53,7 +53,14 @@ export class SimScripts implements WorkDriver {
       return {state: 'unknown', verifiable: true, detail: 'no clear answer'};
     }
     const state = resource.ask(mode);
-    return {state, verifiable: true, detail: `status says ${state}`};
+    // No data is simulated, so a standby lacks nothing.
+    const isShared = state === 'up' && config.part === 'primary';
+    return {
+      state,
+      verifiable: true,
+      detail: `status says ${state}`,
+      ...(isShared && {shared: true}),
+    };
   }
 
   start({rid}: ResourceConfig, context: DriverContext): Work<StepOutcome> {

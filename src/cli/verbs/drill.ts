@@ -8,6 +8,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Rehearsal} from '../../sim/rehearsal.ts';
+import {unreadyNodes, unreadyText} from '../../operator/status/readiness.ts';
 import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
@@ -92,6 +93,10 @@ async function refusal(
       .filter(({state}) => state !== 'alive')
       .map(({name, state}) => `${name} is ${state}`),
     ...[...stuckIn(view)].map(([service, node]) => `${service} is STOP_FAILED on ${node}`),
+    // The forecast takes each standby for fit.
+    ...unreadyNodes(view)
+      .filter(({instance}) => instance.role !== undefined)
+      .map(unreadyText),
   ];
   const hasClone = forecast.services.some(({flex}) => flex !== undefined);
   const orClone = hasClone ? ', or a clone would pass flex_min or flex_max' : '';
