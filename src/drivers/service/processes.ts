@@ -28,7 +28,9 @@ export async function serviceProcesses(
     if (!found.ok) faults.push(`${resource.rid}: ${found.error}`);
     return found.ok ? found.value.map((one) => ({rid: resource.rid, one})) : [];
   };
-  const all = (await Promise.all(service.resources.filter((one) => !one.disabled).map(of))).flat();
+  // A primary has the processes of its instance.
+  const owners = service.resources.filter((one) => !one.disabled && one.part !== 'primary');
+  const all = (await Promise.all(owners.map(of))).flat();
   const list: ProcessView[] = [];
   for (const {rid, one} of all.slice(0, listedMax)) list.push(await viewOf(rid, one));
   const tracking = findTracking();

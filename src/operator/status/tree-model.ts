@@ -10,6 +10,8 @@ import {formatAge} from '../../base/common/duration.ts';
 import {mergeStates, overallState} from './merge.ts';
 import type {TreeState} from './merge.ts';
 import {isRunning, peerWorks} from './model.ts';
+import type {ResourceId} from '../../base/common/ids.ts';
+import {primaryRid} from '../../base/common/roles.ts';
 
 export interface Leaf {
   readonly rid: string;
@@ -150,7 +152,10 @@ function leafOf(label: ResourceLabel, seen: Seen): Leaf {
     isHeld(label, seen) ? 'X' : '.',
   ].join('');
   const {state, logs} = stateOf(label, seen);
-  const shown = label.standby === true ? standbyState(state) : state;
+  // "stdby" beside the instance of a primary would be read as its role.
+  const isPromoted =
+    seen.running && seen.labels.some(({rid}) => rid === primaryRid(label.rid as ResourceId));
+  const shown = label.standby === true && !isPromoted ? standbyState(state) : state;
   return {rid: label.rid, flags, state: shown, label: label.label, logs, inside: []};
 }
 

@@ -4,7 +4,7 @@ import type {DaemonView} from '../../control/daemon-view.ts';
 import {dim, type Line, type Span, type Tone} from '../lines.ts';
 import {isPresent} from '../model.ts';
 import {clipMiddle, padTo} from '../text.ts';
-import {inDrawingOrder, laneOf, type Activity, type Present, type Stretch} from './stretches.ts';
+import {inDrawingOrder, lanesOf, type Activity, type Present, type Stretch} from './stretches.ts';
 
 export interface LaneOptions {
   readonly fromMs: number;
@@ -49,11 +49,7 @@ export function presentOf(view: DaemonView): Present {
  */
 export function laneLines(stretches: readonly Stretch[], options: LaneOptions): readonly Line[] {
   const {fromMs, toMs, width, rowsMax} = options;
-  const lanes = new Map<string, Stretch[]>();
-  for (const stretch of stretches) {
-    if (stretch.toMs <= fromMs) continue;
-    lanes.set(laneOf(stretch), [...(lanes.get(laneOf(stretch)) ?? []), stretch]);
-  }
+  const lanes = lanesOf(stretches.filter((one) => one.toMs > fromMs));
   if (lanes.size === 0) return [];
   const byChange = [...lanes].sort(([, a], [, b]) => Number(b.length > 1) - Number(a.length > 1));
   const shown = byChange.slice(0, rowsMax);

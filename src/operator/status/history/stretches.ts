@@ -23,9 +23,18 @@ export interface Stretch {
   readonly isOfClone?: true;
 }
 
-/** The row of a time line. The instances of a clone would hide each other in one. */
-export function laneOf({service, node, isOfClone}: Stretch): string {
-  return isOfClone ? `${service}@${node}` : service;
+/** The rows of a time line. The instances of a clone would hide each other in one. */
+export function lanesOf(stretches: readonly Stretch[]): ReadonlyMap<string, readonly Stretch[]> {
+  const lanes = new Map<string, Stretch[]>();
+  const nameOf = ({service, node, isOfClone}: Stretch): string =>
+    isOfClone ? `${service}@${node}` : service;
+  const rank = (one: Stretch): string => (one.isOfClone ? nameOf(one) : '');
+  for (const one of [...stretches].sort(
+    (a, b) => Number(rank(a) > rank(b)) - Number(rank(a) < rank(b)),
+  )) {
+    lanes.set(nameOf(one), [...(lanes.get(nameOf(one)) ?? []), one]);
+  }
+  return lanes;
 }
 
 /**

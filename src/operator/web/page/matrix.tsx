@@ -200,6 +200,7 @@ function cellOf({state, progress, readiness, role}: InstanceStatus): Cell {
   const word = roleWord(role, state);
   if (word === null) return {state, step, ready};
   const isUp = word === 'primary' || word === 'standby';
-  const text = [word, lagText(role), isUp && ready?.text].filter(Boolean).join(', ');
+  const lag = lagText(role)?.replace(/(\d) /g, '$1\u00a0');
+  const text = [word, isUp && ready?.text, lag].filter(Boolean).join(', ');
   return {state, step, ready: {text, tone: isUp ? (ready?.tone ?? 'good') : 'warn'}};
 }

@@ -4,7 +4,12 @@ import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';
 import {formatAge} from '../../../base/common/duration.ts';
 import {momentsOf, type Moment} from '../../status/history/moments.ts';
-import {inDrawingOrder, laneOf, usefulHours, type Stretch} from '../../status/history/stretches.ts';
+import {
+  inDrawingOrder,
+  lanesOf,
+  usefulHours,
+  type Stretch,
+} from '../../status/history/stretches.ts';
 import {Fold, Steps} from './incidents.tsx';
 import type {Past} from './past.ts';
 
@@ -69,11 +74,7 @@ interface LanesProps {
 }
 
 function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Element {
-  const lanes = new Map<string, Stretch[]>();
-  for (const stretch of stretches) {
-    if (stretch.toMs < fromMs) continue;
-    lanes.set(laneOf(stretch), [...(lanes.get(laneOf(stretch)) ?? []), stretch]);
-  }
+  const lanes = lanesOf(stretches.filter((one) => one.toMs >= fromMs));
   const moved = [...lanes].filter(([, own]) => own.length > 1);
   const calm = [...lanes].filter(([, own]) => own.length <= 1);
   const shown = [...moved, ...(lanes.size > calmMax ? [] : calm)].slice(0, lanesMax);
