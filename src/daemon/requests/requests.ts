@@ -198,10 +198,9 @@ export class Requests {
       case 'outdate-copy':
         return this.#copyFence.serve(request, exchange, origin.peer);
       case 'hint':
-        return exchange.reply({kind: 'end', ...this.heed(request.hint), data: null});
+        return exchange.reply(endOf(this.heed(request.hint)));
       case 'drill':
-        exchange.reply({kind: 'end', ...this.#ports.drill(request, origin.actor), data: null});
-        return;
+        return exchange.reply(endOf(this.#ports.drill(request, origin.actor)));
       case 'alert-notes':
         if (origin.peer === null) this.#alertNotes = request.notes ?? this.#alertNotes;
         return done('', this.#alertNotes);
@@ -345,6 +344,10 @@ export class Requests {
     const isOlder = end.exit === exitCodes.usage;
     return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
   }
+}
+
+function endOf(answer: {readonly exit: number; readonly text: string}) {
+  return {kind: 'end', ...answer, data: null} as const;
 }
 
 function isAboutApply(request: Request): request is Extract<Request, ApplyRequest> {
