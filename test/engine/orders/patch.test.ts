@@ -196,16 +196,16 @@ describe('the beginning', () => {
 
   test('puts a primary last, also behind a node with more services', () => {
     const onB = {a: 'ready', b: 'STARTED'} as const;
-    const scene = sceneOf({
+    const plain = sceneOf({
       here: 'b',
       nodes: {a: {}, b: {}},
       services: {db: {a: 'STARTED', b: 'ready'}, web: onB, mail: onB},
     });
     const role = {word: 'unknown'} as const;
-    const services = scene.services.map((one) =>
+    const services = plain.services.map((one) =>
       one.name === 'db' ? {...one, instances: one.instances.map((each) => ({...each, role}))} : one,
     );
-    expect([patchOrder(scene), patchOrder({...scene, services})]).toEqual([
+    expect([patchOrder(plain), patchOrder({...plain, services})]).toEqual([
       ['a', 'b'],
       ['b', 'a'],
     ]);
