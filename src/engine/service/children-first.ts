@@ -19,6 +19,7 @@ import type {Reading} from '../../ownership/evidence.ts';
 import {findRival} from '../../ownership/rival.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {isUpState, presentState} from '../placement/relations.ts';
+import {isCopyScript} from '../state/claims.ts';
 import {cause, notice, persistChanged} from '../state/emit.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
@@ -90,7 +91,9 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     service.waitUntilMs = limitOf(awaited);
     const leaseMs = rights.bind(service) ? rights.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
-    if ((service.nextProbeMs ?? Infinity) <= nowMs) requestProbe(engine, service);
+    // A probe may let a copy write alone, and in STOPPING no node would learn that it is behind.
+    const isDue = (service.nextProbeMs ?? Infinity) <= nowMs;
+    if (isDue && !config.resources.some(isCopyScript)) requestProbe(engine, service);
     return;
   }
   if (children.length > 0) {
