@@ -154,6 +154,11 @@ export class Machine {
     return this.#services.get(this.#firstName(service)) ?? [];
   }
 
+  /** True if a promotable instance is down here, so that there is nothing to promote. */
+  lacksInstance(service: ServiceName): boolean {
+    return this.resourcesOf(service).some(({isInstance, up}) => isInstance && !up);
+  }
+
   /** True if any resource of the service runs here, apart from a mere standby. */
   isActive(service: ServiceName): boolean {
     return this.resourcesOf(service).some((resource) => resource.active && !resource.isInstance);

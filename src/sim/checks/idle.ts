@@ -104,7 +104,7 @@ export class Idle implements Observer {
   #isAble(node: NodeName, service: ServiceConfig): boolean {
     const {world} = this.#ledger;
     if (service.orchestrate !== 'ha' || !isPlain(service.placement)) return false;
-    if (service.flex !== undefined) return false;
+    if (service.flex !== undefined || world.machine(node).lacksInstance(service.name)) return false;
     if (service.drpnodes.includes(node) || this.#isOfDisasterSite(service)) return false;
     if (!this.#canStart(node, service)) return false;
     if (world.machine(node).storage.mode !== 'ok' || this.#ledger.isCloneRemembered()) return false;

@@ -38,7 +38,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const service of world.config.services) {
     checkConverged(views, service, report);
     checkTrue(world, views, {service, report});
-    if (service.flex === undefined) checkRuns(views, service, report);
+    if (service.flex === undefined) checkRuns(world, views, service, report);
     checkMoves(views, service, report);
   }
 }
@@ -119,7 +119,7 @@ function checkTrue(
   }
 }
 
-function checkRuns(views: Views, service: ServiceConfig, report: Report): void {
+function checkRuns(world: World, views: Views, service: ServiceConfig, report: Report): void {
   // Look at the nodes that are configured for the service, and also at any other node that reports
   // an instance of it. Such an instance exists if somebody started it manually.
   const instances = [...views]
@@ -141,7 +141,10 @@ function checkRuns(views: Views, service: ServiceConfig, report: Report): void {
   );
   const able = instances.some(
     ({node, seen, own}) =>
-      !isThere(service, node) && mayRun(seen, own) && fits(seen, service, node),
+      !isThere(service, node) &&
+      !world.machine(node).lacksInstance(service.name) &&
+      mayRun(seen, own) &&
+      fits(seen, service, node),
   );
   if (barred || !able) return;
   const waits = instances.map(

@@ -99,6 +99,7 @@ export class Overdue implements Observer {
     const state = this.#ledger.state(node, name)?.state;
     return (
       (state === 'STOPPED' || state === 'START_READY') &&
+      !world.machine(node).lacksInstance(name) &&
       world.config.takeover === 'proven' &&
       world.machine(node).storage.facts().node.drained === null &&
       !isMute(world.daemon(node)?.engine.byName.get(name)?.probe ?? null)
