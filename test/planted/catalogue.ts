@@ -6,6 +6,7 @@ import {endings} from './endings.ts';
 import {fencing} from './fencing.ts';
 import {guard} from './guard.ts';
 import {memory} from './memory.ts';
+import {relatives} from './relatives.ts';
 import {rights} from './rights.ts';
 import {rollback} from './rollback.ts';
 import {files} from './shell/files.ts';
@@ -32,6 +33,7 @@ export const catalogue: readonly Defect[] = [
   ...fencing,
   ...rollback,
   ...endings,
+  ...relatives,
   ...files,
   ...growth,
   ...healthSlips,
