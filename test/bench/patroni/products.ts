@@ -20,7 +20,10 @@ export interface Product extends Database {
 }
 
 export async function startUnderstudy(cluster: Cluster): Promise<Product> {
-  const database = await setUp(cluster, undamped(recipeSection('Set up')), {pauseMs: clientPauseMs, isMeasured: true});
+  const database = await setUp(cluster, undamped(recipeSection('Set up')), {
+    pauseMs: clientPauseMs,
+    isMeasured: true,
+  });
   return {
     ...database,
     name: 'understudy',
