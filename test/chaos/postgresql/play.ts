@@ -94,7 +94,8 @@ async function playRound(run: Run, primary: Machine, chance: Chance): Promise<vo
 /** Most faults last until commits go on in spite of them. The others end in the middle. */
 async function endure({machines, clients}: Database, chance: Chance): Promise<void> {
   const endMs = nowMs() + (chance.percent(80) ? enduredMsMax : chance.between(0, 3_000));
-  await delay(1_000);
+  // Some faults disturb no commit before the dead time, or before the fencing.
+  await delay(Math.min(endMs - nowMs() + 1, chance.pick([1_000, 2_500, 6_000])));
   const enough = clients.confirmed + 5;
   const isOver = (): boolean =>
     clients.confirmed > enough || nowMs() > endMs || !machines.some(({node}) => node.isUp);
