@@ -8,7 +8,7 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askView} from '../cluster/kit/status.ts';
 
 clusterTest('each node shows roles and lag, and a drill promotes', equipment, async (cluster) => {
-  const database = await setUp(cluster, hurried(recipeSection('Set up'), '3s'), 200);
+  const database = await setUp(cluster, hurried(recipeSection('Set up'), '3s'), {pauseMs: 200});
   const {primary, standby} = await untilWell(database);
   for (const {node} of [primary, standby]) {
     await waitFor(`${node.name} knows both roles`, async () => {
