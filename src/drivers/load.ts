@@ -25,6 +25,11 @@ const factories = new Map(
   ]),
 );
 
+export const storageCode = lazy('the code for storage', () => import('./layers/storage.ts'));
+
+export const needsStorageCode = ({type}: {readonly type: string}): boolean =>
+  /^(?:disk|fs|sync)\b/.test(type);
+
 function factoryIn(file: object): (host: DriverHost) => Driver {
   const found = Object.entries(file).filter(([name]) => /^create\w*Driver$/.test(name));
   if (found.length !== 1) throw new Error('its file must export one function create...Driver');
@@ -34,6 +39,7 @@ function factoryIn(file: object): (host: DriverHost) => Driver {
 /** Skips a type that this version does not have: another version may have stored the resource. */
 export async function loadDrivers(resources: readonly {readonly type: string}[]): Promise<void> {
   const types = new Set(resources.map(({type}) => type));
+  if (resources.some(needsStorageCode)) await storageCode.load();
   // One by one, so that the heartbeats get their turn during a reload.
   for (const type of types) await factories.get(type)?.load();
 }

@@ -10,13 +10,12 @@ import type {DriverHost} from './kit/call.ts';
 import {insideContainer} from './container/inside.ts';
 import {withCurrentName} from './layers/current-name.ts';
 import {ChangedResources} from './layers/changed-resource.ts';
-import {OwnStorage, storageIdsOf} from './layers/own-storage.ts';
+import type {storageLayers} from './layers/storage.ts';
 import {ResourceGroups, type Subject} from './kit/resource-groups.ts';
 import {serviceProcesses} from './service/processes.ts';
 import {serviceTriggers} from './service/triggers.ts';
 import {withTags} from './layers/tagged.ts';
 import type {Copier} from './copy/copier.ts';
-import {withWritableDisks} from './array/writable-disks.ts';
 import {TrackedDrivers} from './layers/tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './layers/triggers.ts';
 import {withReadyAction} from './layers/ready-action.ts';
@@ -24,7 +23,7 @@ import {withBlockingTriggers} from './kit/ready/blocking-triggers.ts';
 import type {CopyRun} from './array/hp3par/driver.ts';
 import type {ReplicaFencing} from './disk/drbd/driver.ts';
 import type {TaskDriver} from './task/driver.ts';
-import {factoryOf, type DriverOf} from './load.ts';
+import {factoryOf, needsStorageCode, storageCode, type DriverOf} from './load.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
 export interface DriverRegistry extends ReplicaFencing {
@@ -62,7 +61,10 @@ export function createRegistry(host: DriverHost): DriverRegistry {
   const registry = registryOf(own, tracked);
   return {
     ...registry,
-    storageIdsOf: (service) => storageIdsOf(host, service),
+    storageIdsOf: async (service) =>
+      service.resources.some(needsStorageCode)
+        ? storageCode.get().storageLayers(host).idsOf(service)
+        : {},
     pass: async (from, to) => tracked?.pass(from, to),
     processesOf: (service) => serviceProcesses(own, registry.driverFor, service),
   };
@@ -95,10 +97,18 @@ function wrapped(
     }
   };
   const formers = new ChangedResources(ownDriver);
-  const storage = new OwnStorage(host);
+  let storage: ReturnType<typeof storageLayers> | undefined;
+  const onStorage = (one: ResourceConfig): Driver => {
+    try {
+      storage ??= storageCode.get().storageLayers(host);
+      return storage.wrap(ownDriver(one), one);
+    } catch (error) {
+      return failing(one.type, error);
+    }
+  };
   return (resource: ResourceConfig): Driver => {
-    const writing = withWritableDisks(host, ownDriver(resource), resource);
-    const asking = withReadyAction(host, storage.guard(writing, resource), resource);
+    const own = needsStorageCode(resource) ? onStorage(resource) : ownDriver(resource);
+    const asking = withReadyAction(host, own, resource);
     const driver = withTriggers(host, formers.watch(asking, resource), resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);

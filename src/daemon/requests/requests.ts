@@ -19,7 +19,8 @@ import type {Hint} from '../../base/common/hint.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {ownHardware} from '../node/hardware-of-peers.ts';
-import {CopyFence} from '../sync/copy-fence.ts';
+import {copyFenceCode} from '../process/optional-code.ts';
+import type {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../operator/control/view-parts.ts';
 import {answerPlan} from './plan-answer.ts';
 import {readSshKeys} from '../sync/ssh-keys.ts';
@@ -72,7 +73,6 @@ type PlanRequest = Extract<Request, {readonly op: 'plan'}>;
 export class Requests {
   readonly checks: CheckExchange;
   readonly #ports: RequestPorts;
-  readonly #copyFence: CopyFence;
   readonly #others: OtherNodes;
   readonly #commands: CommandRequests;
   /** Notes about the alerts that this node has sent. Other nodes ask for them. */
@@ -83,7 +83,13 @@ export class Requests {
     this.checks = new CheckExchange(ports);
     this.#others = new OtherNodes(ports);
     this.#commands = new CommandRequests(ports, this.#others);
-    this.#copyFence = new CopyFence({
+  }
+
+  async #copyFence(): Promise<CopyFence> {
+    // It came with the first DRBD resource. Without one, it only serves to refuse the request.
+    await copyFenceCode.load();
+    const ports = this.#ports;
+    return new (copyFenceCode.get().CopyFence)({
       ...ports,
       stateOf: (name) => stateHere(ports.view(name), name),
       command: (command, actor) => this.#commands.order({command, wait: true}, nobody, actor),
@@ -196,7 +202,7 @@ export class Requests {
         return readSshKeys().then((keys) => done('', keys));
       case 'fence-copy':
       case 'outdate-copy':
-        return this.#copyFence.serve(request, exchange, origin.peer);
+        return this.#copyFence().then((fence) => fence.serve(request, exchange, origin.peer));
       case 'hint':
         return exchange.reply(endOf(this.heed(request.hint)));
       case 'drill':

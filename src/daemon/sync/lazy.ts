@@ -2,6 +2,7 @@
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {isDataCopy} from '../../drivers/types.ts';
+import {copyFenceCode} from '../process/optional-code.ts';
 import {loadTasks} from '../tasks/create-tasks.ts';
 import type {createReplicas} from './replicas.ts';
 
@@ -20,5 +21,7 @@ export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
 /** Call this before the configuration goes in force, so that no takeover waits for code. */
 export async function loadCopies(config: Pick<ClusterConfig, 'services'>): Promise<void> {
   if (config.services.some(hasReplicas)) await loadReplicas();
+  const resources = config.services.flatMap((service) => service.resources);
+  if (resources.some(({type}) => type === 'disk.drbd')) await copyFenceCode.load();
   await loadTasks(config);
 }

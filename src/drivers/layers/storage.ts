@@ -1,0 +1,16 @@
+/** The layers that only disks, file systems and arrays need. They load with the first of these. */
+
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import type {Driver} from '../../failover/types.ts';
+import {withWritableDisks} from '../array/writable-disks.ts';
+import type {DriverHost} from '../kit/call.ts';
+import {OwnStorage, storageIdsOf} from './own-storage.ts';
+
+export function storageLayers(host: DriverHost) {
+  const own = new OwnStorage(host);
+  return {
+    wrap: (driver: Driver, resource: ResourceConfig): Driver =>
+      own.guard(withWritableDisks(host, driver, resource), resource),
+    idsOf: (service: ServiceConfig) => storageIdsOf(host, service),
+  };
+}
