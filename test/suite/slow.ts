@@ -23,7 +23,7 @@ export const slow: readonly string[] = [
   'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
   'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',
   'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-grip,share/tgt}',
-  'drivers/{fs/{unmount-share,volume},nginx,share-nfs,fence}',
+  'drivers/{fs/{unmount-share,volume},nginx,postgresql/driver,share-nfs,fence}',
   'host/spawn-lanes',
   'arbitration/io/etcd',
   'arrays/io/*',
@@ -36,6 +36,7 @@ export const slow: readonly string[] = [
 
   'sim/{etcd,fence,quorum,swarm,power-cut}',
   'forecast/simulated',
+  'import/pacemaker-placement',
   'config/opensvc/generated',
 ];
 
