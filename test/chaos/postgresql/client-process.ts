@@ -23,7 +23,8 @@ const ignore = koffi.register(() => undefined, notice);
 const connected = 0;
 
 /** It gives up a host that is gone, but never a commit that waits. */
-const settings = `host=${host} dbname=app user=app password=secret sslmode=disable gssencmode=disable
+const settings = `host=${host} dbname=app user=app password=secret
+  sslmode=disable gssencmode=disable
   connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1`;
 
 /** It ends with the last part of the address, so that the clients have different ones. */
