@@ -16,11 +16,10 @@ function schemas(): Json {
       if (jsonSchema.additionalProperties === false) delete jsonSchema.additionalProperties;
     },
   });
+  // The registry has them in the order in which their modules were loaded.
+  const sorted = Object.entries(made.schemas).toSorted(([one], [other]) => (one < other ? -1 : 1));
   return Object.fromEntries(
-    Object.entries(made.schemas).map(([id, {$schema: _dialect, $id: _id, ...schema}]) => [
-      id,
-      schema,
-    ]),
+    sorted.map(([id, {$schema: _dialect, $id: _id, ...schema}]) => [id, schema]),
   );
 }
 
