@@ -26,6 +26,7 @@ const environment = new Set([
   'HA_STATE',
   'HA_TASK',
   'HA_TEST_LATE',
+  'HA_TEST_POSTGRESQL',
 ]);
 
 /** Codes in quotes or as keys of a table. */
