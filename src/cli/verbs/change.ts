@@ -20,7 +20,7 @@ import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Command} from '../../engine/state/types.ts';
 import type {InstanceView} from '../../engine/state/view.ts';
-import {cloneSteps} from '../ask-daemon/clone-steps.ts';
+import {cloneSteps} from './clone-steps.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /** The service that the command names, as this node sees it now. */

@@ -8,4 +8,3 @@ export const diskCode = lazy(
   () => import('../../heartbeat/io/disk-client.ts'),
 );
 export const fenceCode = lazy('the code for fencing', () => import('../../drivers/fence/fence.ts'));
-export const copyFenceCode = lazy('the code for DRBD', () => import('../sync/copy-fence.ts'));

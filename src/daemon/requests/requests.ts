@@ -19,7 +19,7 @@ import type {Hint} from '../../base/common/hint.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {ownHardware} from '../node/hardware-of-peers.ts';
-import {copyFenceCode} from '../process/optional-code.ts';
+import {copyFenceCode} from '../sync/lazy.ts';
 import type {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../operator/control/view-parts.ts';
 import {answerPlan} from './plan-answer.ts';

@@ -2,9 +2,11 @@
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {isDataCopy} from '../../drivers/types.ts';
-import {copyFenceCode} from '../process/optional-code.ts';
+import {lazy} from '../../base/common/lazy.ts';
 import {loadTasks} from '../tasks/create-tasks.ts';
 import type {createReplicas} from './replicas.ts';
+
+export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
 
 export const loaded: {createReplicas?: typeof createReplicas} = {};
 

@@ -7,8 +7,8 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {runningNodes} from '../../operator/status/model.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {selectionOf} from '../config/selection.ts';
-import {ableNodes} from './able-nodes.ts';
-import type {Step} from './run-orders.ts';
+import {ableNodes} from '../ask-daemon/able-nodes.ts';
+import type {Step} from '../ask-daemon/run-orders.ts';
 
 /** The daemon goes from instance to instance. Only a dry run asks each node by itself. */
 export function cloneSteps(
