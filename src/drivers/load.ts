@@ -39,9 +39,9 @@ function factoryIn(file: object): (host: DriverHost) => Driver {
 /** Skips a type that this version does not have: another version may have stored the resource. */
 export async function loadDrivers(resources: readonly {readonly type: string}[]): Promise<void> {
   const types = new Set(resources.map(({type}) => type));
-  if (resources.some(needsStorageCode)) await storageCode.load();
   // One by one, so that the heartbeats get their turn during a reload.
   for (const type of types) await factories.get(type)?.load();
+  if (resources.some(needsStorageCode)) await storageCode.load();
 }
 
 /** Throws unless the driver is loaded. */
