@@ -28,7 +28,9 @@ const kinds: readonly KindOfAlarm[] = [
     says: 'is broken',
     commands: ({service, node, frozen, isClone}) => [
       `ha explain ${service}`,
-      ...(frozen ? [] : [`ha restart ${service}${isClone ? ` --node ${node}` : ''}`]),
+      ...(frozen
+        ? []
+        : [isClone ? `ha restart ${service} --node ${node}` : `ha restart ${service}`]),
     ],
   },
   {
