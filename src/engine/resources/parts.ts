@@ -23,7 +23,7 @@ import {Petition} from '../../ownership/petition.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {instanceOf, primaryRid} from '../../base/common/roles.ts';
+import {hasRoles, instanceOf, primaryRid} from '../../base/common/roles.ts';
 
 export type PartCommand = Extract<Command, {readonly verb: 'start' | 'stop' | 'restart'}>;
 
@@ -118,7 +118,9 @@ function begin(
   openOrder(engine, service, {...asked, verb: 'part', target: engine.node});
   if (!engine.orders.has(asked.id)) return;
   abortSide(engine, service);
-  if (kind === 'stop') hold(service, rids);
+  // Nobody wants a standby to stay down because its restart has ended half way.
+  const returns = verb === 'restart' && hasRoles(service.config) && !runsHere(service);
+  if (kind === 'stop' && !returns) hold(service, rids);
   const why = cause('part-ordered', `${verb} of ${rids.join(', ')} by ${asked.actor}`);
   notice(engine, 'info', service, why);
   const next = verb === 'restart' ? 'start' : null;

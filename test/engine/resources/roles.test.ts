@@ -35,6 +35,8 @@ class Trio {
   readonly off = new Set<string>();
   /** Nodes whose readiness checks do not end. */
   readonly slow = new Set<string>();
+  /** So many starts fail. */
+  cutStarts = 0;
   /** A negative one bars. */
   scores: readonly number[];
 
@@ -82,6 +84,10 @@ class Trio {
         {about: 'db.primary', detail: '', word: 'ready'},
       ] as const;
       desk.give({type: 'ready-result', service: web, checks});
+    } else if (effect.type === 'run-plan' && effect.plan.kind === 'start' && this.cutStarts > 0) {
+      this.cutStarts -= 1;
+      const outcome = {kind: 'failed', clean: true, detail: '', durationMs: 1} as const;
+      desk.give({type: 'plan-result', plan: effect.plan.id, service: web, outcome});
     } else if (effect.type === 'run-plan') {
       for (const {action, rid} of effect.plan.steps) {
         const what = `${rid} ${node}`;
@@ -169,6 +175,14 @@ it.each([{}, {select: part('db'), force: true}])('restarts the primary in place:
   expect(trio.live().steps).toEqual(
     ['stop db.primary', 'stop db', 'start db', 'start db.primary'].map((step) => `${step} node2`),
   );
+});
+
+it('starts a standby again whose restart has ended half way', () => {
+  const trio = running(9, 1, 1);
+  trio.cutStarts = 1;
+  trio.desks[1]!.command({verb: 'restart', service: web, select: part('db'), force: true});
+  expect(trio.live().steps).toEqual(['stop db node2', 'start db node2']);
+  expect(trio.cutStarts).toBe(0);
 });
 
 it('shows the promotion in a dry run', () => {
