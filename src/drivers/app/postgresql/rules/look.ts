@@ -37,7 +37,7 @@ export interface Look extends Identity {
   readonly commitLevel: string;
   /** When the oldest statement began that waits for a standby, if that is over a second ago. */
   readonly waitsSince: string | null;
-  /** Changed settings that need a restart. */
+  /** Changed settings that need a restart. It would not lower a raised limit of a standby. */
   readonly pending: readonly string[];
   readonly limits: Readonly<Record<string, number>>;
   /** True if one of `limits` was raised for the start. */
@@ -89,7 +89,8 @@ export function lookCommands(role: string | null): readonly string[] {
     'commitLevel', current_setting('synchronous_commit'),
     'waitsSince', (select min(query_start) from pg_stat_activity
       where wait_event = 'SyncRep' and query_start < now() - interval '1s'),
-    'pending', array(select name from pg_settings where pending_restart),
+    'pending', array(select name from pg_settings where pending_restart
+      and not (reads and source = 'command line')),
     'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
     from pg_is_in_recovery() reads, pg_control_checkpoint(),
       (select jsonb_object_agg(name, setting::int) limits, bool_or(source = 'command line') raised
