@@ -5,6 +5,7 @@ export interface Lazy<Code> {
   load(): Promise<void>;
   /** Throws unless `load` has succeeded. */
   get(): Code;
+  ifLoaded(): Code | undefined;
 }
 
 export function lazy<Code>(what: string, read: () => Promise<Code>): Lazy<Code> {
@@ -19,5 +20,6 @@ export function lazy<Code>(what: string, read: () => Promise<Code>): Lazy<Code> 
       if (code === undefined) throw new Error(`${what} is not loaded`);
       return code;
     },
+    ifLoaded: () => code,
   };
 }

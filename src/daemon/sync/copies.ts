@@ -33,7 +33,7 @@ import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import type {DataCopies, DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
-import {hasReplicas, loaded as code, loadReplicas} from './lazy.ts';
+import {hasReplicas, replicasCode} from './lazy.ts';
 import type {End} from './ports.ts';
 import {receiveFiles} from './receive-files.ts';
 import {SyncRecords} from './records.ts';
@@ -130,11 +130,12 @@ export class Copies {
 
   /** Undefined as long as no configuration has needed them. */
   get #replicas(): Replicas | undefined {
-    return (this.#made ??= code.createReplicas?.(this.#ports, (all) => this.#timedIn(all)));
+    const code = replicasCode.ifLoaded();
+    return (this.#made ??= code?.createReplicas(this.#ports, (all) => this.#timedIn(all)));
   }
 
   async #needed(): Promise<Replicas> {
-    if (this.#replicas === undefined) await loadReplicas();
+    if (this.#replicas === undefined) await replicasCode.load();
     return this.#replicas!;
   }
 

@@ -4,16 +4,9 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {isDataCopy} from '../../drivers/types.ts';
 import {lazy} from '../../base/common/lazy.ts';
 import {loadTasks} from '../tasks/create-tasks.ts';
-import type {createReplicas} from './replicas.ts';
 
 export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
-
-export const loaded: {createReplicas?: typeof createReplicas} = {};
-
-export async function loadReplicas(): Promise<void> {
-  // Only once, because an upgrade may have removed the file since.
-  loaded.createReplicas ??= (await import('./replicas.ts')).createReplicas;
-}
+export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));
 
 export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
   const isTimed = filesCopy !== null && filesCopy.schedule.entries.length > 0;
@@ -22,7 +15,7 @@ export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
 
 /** Call this before the configuration goes in force, so that no takeover waits for code. */
 export async function loadCopies(config: Pick<ClusterConfig, 'services'>): Promise<void> {
-  if (config.services.some(hasReplicas)) await loadReplicas();
+  if (config.services.some(hasReplicas)) await replicasCode.load();
   const resources = config.services.flatMap((service) => service.resources);
   if (resources.some(({type}) => type === 'disk.drbd')) await copyFenceCode.load();
   await loadTasks(config);

@@ -4,6 +4,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {lastLook, runningEpoch, type Engine} from '../../engine/index.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
+import {lazy} from '../../base/common/lazy.ts';
 import type {TaskPorts, Tasks} from './tasks.ts';
 
 export interface TasksSetup extends Pick<
@@ -19,22 +20,20 @@ export interface TasksSetup extends Pick<
 
 export type NodeTasks = Omit<Tasks, 'apply'> & {apply(): Promise<void>};
 
-let create: ((ports: TaskPorts) => Tasks) | undefined;
-
-async function loadCode(): Promise<void> {
+const code = lazy('the code for tasks', async () => {
   const {Tasks: Loaded} = await import('./tasks.ts');
-  create = (ports) => new Loaded(ports);
-}
+  return (ports: TaskPorts) => new Loaded(ports);
+});
 
 export async function loadTasks({services}: Pick<ClusterConfig, 'services'>): Promise<void> {
-  const resources = create === undefined ? services.flatMap((one) => one.resources) : [];
-  if (resources.some(({type}) => type === 'task' || type === 'task.container')) await loadCode();
+  const resources = services.flatMap((one) => one.resources);
+  if (resources.some(({type}) => type === 'task' || type === 'task.container')) await code.load();
 }
 
 export function createTasks(setup: TasksSetup): NodeTasks {
   let made: Tasks | undefined;
   let isRead = false;
-  const tasks = (): Tasks | undefined => (made ??= create?.(portsOf(setup)));
+  const tasks = (): Tasks | undefined => (made ??= code.ifLoaded()?.(portsOf(setup)));
   const load = async (): Promise<void> => {
     await loadTasks(setup.config());
     if (isRead || tasks() === undefined) return;
@@ -50,7 +49,7 @@ export function createTasks(setup: TasksSetup): NodeTasks {
     views: () => tasks()?.views() ?? [],
     async run(...order) {
       // Without a task, this only serves to refuse the order.
-      if (tasks() === undefined) await loadCode();
+      if (tasks() === undefined) await code.load();
       return tasks()!.run(...order);
     },
     close: async () => tasks()?.close(),
