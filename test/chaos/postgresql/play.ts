@@ -1,7 +1,7 @@
 /**
  * `npm run chaos -- --stage postgresql`: the recipe under faults by chance. A round has a fault,
  * and often a second one during the takeover or during the repair. Only power, network and daemons
- * are given back: nobody clears, forces or confirms anything.
+ * are given back: nobody forces or confirms anything.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -29,6 +29,8 @@ interface Run {
   readonly database: Database;
   readonly totals: Totals;
   readonly say: (text: string) => void;
+  /** Where PostgreSQL was killed in this round. */
+  readonly crashed: Set<Machine>;
 }
 
 /** One cluster plays seed after seed. After a finding a new one goes on. */
@@ -44,7 +46,7 @@ export async function playPostgresql(seeds: Iterator<number>, totals: Totals): P
     try {
       const database = await setUp(cluster, hurried(recipeSection('Set up'), '1500ms'));
       for (; next.done !== true; next = seeds.next()) {
-        await playSeed({database, totals, say}, new Chance(next.value));
+        await playSeed({database, totals, say, crashed: new Set()}, new Chance(next.value));
       }
     } catch (error) {
       const path = join(tmpdir(), `ha-chaos-postgresql-${next.value}.txt`);
@@ -61,12 +63,13 @@ export async function playPostgresql(seeds: Iterator<number>, totals: Totals): P
 async function playSeed(run: Run, chance: Chance): Promise<void> {
   const {database, totals, say} = run;
   const {clients} = database;
-  let primary = await settle(database);
+  let primary = await settle(run);
   for (let round = 0; round < roundsPerSeed; round += 1) {
     const [beganMs, before, former] = [nowMs(), clients.confirmed, primary];
     totals.rounds += 1;
     await playRound(run, primary, chance);
-    primary = await settle(database);
+    primary = await settle(run);
+    run.crashed.clear();
     const found = await faultsOf(database);
     if (found.length > 0) throw new Error(found.join('\n'));
     totals.add('confirmed commits', clients.confirmed - before);
@@ -102,12 +105,14 @@ async function endure({machines, clients}: Database, chance: Chance): Promise<vo
   await waitFor('the fault has lasted', isOver);
 }
 
-async function strike({database, totals, say}: Run, aim: Machine, chance: Chance): Promise<void> {
+async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
+  const {database, totals, say} = run;
   const {cluster, machines} = database;
   const one = aim.node.isUp ? aim : machines.find(({node}) => node.isUp);
   if (one === undefined) return;
   const {name, begin} = drawFault(chance);
   say(`${one.name}: ${name}`);
+  if (name === 'PostgreSQL killed') run.crashed.add(one);
   one.node.thaw();
   try {
     await begin({cluster, one, other: machines.find((other) => other !== one)!, chance});
@@ -146,11 +151,25 @@ async function revive(machine: Machine): Promise<void> {
   }
 }
 
-async function settle(database: Database): Promise<Machine> {
+/** A primary that crashes more often than `restart` allows leaves a mark for the operator. */
+async function clearMarks({crashed, totals, say}: Run): Promise<void> {
+  for (const machine of crashed) {
+    const {summary} = await askStatus(machine.node);
+    if (!summary.includes(`${machine.name}: it has failed there`)) continue;
+    await machine.type(`ha clear db --node ${machine.name}`);
+    crashed.delete(machine);
+    totals.add('ha clear after repeated crashes', 1);
+    say(`${machine.name}: ha clear`);
+  }
+}
+
+async function settle(run: Run): Promise<Machine> {
+  const {database} = run;
   const {machines} = database;
   await mend(database);
   const look = async (): Promise<Machine | undefined> => {
     for (const machine of machines) await revive(machine);
+    await clearMarks(run);
     // For a moment the status may still be that from before the fault.
     const before = database.clients.confirmed;
     await delay(300);
