@@ -82,7 +82,9 @@ export class Machine {
     );
     const line = find();
     if (line !== undefined) return line;
-    throw new Error(`${this.#name} is off without ${pattern}; it said:\n${this.#last()}`);
+    // A power switch sends a signal. A crash of the guest ends qemu with an event.
+    const how = this.#qemu.signalCode ?? `exit ${this.#qemu.exitCode}, ${this.events.join(' ')}`;
+    throw new Error(`${this.#name} is off (${how}) without ${pattern}; it said:\n${this.#last()}`);
   }
 
   #last(): string {
