@@ -38,6 +38,7 @@ const verbs = {
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args),
   'test:replicas': (args) => testFolder('replicas', args),
+  'test:search': (args) => testFolder('search', args),
   'test:vm': testMachines,
   'test:load': async (args) => (await build()) || run(['node', 'test/load/main.ts', ...args]),
   'test:upgrade': testUpgrade,

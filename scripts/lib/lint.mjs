@@ -13,12 +13,17 @@ const checks = [
 /** Runs every check, also after a failed one; resolves to 0 or 1. */
 export async function lint() {
   const failed = [];
-  for (const check of checks) {
-    say(check.join(' '));
-    if ((await run(check)) !== 0) {
-      failed.push(check[0]);
+  const left = checks.values();
+  const work = async () => {
+    for (const check of left) {
+      say(check.join(' '));
+      if ((await run(check)) !== 0) {
+        failed.push(check[0]);
+      }
     }
-  }
+  };
+  // Two at a time, because most of them use one core.
+  await Promise.all([work(), work()]);
   if (failed.length > 0) {
     say(`failed: ${failed.join(', ')} (formatting is repaired by: npm run format)`);
   }

@@ -100,7 +100,7 @@ export function testRecipes(pages) {
   return test((pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`));
 }
 
-/** `npm run test:documents` and `test:replicas`: stories that are too long for the gate. */
+/** `npm run test:documents`, `test:replicas` and `test:search`: what is too long for the gate. */
 export async function testFolder(name, args) {
   installPackages();
   const config = ['--config', `test/${name}/vitest.config.ts`];

@@ -1,4 +1,4 @@
-/** The seeds of `npm test`. more-seeds.test.ts goes on from here. */
+/** The seeds of `npm test`. test/search/ goes on from here. */
 
 import {seedsTest} from './seeds-test.ts';
 

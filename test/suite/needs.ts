@@ -18,7 +18,7 @@ import {usedImportsOf} from '../tidy/imports.ts';
 export type Need = 'pure' | 'processes' | 'root' | 'cluster';
 
 /** Folders with a command and a vitest.config.ts of their own. */
-export const apart = ['documents', 'packages', 'replicas', 'upgrade', 'vm'];
+export const apart = ['documents', 'packages', 'replicas', 'search', 'upgrade', 'vm'];
 
 const harmless =
   /^(?:vitest|fast-check|xstate|zod|node:(?:assert|buffer|crypto|fs|os|path|url|util|zlib)\b.*)$/;

@@ -12,8 +12,6 @@ export const slow: readonly string[] = [
   'recipes/*',
   'cluster/**/!(takeover|partition|fence|stall|etcd)',
 
-  'sim/more-seeds',
-  'planted/found',
   'model/*',
   'daemon/process/boundary*',
   'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
@@ -34,7 +32,7 @@ export const slow: readonly string[] = [
   'witness/port',
   'alerts/stories',
 
-  'sim/{etcd,fence,quorum,swarm,power-cut}',
+  'sim/swarm',
   'forecast/simulated',
   'import/pacemaker-placement',
   'config/opensvc/generated',

@@ -33,7 +33,7 @@ test('each test file is in one project of one command', {timeout: 300_000}, asyn
   }
   expect(all.toSorted()).toEqual(onDisk.toSorted());
   expect(fast).toContain('test/cluster/takeover.test.ts');
-  expect(slower).toContain('test/sim/more-seeds.test.ts');
+  expect(slower).toContain('test/sim/swarm.test.ts');
 });
 
 test('each pattern of the slow files names one', () => {

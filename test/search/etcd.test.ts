@@ -14,7 +14,7 @@ import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
 import type {ClusterShape} from '../../src/sim/shape.ts';
 
-const seedsInCi = 60;
+const soundSeeds = 60;
 const seedsForPlanted = 60;
 const quietFromMs = 200_000;
 const endMs = 300_000;
@@ -90,8 +90,8 @@ const planted: Readonly<Record<string, StepFunction>> = {
 };
 
 describe('the swarm with etcd', () => {
-  it(`finds nothing in ${seedsInCi} seeds`, {timeout: 120_000}, () => {
-    for (let seed = 1; seed <= seedsInCi; seed += 1) {
+  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 120_000}, () => {
+    for (let seed = 1; seed <= soundSeeds; seed += 1) {
       const violation = runSchedule(scheduleOf(seed));
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;
       expect(text).toBe('');

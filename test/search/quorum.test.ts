@@ -14,7 +14,7 @@ import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
 import type {ClusterShape} from '../../src/sim/shape.ts';
 
-const seedsInCi = 20;
+const soundSeeds = 20;
 const seedsForPlanted = 30;
 const quietFromMs = 200_000;
 const endMs = 300_000;
@@ -100,8 +100,8 @@ const planted: Readonly<Record<string, StepFunction>> = {
 };
 
 describe('the swarm with a majority of nodes', () => {
-  it(`finds nothing in ${seedsInCi} seeds`, {timeout: 120_000}, () => {
-    for (let seed = 1; seed <= seedsInCi; seed += 1) {
+  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 120_000}, () => {
+    for (let seed = 1; seed <= soundSeeds; seed += 1) {
       const violation = runSchedule(scheduleOf(seed));
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;
       expect(text).toBe('');

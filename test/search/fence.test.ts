@@ -19,13 +19,13 @@ import type {ClusterShape} from '../../src/sim/shape.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
 import {World} from '../../src/sim/world.ts';
 
-const seedsInCi = 20;
+const soundSeeds = 20;
 const duelsInCi = 80;
 const seedsForPlanted = 60;
 
 describe('the swarm with fencing', () => {
-  it(`finds nothing in ${seedsInCi} seeds`, {timeout: 120_000}, () => {
-    for (let seed = 1; seed <= seedsInCi; seed += 1) {
+  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 120_000}, () => {
+    for (let seed = 1; seed <= soundSeeds; seed += 1) {
       const violation = runSchedule(drawSchedule(seed, {nodes: null, fence: true}));
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;
       expect(text).toBe('');

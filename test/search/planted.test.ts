@@ -7,8 +7,8 @@ import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterAll, describe, expect, it} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
-import {catalogue} from './catalogue.ts';
-import {Scratch} from './scratch.ts';
+import {catalogue} from '../planted/catalogue.ts';
+import {Scratch} from '../planted/scratch.ts';
 
 const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
 const fast = catalogue.filter((defect) => defect.fast === true);
