@@ -30,8 +30,7 @@ interface Forecast {
 }
 
 export function takeoverView(engine: Engine): TakeoverView {
-  const {frozen, drained, clusterFrozen} = engine.facts;
-  if ((frozen ?? drained ?? clusterFrozen) !== null || engine.leaving !== 'no') return impossible;
+  if (engine.facts.clusterFrozen !== null || engine.leaving !== 'no') return impossible;
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
   const reading = new Reading(engine);
   const means = new Map(
@@ -97,7 +96,10 @@ function forecastOf(
       : isUnguarded(owner, service);
   const means = common((owner === undefined ? peers : [owner]).map((peer) => known.get(peer)!));
   const unwatched = owner !== undefined && claimsToRun(service, owner) && owner.watchdogMs === 0;
-  const own = takeoverWith(engine, config, {means, unguarded, unwatched});
+  // A frozen or drained node takes nothing over, but a third node may.
+  const isShutHere = (engine.facts.frozen ?? engine.facts.drained) !== null;
+  if (isShutHere && isActiveHere(service)) return null;
+  const own = isShutHere ? null : takeoverWith(engine, config, {means, unguarded, unwatched});
   const told = toldUnproved(service, peers);
   // What the active node can prove about the others does not help when it has failed.
   if (isActiveHere(service) && told.length > 0 && told.every(Boolean)) return null;
