@@ -10,6 +10,7 @@ import {Teller} from '../../operator/alerts/teller.ts';
 import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
+import type {ServiceView} from '../../engine/state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {aged, isPresent} from '../../operator/status/model.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';
@@ -145,7 +146,7 @@ export class Alerts implements Observer {
     }
     this.#open.delete(id);
     const service = seen.services.find(({name}) => name === cause.service);
-    const isAway = service?.owner === null && !service.frozen && service.orchestrate !== 'no';
+    const isAway = runsNowhere(service) && !service.frozen && service.orchestrate !== 'no';
     if ((cause.kind === 'DOWN' && isAway) || causesOf(seen)!.some(({key}) => key === cause.key)) {
       this.#broken(seen.node, `the all-clear for ${cause.key} came while it lasts`);
     }
@@ -156,12 +157,17 @@ export class Alerts implements Observer {
   }
 }
 
+/** A clone has no owner. */
+function runsNowhere(service: ServiceView | undefined): service is ServiceView {
+  return service?.owner === null && (service.flex?.up ?? 0) === 0;
+}
+
 /** True if the fault is still there, and the status only names a worse one in its place. */
 function isCovered({kind, service, node}: Cause, views: readonly DaemonView[]): boolean {
   return views.some((seen) => {
     if (kind === 'UNPROTECTED') return !isProtected(seen);
     const found = seen.services.find(({name}) => name === service);
     const word = found?.instances.find((one) => one.node === node)?.readiness?.word ?? 'ready';
-    return found?.owner === null || (kind === 'NOT_READY' && word !== 'ready');
+    return runsNowhere(found) || (kind === 'NOT_READY' && word !== 'ready');
   });
 }
