@@ -90,7 +90,9 @@ export class Grants implements Observer {
     } else if (record.cause.detail === '')
       this.#fail('S2', start, 'the journal record of this action gives no reason');
     const isStart = startsService(plan) && record?.data['repair'] !== true;
-    if (isStart && (this.#ledger.facts(node, plan.service)?.epoch ?? 0) < plan.epoch) {
+    // After a rename the plan has the old name, for as long as a standby resource runs.
+    const facts = this.#ledger.facts(node, record?.service ?? plan.service);
+    if (isStart && (facts?.epoch ?? 0) < plan.epoch) {
       this.#fail(
         'S2',
         start,
