@@ -129,7 +129,7 @@ function isAtRest({state}: ServiceRuntime): boolean {
 
 function lookAtUnknown(engine: Engine, service: ServiceRuntime): void {
   if (service.probe === null) requestProbe(engine, service);
-  else probeDue(engine, service);
+  probeDue(engine, service);
   const {interrupted, probe} = service;
   const hidden = probe === null ? null : hiddenByRemoved(engine, service, probe);
   const left = waitsForLeftover(service) ?? hidden;
