@@ -13,7 +13,8 @@ import {claimsToRun} from '../state/claims.ts';
 import {cause, notice} from '../state/emit.ts';
 import {ask} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
-import {owesStop} from './owed-stop.ts';
+import {runnerOf} from './orders.ts';
+import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
@@ -80,6 +81,18 @@ export function isFoundStopped(
   if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return leaveStopped(engine, service, {why, mayStop: true});
+}
+
+/** Stops the resources that a move by hand has left running here. True if there are any. */
+export function stopRemains(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  if (!probe.partial || isHandsOff(engine, service) || service.failed !== null) return false;
+  // Only an operator can choose between two copies of the data: see conflict.ts.
+  if (service.config.serviceClass === 'data') return false;
+  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  if (runner === null || !wasStartedHere(engine, service)) return false;
+  const why = cause('dual-active', `the service runs on ${runner}; stopping what is left here`);
+  notice(engine, 'alarm', service, why);
+  return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
 
 /** Lets a service that was found down count as stopped, after the stop that it is owed. */

@@ -26,7 +26,7 @@ import {passPeers} from '../../ownership/pass-peers.ts';
 import {requestProbe} from '../service/plans.ts';
 import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
-import {isFoundStopped, isHandsOff, onFoundRunning} from '../service/moved-by-hand.ts';
+import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../service/moved-by-hand.ts';
 import {isStopUnconfirmed, owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import {copiesLack} from '../state/claims.ts';
@@ -129,6 +129,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (takeStray(engine, service)) return;
       if (takeBroken(engine, service, probe)) return;
       if (stopUnseen(engine, service, probe)) return;
+      if (stopRemains(engine, service, probe)) return;
       sendEvent(engine, service, {
         type: 'probe.done',
         probed: believed.state,
