@@ -82,7 +82,12 @@ export class DrivenMachine {
     // Nobody answers for udev here: libdevmapper makes its nodes itself.
     const host = {environment: {DM_DISABLE_UDEV: '1'}};
     const order: DriveOrder = {node: this.name, conf, steps, deadlineMs, host, ...grounds};
-    return JSON.parse(await this.#machine.ask(JSON.stringify(order))) as readonly Answer[];
+    const since = this.#machine.lines.length;
+    const answer = await this.#machine.ask(JSON.stringify(order));
+    // Otherwise a fault of the guest's kernel would look like one of the driver.
+    const said = this.#machine.lines.slice(since).join('\n');
+    if (/\b(?:Oops|BUG|PANIC|Out of memory)\b/.test(said)) throw new Error(`${this.name}: ${said}`);
+    return JSON.parse(answer) as readonly Answer[];
   }
 
   /** No program of it runs any more, and nobody answers; its devices go on. */
