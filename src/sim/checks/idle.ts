@@ -26,6 +26,11 @@ const lookEveryMs = 1_000;
  */
 const orderMs = 60_000;
 
+/** The choice of a primary may wait for the whole start of an instance. */
+function electionMs({resources}: ServiceConfig): number {
+  return resources.reduce((sum, one) => sum + (one.part === 'instance' ? one.startMs : 0), 0);
+}
+
 export class Idle implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
@@ -73,7 +78,7 @@ export class Idle implements Observer {
         }
         const sinceMs = this.#ableMs.get(key) ?? atMs;
         this.#ableMs.set(key, sinceMs);
-        const boundMs = this.#boundMs + this.#pauseMs(node, service);
+        const boundMs = this.#boundMs + this.#pauseMs(node, service) + electionMs(service);
         if (atMs - sinceMs > boundMs) this.#complain(node, service, atMs - sinceMs);
       }
     }
