@@ -121,7 +121,7 @@ export class Restraint implements Observer {
     const key = `${node}/${service}`;
     this.#taking.add(key);
     const taken = this.#taken.get(key);
-    if (taken === undefined) return;
+    if (taken === undefined || this.#ledger.isFlex(service)) return;
     const sinceMs = atMs - taken.atMs;
     // This takeover counts as a repeated one only if another node has started the service since
     // this node's previous takeover, and this node has learned of that start from a heartbeat.
