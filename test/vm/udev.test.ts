@@ -87,6 +87,8 @@ test('a disk that is gone reaches the daemon by the installed rule', async () =>
 
   // Nothing of the rest of a host is to be started for it.
   await machine.sh('systemctl --job-mode=ignore-dependencies start ha');
+  // The hook waits for one second, and on this machine the first probe keeps the daemon busy.
+  await machine.sh('until ha status --json | grep -q STOPPED; do sleep 1; done');
   expect(await lose('vdc')).toContain("'probing web'");
   await machine.sh('systemctl stop ha');
 });
