@@ -131,13 +131,15 @@ describe('a program that hides its environment', () => {
     expect(await look(one)).toMatchObject({state: 'up', detail});
   });
 
-  test('is neither up nor down where its record can not be read', async () => {
+  test('is unknown, and is not started, where its record can not be read', async () => {
     const one = resource(['true']);
     await mkdir(`${places().HA_RUN}/apps`, {recursive: true});
     await folder.file(`run/apps/${serviceOf([one]).name}.app.1`, '{"pid": 1');
     const seen = await look(one);
     expect(seen.state).toBe('unknown');
     expect(seen).toMatchObject({code: 'unreadable', detail: naming('app.1')});
+    const refused = {kind: 'failed', untouched: true, detail: naming('app.1')};
+    expect(await driver().start(one, contextFor(one))).toMatchObject(refused);
     await rm(places().HA_RUN, {recursive: true});
   });
 });
@@ -236,6 +238,15 @@ describe('a program in the foreground', () => {
     expect(await look(one)).toMatchObject({state: 'unknown', broken: true});
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
     expect((await look(one)).state).toBe('down');
+  });
+
+  test('is not started a second time while its check has no answer', async () => {
+    const one = resource(['sleep', '1000'], {check: [await folder.script('check', 'exit 7')]});
+    const first = await driver().start(one, contextFor(one));
+    expect((await look(one)).state).toBe('unknown');
+    expect((await driver().start(one, contextFor(one))).kind).toBe('done');
+    const found = await findProcesses([{marks: [`HA_NODE=${node}`], leader: null}]);
+    expect(found.ok && found.value.map(({pid}) => pid)).toEqual([pidOf(first.detail)]);
   });
 
   test('has its user and environment also in its other commands', async () => {

@@ -158,6 +158,14 @@ async function begin(order: Order): Promise<StepOutcome> {
   });
   const {resource, context} = order;
   const refuse = (detail: string): StepOutcome => done({kind: 'failed', detail, untouched: true});
+  // The probe says "unknown" of a program that runs but does not answer its check yet.
+  const known = await order.leaders.read(keyOf(order));
+  if (!known.ok) return refuse(known.error);
+  const main = known.value && (await stillRunning(known.value));
+  if (main !== null) {
+    context.log(`${resource.start[0]} already runs as process ${main.pid}`);
+    return done({kind: 'done', detail: `process ${main.pid}`});
+  }
   const before = await wordsBefore(resource.runAs, context);
   if (!before.ok) return refuse(before.error);
   const stored = await storedVariables(resource, context);
