@@ -58,10 +58,12 @@ export class Undo {
    */
   *run(reason: string, brief: string): Work<Ended> {
     const {notes, stuck} = this.#start;
-    const {runtime} = this.#start.execution;
-    this.#logFailure(brief);
+    const {runtime, log} = this.#start.execution;
     const {steps, others, within} = this.#start.execution.plan;
     const isLeft = within && this.#start.execution.signal.aborted;
+    const rids = steps.map(({rid}) => rid).join(', ');
+    if (isLeft) log({rid: null, line: `the start of ${rids} was cancelled`});
+    else this.#logFailure(brief);
     const every = [...steps, ...others].toSorted((one, other) => one.stage - other.stage);
     const standing = new Standing(this.#start.execution);
     const undone: string[] = [];

@@ -8,6 +8,7 @@ import {stagesOf} from '../../../src/failover/stages.ts';
 import type {Driver} from '../../../src/failover/types.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
+import {naming} from '../../naming.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
 
 let rig: Rig | null = null;
@@ -220,6 +221,17 @@ describe('a part of a service that runs', () => {
     const outcome = await rigFor(memory).give(built.value, web);
     expect(outcome).toMatchObject({kind: 'failed', clean: true});
     expect([...memory.up]).toEqual(['a', 'b']);
+  });
+
+  test('whose start gives way to another action stays up, and logs no error', async () => {
+    const memory = new Memory();
+    const built = buildPlan(web, within(['b', 'c']));
+    if (!built.ok) throw new Error(built.error.message);
+    const own = rigFor(memory);
+    memory.before = () => void own.runner.abort(built.value.id);
+    await own.give(built.value, web);
+    expect([...memory.up]).toEqual(['b']);
+    expect(own.lines).toMatchObject([{level: 'info', line: naming('b, c', 'cancelled')}]);
   });
 
   test('of one that did not run takes down the rest as well when it fails', async () => {
