@@ -34,6 +34,7 @@ let namespace = '';
 
 recipeTest('haproxy', {
   service: 'balancer',
+  watched: 'haproxy',
   around: async (cluster) => {
     first = join(cluster.shared, 'first-web-server');
     namespace = cluster.network.namespaceOf('node1');

@@ -13,6 +13,7 @@ import {isPublishing, publish} from '../../bench/figures.ts';
 import {row} from '../../bench/measure.ts';
 import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
+import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {packagesOf} from './bare.ts';
 import {pageBlocks, type PageBlock} from './blocks.ts';
 import {Client, type Traffic} from './client.ts';
@@ -37,6 +38,8 @@ export interface Recipe extends Traffic {
   readonly whileAllOff?: () => void;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
+  /** A program that the page's `check` watches. At the end it hangs, and must be replaced. */
+  readonly watched?: string;
   /** Further assertions at the end. */
   readonly after?: (cluster: Cluster) => void;
 }
@@ -129,6 +132,7 @@ class Play {
     if (isLong) await this.#liveOn(client);
     const {count} = client;
     expect(await client.lost()).toEqual([]);
+    if (this.#recipe.watched !== undefined) await this.#hang(this.#recipe.watched);
     this.#recipe.after?.(this.#cluster);
     gaps.sort((left, right) => left - right);
     const [shortest, median, longest] = [0, gaps.length >> 1, -1].map((at) => gaps.at(at));
@@ -149,6 +153,18 @@ class Play {
     await active.powerOn();
     await this.#untilReady();
     return gap;
+  }
+
+  async #hang(program: string): Promise<void> {
+    const {node} = await this.#untilReady();
+    const hung = node.pidsOf(program);
+    expect(hung).not.toEqual([]);
+    for (const pid of hung) process.kill(pid, 'SIGSTOP');
+    await waitFor(`${program} is replaced on ${node.name}`, () => {
+      const now = node.pidsOf(program);
+      return now.length > 0 && now.every((pid) => !hung.includes(pid));
+    });
+    await this.#untilReady();
   }
 
   /** Where the time of a gap has gone. */
