@@ -129,6 +129,16 @@ describe('a total partition', () => {
     expect(pair.doubleOwners()).toEqual([]);
   });
 
+  pairTest('before the owner has written its slot: no proof', {disk: 'faulty'}, async (pair) => {
+    pair.cluster.disk.fail('node1');
+    await pair.start();
+    await pair.untilSeen('node2', 'node1', 'STARTED');
+    expect((await pair.status('node2')).level).not.toBe('OK');
+    await pair.cluster.network.isolate('node1');
+    await pair.untilRefuses('node2', 'disk-unreadable');
+    expect(pair.starts()).toEqual(['node1']);
+  });
+
   pairTest('with a disk that hangs: the same', {disk: 'faulty'}, async (pair) => {
     await running(pair);
     await pair.cluster.network.isolate('node1');

@@ -170,8 +170,9 @@ export class Pair {
   /** Waits until `asked` shows the service on `asked` itself in that state. */
   async untilState(asked: string, state: string): Promise<void> {
     await waitFor(`${serviceName} is ${state} on ${asked}`, async () => {
-      const seen = (await this.status(asked)).stateOf(serviceName, asked);
-      if (seen !== state) throw new Error(`${serviceName} is ${seen} on ${asked}`);
+      const {stateOf, reasonOf, summary} = await this.status(asked);
+      const seen = stateOf(serviceName, asked);
+      if (seen !== state) throw new Error(`${seen} (${reasonOf(serviceName, asked)}); ${summary}`);
       return true;
     });
   }
@@ -222,14 +223,21 @@ export class Pair {
     for (const name of [owner, ...others]) await this.untilKnown(name);
   }
 
-  /** Waits until the fence devices of all that `asked` hears have said "on": then they count. */
+  /**
+   * Waits until `asked` could prove that a node which it hears is out. A fence device counts once
+   * it has said "on", and a slot once it has changed. A service can start before both.
+   */
   async untilKnown(asked: string): Promise<void> {
-    await waitFor(`the fence devices are known to ${asked}`, async () => {
-      const nodes = Object.entries((await this.status(asked)).nodes);
-      const open = nodes.filter(
-        ([, {state, fence}]) => fence?.seenOn === false && /^(?:alive|degraded)$/.test(state),
-      );
-      if (open.length > 0) throw new Error(`that of ${open[0]![0]} did not say "on"`);
+    await waitFor(`the fence devices and slots are known to ${asked}`, async () => {
+      const {nodes, links} = await this.status(asked);
+      const slots = links.flatMap(({kind, peers}) => (kind === 'disk' ? peers : []));
+      for (const [name, {state, fence}] of Object.entries(nodes)) {
+        if (state !== 'alive' && state !== 'degraded') continue;
+        if (fence?.seenOn === false) throw new Error(`the device of ${name} did not say "on"`);
+        if (slots.some(({node, ageMs}) => node === name && ageMs === null)) {
+          throw new Error(`the slot of ${name} has not changed`);
+        }
+      }
       return true;
     });
   }

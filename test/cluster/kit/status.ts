@@ -1,6 +1,7 @@
 /** `ha status --json` of one node, as far as tests look at it. */
 
 import {viewOf} from '../../../src/cli/ask-daemon/ask.ts';
+import type {MediumView} from '../../../src/engine/state/view.ts';
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {call} from '../../../src/operator/control/io/client.ts';
 import {controlSocketPath} from '../../../src/operator/control/paths.ts';
@@ -47,11 +48,7 @@ export interface StatusJson {
       {readonly owner: string | null; readonly instances: Readonly<Record<string, InstanceJson>>}
     >
   >;
-  readonly links: readonly {
-    readonly id: string;
-    readonly fault: string | null;
-    readonly peers: readonly {readonly node: string; readonly rx: string; readonly state: string}[];
-  }[];
+  readonly links: readonly MediumView[];
   readonly alarms: readonly {readonly code: string; readonly text: string}[];
   readonly stale: unknown;
 }
