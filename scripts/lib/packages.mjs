@@ -50,6 +50,7 @@ export const wanted = {
   'nginx-light': 'a web server as an application, and under its agent',
   'keepalived': 'the addresses that an import takes over',
   'haproxy': 'a load balancer that asks where a service runs',
+  'socat': 'asks HAProxy for its table',
   'prometheus': 'promtool: checks metrics and alert rules',
   'msmtp-mta': 'sendmail: the way of alerts without a server of their own',
   'tinyproxy-bin': 'a proxy on the way of a webhook',

@@ -16,34 +16,35 @@ async function startWebServer(cluster: Cluster, address: string): Promise<void> 
   await startAt(site, ['sh', '-c', serve], 'up');
 }
 
-/** A client is remembered on both nodes only once the two HAProxies have found each other. */
-const otherClient = `
-until ss -N "$1" -Htn state established | grep -q ':1024\\b'; do sleep 0.1; done
-ip addr add 10.50.0.78/24 dev eth0
-curl --silent --fail --interface 10.50.0.78 http://10.50.0.100/
-`;
-
 /** The file has the name of the first web server. */
 const visit = `
-now=$(curl --silent --fail --max-time 2 http://10.50.0.100/)
+now=$(curl --silent --show-error --fail --max-time 2 http://10.50.0.100/)
 [ -s "$1" ] || echo "$now" >"$1"
-[ "$now" = "$(cat "$1")" ]
+[ "$now" = "$(cat "$1")" ] || { echo "another web server has answered: $now" >&2; exit 1; }
+`;
+
+/** Waits until node2 knows the client. A connection between the peers does not show that yet. */
+const firstVisits = `
+ip addr add 10.50.0.78/24 dev eth0
+curl --silent --fail --interface 10.50.0.78 http://10.50.0.100/
+curl --silent --fail http://10.50.0.100/ >"$1"
+until echo 'show table web' | socat - "$2" | grep -q key=10.50.0.77; do sleep 0.1; done
 `;
 let first = '';
-let namespace = '';
+let socket = (): string => '';
 
 recipeTest('haproxy', {
   service: 'balancer',
   watched: 'haproxy',
   around: async (cluster) => {
     first = join(cluster.shared, 'first-web-server');
-    namespace = cluster.network.namespaceOf('node1');
+    socket = () => cluster.node('node2').path('/run/haproxy.sock');
     await siteIn(cluster, '10.50.0.254');
     for (const address of ['10.50.0.21', '10.50.0.22']) await startWebServer(cluster, address);
   },
   whileAllOff: () => rmSync(first, {force: true}),
   get prepare() {
-    return ['sh', '-ec', otherClient, 'sh', namespace];
+    return ['sh', '-ec', firstVisits, 'sh', first, socket()];
   },
   write: () => ['sh', '-ec', visit, 'sh', first],
 });
