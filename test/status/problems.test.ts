@@ -5,6 +5,7 @@ import {isHidden} from '../../src/operator/status/hidden.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
 import {metricsText} from '../../src/operator/status/metrics.ts';
 import {problemsOf} from '../../src/operator/status/problems.ts';
+import {naming} from '../naming.ts';
 import {checked, missing, passed} from './ready-views.ts';
 import {healthy, node, other, own, peerNode, service, starting, takeoverWaiting} from './views.ts';
 
@@ -38,6 +39,14 @@ test('an outage is not over while the service only starts', () => {
   const down = {code: 'DOWN', service: 'web', node: null};
   const views = [starting(), healthy(), healthy({services: []})];
   expect(views.map((view) => isHidden(view, down, []))).toEqual([true, false, false]);
+});
+
+test('the first line does not say OK during a restart in place', () => {
+  const {local} = starting().services[0]!.instances[0]!;
+  const instances = [own('STARTED', {local}), other('STOPPED')];
+  const view = healthy({services: [service('web', {instances})]});
+  expect(idsOf(view)).toEqual(['RESTARTING web']);
+  expect(headline(view, null)).toEqual({level: 'CHANGING', text: naming('web', 'node1')});
 });
 
 test('a restart in place is over when it leaves the list, also on a new daemon', () => {

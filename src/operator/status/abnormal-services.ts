@@ -283,6 +283,7 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
   return [
     {
       kind: 'RESTARTING',
+      level: 'CHANGING',
       node: instance.node,
       severity: 'warning',
       subject: service.name,

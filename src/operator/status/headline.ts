@@ -178,7 +178,8 @@ function changing(view: DaemonView, problems: readonly Problem[]): string {
   const moving = servicesOf(view, problems).flatMap(({name, instances}) =>
     instances.filter(isMoving).map(({state, node}) => `${name} ${state} on ${node}`),
   );
-  return `${someOf(moving)}; ${presence(view)}`;
+  const restarts = problems.filter(({code}) => code === 'RESTARTING').map(({title}) => title);
+  return `${someOf([...moving, ...restarts])}; ${presence(view)}`;
 }
 
 function frozen(view: DaemonView, problems: readonly Problem[]): string {
