@@ -41,15 +41,16 @@ export class Site {
   readonly path = mkdtempSync(join(tmpdir(), 'ha-site-'));
   readonly daemons: TestDaemon[] = [];
   readonly conf = join(this.path, 'conf');
-  readonly #dead: string;
+  readonly #times: readonly string[];
   #ports: readonly number[] = [];
 
-  private constructor(dead: string) {
-    this.#dead = dead;
+  private constructor(times: readonly string[]) {
+    this.#times = times;
   }
 
-  static async create(dead = '1s'): Promise<Site> {
-    const site = new Site(dead);
+  /** After a stall a daemon listens for a dead time again, and refuses starts meanwhile. */
+  static async create(dead = '1s', {toleratesStalls = dead === patient} = {}): Promise<Site> {
+    const site = new Site([`dead = ${dead}`, ...(toleratesStalls ? ['stall = 3s'] : [])]);
     site.#ports = await freePorts(4);
     mkdirSync(site.conf, {mode: 0o700});
     writeFileSync(join(site.conf, 'secret.key'), secret, {mode: 0o600});
@@ -66,7 +67,7 @@ export class Site {
       `name = ${name}`,
       'nodes = node1 node2',
       'profile = fast',
-      `dead = ${this.#dead}`,
+      ...this.#times,
       `peer_port@node1 = ${tcp1}`,
       `peer_port@node2 = ${tcp2}`,
       '[hb#1]',

@@ -121,7 +121,7 @@ dst = ${site.path}/idle
 }
 
 beforeEach(async () => {
-  site = await Site.create(patient);
+  site = await Site.create(patient, {toleratesStalls: false});
   etcd = createServer((_request, response) => response.writeHead(503).end());
   await once(etcd.listen(0, '127.0.0.1'), 'listening');
   site.writeServices(['web', 'db']);
