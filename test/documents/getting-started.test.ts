@@ -43,7 +43,10 @@ case $1 in
 start)
   setsid ${process.execPath} /srv/svc1/app/webserver.mjs >/dev/null 2>&1 </dev/null &
   echo $! >/run/web ;;
-stop) kill "$(cat /run/web)" && rm /run/web ;;
+stop)
+  kill "$(cat /run/web)" || exit
+  while kill -0 "$(cat /run/web)" 2>/dev/null; do sleep 0.01; done
+  rm /run/web ;;
 info) echo "Name: webserver" ;;
 status) [ -s /run/web ] && kill -0 "$(cat /run/web)" ;;
 esac
