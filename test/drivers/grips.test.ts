@@ -31,7 +31,7 @@ describe('the grip on an address', () => {
     ['2001:DB8:0::10', '2001:db8::10'],
     ['localhost', expect.stringMatching(/^(?:127\.0\.0\.1|::1)$/)],
   ])('is known before the start: %s', async (name, address: unknown) => {
-    expect(await gripOf(ip(name))).toEqual({addresses: [{address}], isWhole: true});
+    expect(await gripOf(ip(name))).toEqual({addresses: [{address}], isWhole: true, suspend: 'end'});
   });
 
   test('also has the address that was started before the configuration changed', async () => {
@@ -41,6 +41,7 @@ describe('the grip on an address', () => {
     expect(await gripOf(ip('192.0.2.10'), drivers)).toMatchObject({
       addresses: [{address: '192.0.2.10'}, {address: '127.0.0.1'}],
       isWhole: true,
+      suspend: 'end',
     });
   });
 

@@ -14,6 +14,12 @@ export interface Grip {
   readonly processes?: readonly ProcessSet[];
   /** True if nothing of the resource is left after these steps. */
   readonly isWhole: boolean;
+  /**
+   * How the resource is suspended. Only a whole grip has it, and without it that can not be done.
+   * - `freeze`: its processes are frozen, and its addresses removed. The commands are for the kill.
+   * - `end`: by the steps above. Its ordinary start brings it back at once, and harms no client.
+   */
+  readonly suspend?: 'freeze' | 'end';
 }
 
 export interface HeldAddress {
@@ -43,7 +49,7 @@ export interface Leader {
 export const noGrip: Grip = {isWhole: false};
 
 /** The grip on a resource that leaves nothing behind that could write or answer. */
-export const emptyGrip: Grip = {isWhole: true};
+export const emptyGrip: Grip = {isWhole: true, suspend: 'freeze'};
 
 /** The grip on a resource that consists of several parts. */
 export function joinGrips(parts: readonly Grip[]): Grip {
@@ -52,5 +58,15 @@ export function joinGrips(parts: readonly Grip[]): Grip {
     commands: parts.flatMap(({commands = []}) => commands),
     processes: parts.flatMap(({processes = []}) => processes),
     isWhole: parts.every(({isWhole}) => isWhole),
+    ...suspensionOf(parts),
   };
+}
+
+/** Both ways remove addresses. But a part that is to be frozen must not be killed with another. */
+function suspensionOf(parts: readonly Grip[]): Pick<Grip, 'suspend'> {
+  if (parts.some(({suspend}) => suspend === undefined)) return {};
+  const busy = parts.filter(({commands = [], processes = []}) => commands[0] ?? processes[0]);
+  const ways = new Set((busy.length > 0 ? busy : parts).map(({suspend}) => suspend));
+  if (!ways.has('end')) return {suspend: 'freeze'};
+  return busy.length > 0 && ways.has('freeze') ? {} : {suspend: 'end'};
 }

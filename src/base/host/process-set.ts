@@ -8,6 +8,7 @@ import {dirname} from 'node:path';
 import type {ProcessSet} from '../common/grip.ts';
 import {meansGone, type ListedProcess, type ProcessFacts} from '../os/parts/processes.ts';
 import {system} from '../os/system.ts';
+import {isToldToFreeze, thawTree} from './freezer.ts';
 import {isSame, selectMarked, type MarkedSet} from './process-facts.ts';
 
 const {atOnce} = system.processes;
@@ -42,9 +43,15 @@ export function membersOf(set: ProcessSet): readonly number[] {
 
 /**
  * Sends SIGKILL to all processes, and does not wait. Call it again while there are members. Throws
- * if they can not be listed.
+ * if they can not be listed. A frozen group is thawed afterwards: with cgroup v1 its processes die
+ * only then, and the next program in it would never run.
  */
 export function killAll(set: ProcessSet): void {
+  signalAll(set);
+  if ('group' in set && isToldToFreeze(set.group)) thawTree(set.group);
+}
+
+function signalAll(set: ProcessSet): void {
   const hit = new Set<number>();
   const all = killed.get(set) ?? new Map<number, ProcessFacts>();
   killed.set(set, all);

@@ -10,6 +10,7 @@ import type {DriverHost} from '../kit/call.ts';
 import {endProcesses, processesText} from '../kit/end-processes.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
 import {findProcesses} from '../../base/host/find-processes.ts';
+import {byFreezing} from '../../base/host/freezer.ts';
 import {timed} from '../kit/outcome.ts';
 import {ProcessTrees} from '../kit/process-trees.ts';
 import {
@@ -114,6 +115,7 @@ export class TrackedDrivers {
     const wasStarting = this.#starting.has(key);
     const isHeld = await this.#isOrWasHeld(order);
     const isWhole = isHeld && !wasStarting && !this.#starting.has(key);
+    if (isWhole) return {processes: groups, isWhole, ...byFreezing(groups[0])};
     return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
   }
 

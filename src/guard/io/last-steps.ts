@@ -4,6 +4,7 @@
 
 import {appendFile} from 'node:fs/promises';
 import {join} from 'node:path';
+import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
 import {killAll, membersOf} from '../../base/host/process-set.ts';
 import {hasAddress, removeAddress} from '../../base/host/remove-address.ts';
 import {launch, resetMachine} from '../../base/host/reset.ts';
@@ -41,6 +42,26 @@ export function strike({addresses = [], commands = [], processes = []}: Grip): C
     ),
   );
   return () => checks.map((check) => orFault(check, String)).find((left) => left !== null) ?? null;
+}
+
+/**
+ * Freezes the processes of a grip, and does not wait. The check says what is not frozen at that
+ * moment, or null. It changes nothing, so it also tells of a group that somebody else has thawed.
+ */
+export function freeze({processes = []}: Grip): Check {
+  for (const set of processes) if ('group' in set) setFrozen(set.group, true);
+  return () =>
+    processes.map((set) => orFault(() => unfrozen(set), String)).find((one) => one !== null) ??
+    null;
+}
+
+export function thaw({processes = []}: Grip): void {
+  for (const set of processes) if ('group' in set) setFrozen(set.group, false);
+}
+
+function unfrozen(set: ProcessSet): string | null {
+  const pids = 'group' in set && isFrozen(set.group) ? [] : membersOf(set);
+  return pids.length === 0 ? null : `process ${pids.slice(0, 5).join(', ')} is not frozen`;
 }
 
 /** Kills again, because a process may have forked since the last time. */

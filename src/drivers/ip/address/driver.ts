@@ -191,7 +191,7 @@ class IpDriver {
   async grip(resource: IpResource, context: DriverContext): Promise<Grip> {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return noGrip;
-    return {addresses: [{address: address.text}], isWhole: true};
+    return {addresses: [{address: address.text}], isWhole: true, suspend: 'end'};
   }
 
   async stop(resource: IpResource, context: DriverContext): Promise<Untimed> {

@@ -8,7 +8,7 @@ import type {ContainerAddress, Plug} from './type.ts';
 import type {IpResource} from '../address/type.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import {emptyGrip, noGrip, type Grip} from '../../../base/common/grip.ts';
+import {noGrip, type Grip} from '../../../base/common/grip.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
@@ -63,7 +63,8 @@ function grip({container}: ContainerAddress, {service}: DriverContext): Grip {
     if (owner.tags.includes('noaction')) return noGrip;
     rid = owner.type === 'container.image' ? owner.shared.get('--network') : undefined;
   }
-  return emptyGrip;
+  // It goes when the container is killed, but the kernel answers for one that is frozen.
+  return {isWhole: true};
 }
 
 function describe({plug, container}: ContainerAddress, action: 'start' | 'stop') {

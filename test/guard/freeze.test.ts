@@ -1,0 +1,106 @@
+import {spawn} from 'node:child_process';
+import {mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {describe, expect, onTestFinished, test} from 'vitest';
+import {emptyGrip, joinGrips, type Grip} from '../../src/base/common/grip.ts';
+import {hasFreezer, isToldToFreeze, setFrozen} from '../../src/base/host/freezer.ts';
+import {killAll, membersOf} from '../../src/base/host/process-set.ts';
+import {ownGroups} from '../../src/base/os/linux/cgroups.ts';
+import {freeze, strike, thaw} from '../../src/guard/io/last-steps.ts';
+import {until} from '../drivers/scripts.ts';
+import {removeGroups} from '../suite/own-cgroup.ts';
+
+const own = (name: string): string => readFileSync(`/proc/self/${name}`, 'utf8');
+const homes = process.getuid?.() === 0 ? ownGroups(own('mountinfo'), own('cgroup')) : [];
+
+/** A group, and below it a process that appends to a file without a pause. */
+async function writerIn(home: string) {
+  const set = {group: mkdtempSync(`${home}/ha-freeze-`)};
+  const folder = mkdtempSync(`${tmpdir()}/ha-freeze-`);
+  onTestFinished(async () => {
+    killAll(set);
+    await until('the group is empty', () => membersOf(set).length === 0);
+    removeGroups(set.group);
+    rmSync(folder, {recursive: true});
+  });
+  const written = (): number => statSync(`${folder}/log`).size;
+  const start = async (): Promise<void> => {
+    mkdirSync(`${set.group}/below`, {recursive: true});
+    writeFileSync(`${folder}/log`, '');
+    const line = `echo 0 >${set.group}/below/cgroup.procs; while echo >>${folder}/log; do :; done`;
+    spawn('/bin/sh', ['-c', line], {stdio: 'ignore'});
+    await until('it writes', () => written() > 0);
+  };
+  await start();
+  const grip: Grip = {processes: [set, {group: `${set.group}-none`}], isWhole: true};
+  return {set, grip, written, start};
+}
+
+async function frozen(grip: Grip): Promise<() => string | null> {
+  const check = freeze(grip);
+  await until('it is frozen', () => check() === null);
+  return check;
+}
+
+describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
+  const home = homes.find(
+    (one) => one.way === way && (way === 'cgroup2' || one.group.includes('freezer')),
+  )?.group;
+  const test_ = test.skipIf(home === undefined);
+
+  test_('goes on with the same processes when it is thawed', async () => {
+    const {set, grip, written} = await writerIn(home!);
+    const pids = membersOf(set);
+    await frozen(grip);
+    const size = written();
+    thaw(grip);
+    await until('it writes again', () => written() > size);
+    expect([hasFreezer(set.group), membersOf(set)]).toEqual([true, pids]);
+  });
+
+  test_('is killed without running again, and takes the next start', async () => {
+    const {set, grip, written, start} = await writerIn(home!);
+    await frozen(grip);
+    const size = written();
+    const left = strike(grip);
+    await until('nothing is left', () => left() === null);
+    expect([written(), isToldToFreeze(set.group)]).toEqual([size, false]);
+    await start();
+  });
+
+  test_('is missed if somebody thaws it, or makes it anew', async () => {
+    const {set, grip, start} = await writerIn(home!);
+    const check = await frozen(grip);
+    setFrozen(set.group, false);
+    expect(check()).toContain(`${membersOf(set)[0]}`);
+    killAll(set);
+    await until('the group is empty', () => check() === null);
+    await expect.poll(() => removeGroups(set.group)).toBeUndefined();
+    await start();
+    expect(check()).toContain(`${membersOf(set)[0]}`);
+  });
+});
+
+test('what can not be checked is not frozen', () => {
+  expect(freeze({processes: [{group: '/proc/none/ha'}], isWhole: true})()).toContain('/proc/none');
+});
+
+describe('a resource of several parts is suspended', () => {
+  const parts = {
+    nothing: emptyGrip,
+    address: {addresses: [{address: '192.0.2.1'}], isWhole: true, suspend: 'end'},
+    order: {commands: [['true']], isWhole: true, suspend: 'end'},
+    server: {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'},
+    other: {isWhole: true},
+  } satisfies Record<string, Grip>;
+  test.each([
+    ['nothing', 'nothing', 'freeze'],
+    ['nothing', 'address', 'end'],
+    ['nothing', 'order', 'end'],
+    ['address', 'server', 'freeze'],
+    ['order', 'server', undefined],
+    ['other', 'server', undefined],
+  ] as const)('with %s and %s by %s', (one, other, way) => {
+    expect(joinGrips([parts[one], parts[other]]).suspend).toBe(way);
+  });
+});
