@@ -65,6 +65,15 @@ ha config edit web
 ha config set web env.port=1
 ha config unset web env.port
 ha config create mail --kw nodes=node1
+ha config history
+ha config diff
+ha config rollback 1
+ha config rename web shop
+ha config remove web --yes
+ha key change
+ha node add node3
+ha node replace node2 node3
+ha node remove node2
 ha dr status
 ha dr status web
 ha dr test web
@@ -93,6 +102,8 @@ ha confirm-dead node2 --i-have-checked
 ha fence node2 --yes
 ha web openapi
 ha web certificate
+ha web certificate new --yes
+ha web certificate extend
 ha web token list
 ha web token add deploy --role look
 ha web token add deploy --role operate

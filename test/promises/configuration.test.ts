@@ -5,6 +5,8 @@ import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
+import {flexKeys} from '../../src/config/service/flex.ts';
+import {trackCheckKeys} from '../../src/config/service/track-checks.ts';
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import * as keys from '../../src/config/keys.ts';
 import {pingKeys} from '../../src/config/cluster/ping.ts';
@@ -37,6 +39,7 @@ const tables: Readonly<Record<string, KeyTable>> = {
   'cluster.conf [alert#N] mail': alertKeys,
   'cluster.conf [alert#N] webhook': alertKeys,
   'cluster.conf [alert#N] webhook_file': alertKeys,
+  'cluster.conf [alert#N] proxy': alertKeys,
   'cluster.conf [alert#N] command': alertKeys,
   'cluster.conf [arbitrator#1]': arbitratorKeys,
   'cluster.conf [service#NAME]': keys.serviceOverrideKeys,
@@ -46,6 +49,8 @@ const tables: Readonly<Record<string, KeyTable>> = {
   'array-proxy.ini [proxy]': proxyKeys,
   'array-proxy.ini [allow#N]': allowKeys,
   'SERVICE.conf [DEFAULT]': {...keys.defaultKeys, ...serviceTriggerKeys},
+  'SERVICE.conf [DEFAULT] flex': flexKeys,
+  'SERVICE.conf [track#N]': trackCheckKeys,
   'SERVICE.conf [sync#i0]': filesCopyKeys,
   'SERVICE.conf [subset#FAMILY:NAME]': subsetKeys,
   ...Object.fromEntries(

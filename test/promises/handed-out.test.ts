@@ -1,13 +1,16 @@
 /** What a release handed out still opens the door: tokens, certificates, codes of a witness. */
 
 import {X509Certificate} from 'node:crypto';
-import {existsSync, readdirSync, readFileSync} from 'node:fs';
+import {existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync} from 'node:fs';
+import {rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {describe, expect, test} from 'vitest';
+import {describe, expect, onTestFinished, test} from 'vitest';
 import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {derivedAuthority, ownIdentity} from '../../src/operator/web/io/own-certificate.ts';
+import {authorityFile, readAuthority} from '../../src/operator/web/io/tls-source.ts';
 import {sumOf} from '../../src/operator/web/io/token-list.ts';
 import {readTokens} from '../../src/operator/web/tokens.ts';
 import {accessText, readCode} from '../../src/witness/code.ts';
@@ -15,8 +18,8 @@ import {portIdentity} from '../../src/witness/io/certificates.ts';
 import {readRecord} from '../../src/witness/record.ts';
 
 const stored = fileURLToPath(new URL('stored', import.meta.url));
-/** 0.1 had none of these. */
-const releases = readdirSync(stored).filter((name) => existsSync(join(stored, name, 'handed')));
+const releasesWith = (path: string): readonly string[] =>
+  readdirSync(stored).filter((name) => existsSync(join(stored, name, path)));
 
 function must<Value>(result: Result<Value, unknown>): Value {
   if (!result.ok) throw new Error(JSON.stringify(result.error));
@@ -28,7 +31,7 @@ function isIssued(certificate: string, by: string): boolean {
   return own.checkIssued(authority) && own.verify(authority.publicKey);
 }
 
-describe.each(releases)('of what %s handed out', (release) => {
+describe.each(releasesWith('handed'))('of what %s handed out', (release) => {
   const text = (path: string): string => readFileSync(join(stored, release, path), 'utf8');
 
   test('a token has its holder and its role', () => {
@@ -59,3 +62,17 @@ describe.each(releases)('of what %s handed out', (release) => {
     expect(isIssued(portIdentity(authority, address, Date.now()).cert, grant.authority)).toBe(true);
   });
 });
+
+test.each(releasesWith('handed/own-authority.pem'))(
+  'the authority that %s stored vouches for the certificate that a node makes now',
+  async (release) => {
+    const text = (path: string): string => readFileSync(join(stored, release, path), 'utf8');
+    const conf = mkdtempSync(join(tmpdir(), 'ha-handed-'));
+    onTestFinished(() => rmSync(conf, {recursive: true}));
+    mkdirSync(join(conf, 'secrets'));
+    writeFileSync(join(conf, authorityFile), text(`conf/${authorityFile}`), {mode: 0o600});
+    const authority = must(await readAuthority({conf, cluster: 'test'}, ['node1', 'node2']));
+    const {cert} = ownIdentity(authority, ['node1'], Date.now());
+    expect(isIssued(cert, text('handed/own-authority.pem'))).toBe(true);
+  },
+);

@@ -11,6 +11,7 @@ const texts: Readonly<Record<string, readonly string[]>> = {
   names: ['node1 node2', 'node2 node1', 'db'],
   instances: ['db', 'db@node1'],
   address: ['192.0.2.77'],
+  ip: ['192.0.2.77', '2001:db8::77'],
   addresses: ['192.0.2.77 192.0.2.78 192.0.2.79'],
   group: ['239.1.2.3'],
   path: ['/srv/other', '/srv'],

@@ -2,7 +2,7 @@
  * What a release has promised, and whether the present program keeps it. A promise is a question
  * that the program answers: a line that is typed, a key that is written, a name in an answer. Each
  * release has a folder with the answers that it gave; `RECORD=0.3 npm test -- test/promises` makes
- * that of 0.2. What is new needs no word here, what is gone or answers otherwise fails.
+ * that of 0.3. What is new needs no word here, what is gone or answers otherwise fails.
  */
 
 import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';

@@ -106,6 +106,11 @@ export const sections: Readonly<Record<string, Place>> = {
     'password_file = /etc/ha/mail.password',
   ]),
   'cluster.conf [alert#N] webhook': cluster('[alert#1]', ['webhook = https://example.com/hook']),
+  'cluster.conf [alert#N] proxy': cluster('[alert#1]', [
+    'webhook = https://example.com/hook',
+    'proxy = http://ha@proxy.example.com:3128',
+    'proxy_password_file = /etc/ha/proxy.password',
+  ]),
   'cluster.conf [alert#N] webhook_file': cluster('[alert#1]', ['webhook_file = /etc/ha/url']),
   'cluster.conf [alert#N] command': cluster('[alert#1]', ['command = /opt/tell']),
   'cluster.conf [arbitrator#1]': cluster('[arbitrator#1]', [
@@ -148,6 +153,8 @@ export const sections: Readonly<Record<string, Place>> = {
     ['nodes = node1 node2', 'scsireserv = yes'],
     `${app}[disk#1]\ntype = raw\ndevs = /dev/sdb\n`,
   ),
+  'SERVICE.conf [DEFAULT] flex': service('[DEFAULT]', ['nodes = node1 node2', 'topology = flex']),
+  'SERVICE.conf [track#N]': service('[track#1]', ['check = /opt/web/fit']),
   'SERVICE.conf [sync#i0]': service('[sync#i0]', ['schedule = @10']),
   'SERVICE.conf [subset#FAMILY:NAME]': service(
     '[subset#app:g1]',
@@ -202,6 +209,11 @@ export const sections: Readonly<Record<string, Place>> = {
       'app.simple': ['type = simple', 'start = /opt/web/run'],
       'app': ['type = forking', 'script = /opt/web/other', 'start = yes', 'stop = yes'],
       'app.ocf': ['type = heartbeat:nginx'],
+      'app.postgresql': [
+        'type = postgresql',
+        'data = /var/lib/postgresql/15/main',
+        'password_file = /etc/ha/db.password',
+      ],
       'app.systemd': ['unit = nginx.service'],
       'app.rc': ['service = nginx'],
       'task': ['command = /opt/web/backup'],

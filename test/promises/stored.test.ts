@@ -12,8 +12,10 @@ import {gunzipSync} from 'node:zlib';
 import {describe, expect, onTestFinished, test} from 'vitest';
 import {readBook} from '../../src/operator/alerts/io/book-file.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
+import {readHistory} from '../../src/daemon/apply/history-file.ts';
 import {readAccepted} from '../../src/daemon/config-files/accepted-files.ts';
 import {readFacts} from '../../src/daemon/saved-state/facts-store.ts';
+import {FolderRecords} from '../../src/daemon/sync/folders/records.ts';
 import {LagHistory} from '../../src/daemon/sync/lag-history.ts';
 import {SyncRecords} from '../../src/daemon/sync/records.ts';
 import {ActionRecords} from '../../src/base/host/action-records.ts';
@@ -96,6 +98,7 @@ async function notesOf(state: string): Promise<unknown> {
     sum: sums.of('files'),
     lags: lags.of('files/sync#1'),
     alerts: await readBook(state),
+    folders: await new FolderRecords(state).of('files/sync#1'),
   };
 }
 
@@ -121,10 +124,14 @@ async function openAll(release: string): Promise<unknown> {
   if (!leader.ok) throw new Error(leader.error);
   const accepted = await readAccepted(join(folder, 'node1/state'));
   if (!accepted.ok) throw new Error(accepted.error);
+  const history = await readHistory(join(folder, 'node1/state'));
+  if (!history.ok) throw new Error(history.error);
   return {
     digest: config.digest,
     // Null: that release kept none.
     accepted: accepted.value?.accepted ?? null,
+    generations: history.value.generations,
+    contents: [...history.value.contents].map(([mark, bytes]) => [mark, bytes.length]),
     states: Object.fromEntries(await Promise.all(states)),
     slots: slotsOf(folder, config).map((bytes) => read(bytes, auth)),
     frames: framesOf(folder).map((bytes) => read(bytes, auth)),

@@ -28,6 +28,15 @@ const expected: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     mail: 'FROZEN_START adopted epoch 1',
     web: 'STARTED adopted epoch 7',
   },
+  '0.3': {
+    cache: 'STOPPED found-stopped epoch 3',
+    db: 'START_FAILED found-stopped epoch 2',
+    files: 'STOPPED found-stopped epoch 1',
+    job: 'STOPPED found-stopped epoch 1',
+    mail: 'FROZEN_START adopted epoch 1',
+    news: 'FROZEN_STOP found-stopped epoch 1',
+    web: 'STARTED adopted epoch 7',
+  },
 };
 
 afterEach(() => site.remove());
@@ -44,8 +53,8 @@ async function siteOf(release: string): Promise<Site> {
   writeFileSync(script, `#!/bin/sh\n[ "$1" != status ] || exec test -e ${site.path}/web\n`);
   chmodSync(script, 0o755);
   for (const name of readdirSync(join(folder, 'conf'))) {
+    if (name === 'cluster.conf' || name === 'secrets') continue;
     const text = readFileSync(join(folder, 'conf', name), 'utf8');
-    if (name === 'cluster.conf') continue;
     const own = text.replaceAll('/run/', `${site.path}/`).replaceAll(/\S+\/web\.sh/g, script);
     site.writeConf(name, own);
   }

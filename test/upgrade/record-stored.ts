@@ -1,8 +1,9 @@
 /**
  * What a version leaves behind, for the tests that later ones open it: a pair of its daemons with a
- * witness lives through a start, a switch, a failure, a takeover, a copy, a freeze, a drain and an
- * announced maintenance, then the one that is left is killed. The files of all three machines, the
- * disk, frames of both nodes, and what the commands handed out are kept as they are.
+ * witness lives through a start, a switch, a failure, a takeover, a copy, a change of its files, a
+ * stop, a freeze, a drain and an announced maintenance, then the one that is left is killed. The
+ * files of all three machines, the disk, frames of both nodes, and what the commands handed out are
+ * kept as they are.
  */
 
 import {
@@ -42,6 +43,9 @@ const script = (name: string, start = `touch /run/${name}`): string =>
 const service = (lines: string): string => `[DEFAULT]\nnodes = node1 node2\n${lines}\n`;
 
 const extra = {
+  'cache.conf': service(
+    `orchestrate = ha\ntopology = flex\nflex_target = 2\n[app#1]\n${script('cache')}`,
+  ),
   'mail.conf': service(`[app#1]\n${script('mail')}`),
   'db.conf': service(`restarts = 0\nfailure_memory = 0\n[app#1]\n${script('db', 'exit 7')}`),
   'job.conf': service(
@@ -60,6 +64,11 @@ const webScript = '/run/web.sh';
 
 /** Texts by the names of their files. */
 type Handed = Readonly<Record<string, string>>;
+
+const orderBy =
+  (pair: Pair, ha: string) =>
+  (name: string, ...words: string[]): Promise<string> =>
+    pair.node(name).must([ha, ...words], {deadlineMs: 60_000});
 
 /** What a station hears that hangs on the same links as the nodes. */
 async function framesHeard({cluster}: Pair): Promise<readonly string[]> {
@@ -111,10 +120,20 @@ async function setUp(pair: Pair, witness: Witness, ha: string): Promise<Handed> 
   };
 }
 
-async function live(pair: Pair, witness: Witness, ha: string): Promise<readonly string[]> {
+/** A service is added with `ha apply` and stopped, and the HTTP port gets an own authority. */
+async function change(pair: Pair, ha: string): Promise<Handed> {
+  const order = orderBy(pair, ha).bind(null, 'node1');
+  pair.node('node1').configure({'news.conf': service(`[app#1]\n${script('news')}`)});
+  await order('apply');
+  await pair.untilSeen('node2', 'node1', 'STARTED', 'news');
+  await order('stop', 'news');
+  await order('web', 'certificate', 'new', '--yes');
+  return {'own-authority.pem': await order('web', 'certificate')};
+}
+
+async function live(pair: Pair, witness: Witness, ha: string): Promise<void> {
   const run = (name: string): Promise<void> => pair.startAs(name, [ha, 'daemon']);
-  const order = (name: string, ...words: string[]): Promise<string> =>
-    pair.node(name).must([ha, ...words], {deadlineMs: 60_000});
+  const order = orderBy(pair, ha);
   await Promise.all(['node1', 'node2'].map(run));
   await pair.untilRuns('node1', 'node2');
   await witness.untilLeases('node1', 'node2');
@@ -138,6 +157,11 @@ async function live(pair: Pair, witness: Witness, ha: string): Promise<readonly 
     const path = join(pair.node('node1').directory, 'state', file);
     await waitFor(`node1 has written ${file}`, () => existsSync(path));
   }
+}
+
+/** The last orders, and a task that runs. Returns frames that both nodes have sent meanwhile. */
+async function leave(pair: Pair, ha: string): Promise<readonly string[]> {
+  const order = orderBy(pair, ha);
   await order('node1', 'freeze', 'mail', '--why', 'new disk');
   await order('node1', 'drain', 'node2', '--why', 'kernel update');
   const frames = await framesHeard(pair);
@@ -184,8 +208,10 @@ export function recordStored(commit: string, release: string): void {
   pairTest(title, {extra, sections}, async (pair) => {
     const ha = join(await builtVersion(commit), 'bin/ha');
     const witness = await Witness.plug(pair.cluster, ha);
-    const handed = await setUp(pair, witness, ha);
-    const frames = await live(pair, witness, ha);
+    const first = await setUp(pair, witness, ha);
+    await live(pair, witness, ha);
+    const handed = {...first, ...(await change(pair, ha))};
+    const frames = await leave(pair, ha);
     const folder = join(projectRoot, 'test/promises/stored', release);
     rmSync(folder, {recursive: true, force: true});
     await keep(pair, frames, folder);

@@ -5,8 +5,8 @@ import {join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
-/** The releases 0.1 and 0.2, whose surface and files are promised. */
-const released = ['926acf9', 'c5c59fd4'];
+/** The releases 0.1, 0.2 and 0.3, whose surface and files are promised. */
+const released = ['926acf9', 'c5c59fd4', '45e3a259'];
 const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;
