@@ -6,6 +6,7 @@
  *   EPOCHS     the number of each start
  *   HAND_OVER  the planned move, and stops that fail
  *   RELOAD     a change of configuration, node by node
+ *   SUSPEND    a service that is frozen when its lease ends, and resumed; needs EPOCHS
  *   NO_LEASE   the cluster has neither a disk nor an arbiter
  *
  * There is no clock. A frame that is lost and a lease that is not renewed are steps that do not
@@ -16,7 +17,9 @@
 #ifndef BOOTS
 #define BOOTS 2 /* how often a node may be started again, of both nodes together */
 #endif
+#ifndef EPOCH_MAX
 #define EPOCH_MAX 6 /* no start follows one with this epoch */
+#endif
 
 #define OFF 0 /* as a claim: nothing is known */
 #define STOPPED 1
@@ -59,8 +62,14 @@ typedef Node {
   byte claim;
   bit handed;
   byte announced; /* its configuration */
-  bit told;       /* it has heard this READY */
+  bit told;       /* it has heard this READY, or a frame sent after this suspension */
   bit agreed;     /* and has said so */
+
+  /* A suspended service is STARTED, and does not run. */
+  bit suspended;
+  bit outdone;    /* a frame has shown an epoch after that of its own start */
+  bit still;      /* the slot of the other one has not changed since the last renewal before it */
+  bit overtaken;  /* not known to the node: the other one has started since */
 
   /* A statement that the other one has ended. */
   byte ending;
@@ -75,7 +84,7 @@ Node node[2];
 byte boots = BOOTS;
 byte change;
 byte highest; /* of the epochs of all starts */
-bit twoOwners, epochSinks, epochNotHigher;
+bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 
 #define me node[n]
 #define it node[1 - n]
@@ -124,7 +133,8 @@ bit twoOwners, epochSinks, epochNotHigher;
 #define leaseExpired (isSameInForce && me.announced < DECIDED && expiredUnder(inForce(me)))
 #endif
 
-#define byLease (!signOfLife && !me.listens && leaseExpired)
+/* The wait is longer than a lease, so the contender has renewed its own later than the owner. */
+#define byLease (!signOfLife && !me.listens && leaseExpired && !it.still)
 
 /* ---- Endings: src/ownership/endings.ts ---- */
 
@@ -224,11 +234,65 @@ inline start(leap, isTakeover) {
   check(twoOwners, it.runs);
   become(STARTED);
   me.runs = 1;
+#ifdef SUSPEND
+  it.overtaken = it.overtaken || it.suspended && !isExcused;
+#endif
 #ifdef EPOCHS
   setEpoch(me.epoch + leap);
   check(epochNotHigher, me.epoch <= highest && !isExcused);
   highest = (me.epoch > highest -> me.epoch : highest);
   it.missed = it.missed || isTakeover
+#endif
+}
+
+/* ---- The permit to resume: src/ownership/permit.ts ---- */
+
+#ifdef ANY_FRAME /* planted: a frame from before the suspension is an acknowledgement */
+#define hasAcknowledged isHeard
+#elif defined(LASTING_ACK) /* planted: an acknowledgement counts after its promise has ended */
+#define hasAcknowledged me.agreed
+#else
+#define hasAcknowledged (isAlive && me.agreed)
+#endif
+
+#ifdef EPOCH_UNREAD /* planted: it is enough that the other one does not run the service now */
+#define isLatest (me.claim != STARTED)
+#elif defined(EPOCH_ALONE) /* planted: two takeovers that were not heard never have one epoch */
+#define isLatest !me.outdone
+#else
+#define isLatest (!me.outdone && me.claim != STARTED)
+#endif
+
+/* A node may take over and lose its power before its slot tells of that. */
+#ifdef OUT_IS_ENOUGH /* planted: a node that is out has used no epoch but those that it has told */
+#define isOutUnused (!isHeard && !isOn(it) && holds(me) && !me.outdone)
+#else
+#define isOutUnused (!isHeard && holds(me) && me.still)
+#endif
+
+#ifdef NO_PERMIT /* planted: the own right is enough */
+#define mayResume hasRight(me)
+#elif defined(NO_RIGHT) /* planted: a slot that stands still is enough, without an own lease */
+#define mayResume (!isHeard && me.still)
+#else
+#define mayResume (hasRight(me) && (hasAcknowledged && isLatest || isOutUnused))
+#endif
+
+inline endSuspension() {
+  me.suspended = 0; me.outdone = 0; me.overtaken = 0
+}
+
+inline resume() {
+  check(twoOwners, it.runs);
+  check(staleResumed, me.overtaken);
+  endSuspension(); become(STARTED); me.runs = 1
+}
+
+inline renew(disk) {
+  me.lease[disk] = 1; me.slot[disk] = me.life;
+#ifdef SUSPEND
+  it.still = 0;
+  me.still = me.still || me.runs
 #endif
 }
 
@@ -238,7 +302,8 @@ inline hear() {
   me.listens = 1; me.latest = it.life; me.claim = it.st; me.handed = it.hands;
   me.announced = it.conf;
   me.agreed = me.told;
-  it.told = (it.st == READY);
+  it.told = (it.st == READY || it.suspended);
+  me.outdone = me.outdone || me.suspended && it.epoch > me.epoch;
   me.promised = me.promised || it.claim != OFF && it.latest == me.life;
   me.missed = 0;
 #ifdef ANY_EPOCH /* planted: the epoch in a frame replaces the own one */
@@ -257,7 +322,8 @@ inline exchangeFrames() {
 inline powerOff() {
   become(OFF);
   silence();
-  me.runs = 0; me.hands = 0; me.promised = 0;
+  endSuspension();
+  me.runs = 0; me.hands = 0; me.promised = 0; me.still = 0;
   me.seesLease = 0; me.latest = 0; me.announced = OLD;
   it.told = 0;
 #ifdef EPOCH_NOT_SAVED /* planted: the epoch ends with the daemon */
@@ -284,7 +350,7 @@ inline boot() {
 
 /* It is renewed, or it ends: only when another right holds, or what ran by it has stopped. */
 #define leaseOn(disk) \
-  step(isOn(me) && mayUse(disk), me.lease[disk] = 1; me.slot[disk] = me.life) \
+  step(isOn(me) && mayUse(disk), renew(disk)) \
   step(me.lease[disk] && mayLose(disk), me.lease[disk] = 0)
 
 #ifdef QUICK_BOOT /* planted: a new daemon takes over before it has listened for a dead time */
@@ -323,7 +389,7 @@ end:
   step(me.st == STOPPED && !me.hands, become(READY))
   step(me.st == READY, become(STOPPED))
   step(mayStart && byAgreement, start(1, false))
-  step(me.st == STARTED, me.runs = 0; become(STOPPED))
+  step(me.st == STARTED, me.runs = 0; me.still = 0; endSuspension(); become(STOPPED))
 
 #ifndef NO_LEASE
   leaseOn(OLD)
@@ -351,6 +417,12 @@ end:
     me.seesLease = 1; me.latest = it.life; weigh())
   step(me.seesLease, me.seesLease = 0)
 #endif
+#endif
+
+#ifdef SUSPEND /* The stop above is also the kill of a suspended service. */
+  step(me.runs, me.runs = 0; me.suspended = 1; become(STARTED))
+  step(me.suspended && mayResume && isHeard, resume())
+  step(me.suspended && mayResume && !isHeard, resume())
 #endif
 
 #ifdef HAND_OVER

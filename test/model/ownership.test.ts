@@ -12,6 +12,7 @@ const endingsAlone = [...noLease, 'BOOTS=4'];
 const epochs = ['EPOCHS', 'BOOTS=1'];
 const handOver = ['HAND_OVER', 'BOOTS=1'];
 const reload = ['RELOAD', 'BOOTS=0'];
+const suspension = [...epochs, 'SUSPEND', 'EPOCH_MAX=3'];
 
 const sound: readonly (readonly [string, readonly string[]])[] = [
   ['endings beside a lease', endings],
@@ -20,6 +21,7 @@ const sound: readonly (readonly [string, readonly string[]])[] = [
   ['epochs with endings', [...noLease, 'EPOCHS', 'BOOTS=1']],
   ['a hand-over', handOver],
   ['any change of configuration', reload],
+  ['a suspension', suspension],
 ];
 
 /** The search in which each planted change is found, and what it breaks. */
@@ -41,6 +43,13 @@ const planted: readonly (readonly [string, readonly string[], string])[] = [
   ['EARLY_USE', reload, 'twoOwners'],
   ['AT_ONCE', [...reload, 'CHANGE=MEDIA'], 'twoOwners'],
   ['AT_ONCE', [...reload, 'CHANGE=FROM_LEASE'], 'twoOwners'],
+  ['NO_PERMIT', suspension, 'twoOwners'],
+  ['NO_RIGHT', suspension, 'twoOwners'],
+  ['ANY_FRAME', suspension, 'twoOwners'],
+  ['LASTING_ACK', suspension, 'twoOwners'],
+  ['EPOCH_ALONE', suspension, 'twoOwners'],
+  ['EPOCH_UNREAD', suspension, 'staleResumed'],
+  ['OUT_IS_ENOUGH', suspension, 'staleResumed'],
 ];
 
 /** What the rules of the daemon do not prevent. */
