@@ -65,7 +65,7 @@ typedef Node {
   bit told;       /* it has heard this READY, or a frame sent after this suspension */
   bit agreed;     /* and has said so */
 
-  /* A suspended service is STARTED, and does not run. */
+  /* A suspended service does not run. As its state, STARTED stands for any that is not down. */
   bit suspended;
   bit outdone;    /* a frame has shown an epoch after that of its own start */
   bit still;      /* the slot of the other one has not changed since the last renewal before it */
@@ -245,7 +245,7 @@ inline start(leap, isTakeover) {
 #endif
 }
 
-/* ---- The permit to resume: src/ownership/permit.ts ---- */
+/* ---- The permit to resume: src/ownership/resume.ts ---- */
 
 #ifdef ANY_FRAME /* planted: a frame from before the suspension is an acknowledgement */
 #define hasAcknowledged isHeard

@@ -20,9 +20,16 @@ const fillerBytes = 8_000_000;
 
 export type Role = 'daemon' | 'guard';
 
+/** A node that runs another version, and the program of that version. */
+export interface OldNode {
+  readonly name: string;
+  readonly program: string;
+}
+
 export class Hands {
   readonly pair: Pair;
   readonly writes: Writes;
+  readonly old: OldNode | null;
   readonly findings: string[] = [];
   /** How often a node was found off that no trouble had switched off: it was reset, or fenced. */
   resets = 0;
@@ -32,7 +39,8 @@ export class Hands {
   readonly #turns = new Map<string, Promise<void>>();
   readonly #daemons = new Map<string, NodeProcess>();
 
-  constructor(pair: Pair, writes: Writes) {
+  constructor(pair: Pair, writes: Writes, old: OldNode | null) {
+    this.old = old;
     this.pair = pair;
     this.writes = writes;
   }
@@ -55,7 +63,9 @@ export class Hands {
   /** Types a command there; what it waits for may come only when all is mended. */
   order(name: string, words: readonly string[]): void {
     if (this.daemonOf(name) === null) return;
-    const answer = this.pair.node(name).exec(['ha', ...words], {deadlineMs: orderMsMax});
+    const answer = this.pair
+      .node(name)
+      .exec([this.#programOf(name), ...words], {deadlineMs: orderMsMax});
     this.#orders.push(
       answer.then(
         () => undefined,
@@ -89,7 +99,7 @@ export class Hands {
     }
     if (this.daemonOf(name) !== null) return;
     try {
-      await this.pair.start(name);
+      await this.pair.startAs(name, [this.#programOf(name), 'daemon']);
     } catch (error) {
       if (this.isOn(name)) throw error;
       return this.#revive(name); // It was reset meanwhile.
@@ -149,6 +159,10 @@ export class Hands {
 
   freeState(name: string): void {
     rmSync(this.#filler(name), {force: true});
+  }
+
+  #programOf(name: string): string {
+    return name === this.old?.name ? this.old.program : 'ha';
   }
 
   #filler(name: string): string {

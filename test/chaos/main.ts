@@ -13,6 +13,7 @@ import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {Pair, serviceName} from '../cluster/kit/pair.ts';
+import {builtVersion} from '../upgrade/version.ts';
 import {Hands} from './hands.ts';
 import {playPostgresql} from './postgresql/play.ts';
 import {cutIfPromised, playRound, settle} from './round.ts';
@@ -20,7 +21,7 @@ import {stages, variants, type ChaosStage} from './stages.ts';
 import {Totals} from './totals.ts';
 import {writtenResources, Writes} from './writes/writes.ts';
 
-const roundsPerCluster = 5;
+const roundsPerCluster = 10;
 /** A machine that stands still for this long uses up the margin of a lease, ms. */
 const excuseMsMin = waitMarginMs;
 
@@ -30,8 +31,10 @@ const {values} = parseArgs({
     from: {type: 'string', default: '1'},
     seeds: {type: 'string', default: '10'},
     parallel: {type: 'string', default: '1'},
+    old: {type: 'string'},
   },
 });
+const oldProgram = values.old === undefined ? null : join(await builtVersion(values.old), 'bin/ha');
 const totals = new Totals();
 process.exitCode = await main();
 
@@ -62,13 +65,16 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
     process.stdout.write(`${seed}: ${text}\n`);
   };
   const variant = variants[seed % variants.length]!;
-  say(`${stage.name}, ${variant.name}`);
+  // Each variant is played with either node as the old one.
+  const name = `node${(Math.floor(seed / variants.length) % 2) + 1}`;
+  const old = oldProgram === null ? null : {name, program: oldProgram};
+  say(`${stage.name}, ${variant.name}${old === null ? '' : `, ${name} runs ${values.old}`}`);
   const options = {...stage.options, ...variant.options, smallState: true};
   const cluster = await startCluster(options);
   await stage.prepare?.(cluster);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
-  const pair = new Pair(cluster, {...options, resources});
-  const hands = new Hands(pair, await Writes.begin(cluster));
+  const pair = new Pair(cluster, {...options, resources, behaviour: {hasPulse: true}});
+  const hands = new Hands(pair, await Writes.begin(cluster), old);
   const found = await play(hands, {stage, chance: new Chance(seed), say});
   await totals.addCluster(hands);
   const kept = found === null ? '' : [...said, found, ...recordsOf(hands, cluster)].join('\n');

@@ -4,24 +4,20 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {serviceName} from '../cluster/kit/pair.ts';
 import type {Hands} from './hands.ts';
-import {drawBlow, drawTrouble, type Setting} from './troubles.ts';
+import {drawBlow, drawHiccup, drawTrouble, type Setting, type Timed} from './troubles.ts';
 
 const troublesMax = 4;
+const hiccupPercent = 50;
 const blowPercent = 75;
 /** Within which they begin, ms. */
 const spreadMs = 4_000;
 /** Longer than lease, grace and every time limit of the service together, ms. */
 const settleMs = 90_000;
 
-export async function playRound(setting: Setting, say: (text: string) => void): Promise<void> {
-  const {hands, chance} = setting;
-  const beganMs = performance.now();
-  const note = (text: string): void => {
-    const seconds = ((performance.now() - beganMs) / 1_000).toFixed(1);
-    say(`${seconds.padStart(6)} s  ${text}`);
-  };
+function drawStorm(setting: Setting): readonly Timed[] {
+  const {chance} = setting;
   const blow = chance.percent(blowPercent) ? drawBlow(setting) : [];
-  const troubles = [
+  return [
     ...blow.map((trouble) => ({
       afterMs: trouble.disables === undefined ? 0 : chance.between(0, 1_500),
       trouble,
@@ -31,6 +27,16 @@ export async function playRound(setting: Setting, say: (text: string) => void): 
       trouble: drawTrouble(setting),
     })),
   ];
+}
+
+export async function playRound(setting: Setting, say: (text: string) => void): Promise<void> {
+  const {hands, chance} = setting;
+  const beganMs = performance.now();
+  const note = (text: string): void => {
+    const seconds = ((performance.now() - beganMs) / 1_000).toFixed(1);
+    say(`${seconds.padStart(6)} s  ${text}`);
+  };
+  const troubles = chance.percent(hiccupPercent) ? drawHiccup(setting) : drawStorm(setting);
   const disabled = new Set<string>();
   const played = await Promise.allSettled(
     troubles.map(async ({afterMs, trouble}) => {
@@ -52,9 +58,8 @@ export async function playRound(setting: Setting, say: (text: string) => void): 
 }
 
 /**
- * What is left to a person by design is done as soon as it is seen: nodes are switched on, freezes
- * and drains lifted, failed stops repeated, failures cleared. All else the cluster has to find by
- * itself. Returns the node that runs the service.
+ * What a person has done is undone as soon as it is seen: nodes are switched on, and freezes and
+ * drains lifted. All else the cluster has to find by itself. Returns the owner.
  */
 export async function settle(hands: Hands): Promise<string> {
   const {names} = hands;
@@ -101,9 +106,9 @@ async function lookAfter(hands: Hands, name: string): Promise<void> {
   const state = status.stateOf(serviceName, name);
   if (status.nodes[name]?.drained === true) await hands.pair.ha(name, 'undrain');
   if (state.startsWith('FROZEN')) await hands.pair.ha(name, 'unfreeze', serviceName);
-  // As the status advises: a clear is refused while a probe finds a part of the service up.
-  if (state === 'STOP_FAILED') await hands.pair.ha(name, 'stop', serviceName, '--node', name);
-  if (state.endsWith('FAILED')) await hands.pair.ha(name, 'clear', serviceName);
+  // An older release does not repeat a failed stop by itself.
+  const isLatched = name === hands.old?.name && state.endsWith('FAILED');
+  if (isLatched) await hands.pair.ha(name, 'stop', serviceName, '--node', name);
 }
 
 /** Everybody sees everybody, and the service on the one node that has it. */

@@ -10,21 +10,30 @@ export interface ChaosStage {
   readonly options: PairOptions;
   /** The others can switch a node off. Without that its daemon or its guard must be able to act. */
   readonly isFenced: boolean;
+  /** The lease, or the dead time if there is none. */
+  readonly leaseMs: number;
   readonly prepare?: (cluster: Cluster) => Promise<unknown>;
 }
 
 export const stages: readonly ChaosStage[] = [
-  {name: 'disk', options: {disk: 'faulty', serviceClass: 'exclusive'}, isFenced: false},
-  {name: 'fence', options: {...bmcFences, serviceClass: 'data'}, isFenced: true},
+  {
+    name: 'disk',
+    options: {disk: 'faulty', serviceClass: 'exclusive'},
+    isFenced: false,
+    leaseMs: 4_000,
+  },
+  {name: 'fence', options: {...bmcFences, serviceClass: 'data'}, isFenced: true, leaseMs: 2_000},
   {
     name: 'majority',
     options: {nodes: ['node1', 'node2', 'node3'], disk: 'none', settings: ['no_quorum = stop']},
     isFenced: false,
+    leaseMs: 4_000,
   },
   {
     name: 'etcd',
     options: {disk: 'none', sections: arbitratorSection('5s')},
     isFenced: false,
+    leaseMs: 5_000,
     prepare: (cluster) => EtcdMembers.start(cluster),
   },
 ];

@@ -118,31 +118,35 @@ const slowed =
     return {name, lastsMs: 0, disables: node, begin: hinder};
   };
 
+const daemonKilled: Kind = ({hands, node, lastsMs}) => ({
+  name: `the daemon of ${node} is killed`,
+  lastsMs,
+  disables: node,
+  begin: () => hands.untilGuarded(node).then(() => hands.end(node, 'SIGKILL')),
+  end: () => hands.revive(node),
+});
+
 const daemons: readonly Kind[] = [
-  ({hands, node, lastsMs}) => ({
-    name: `the daemon of ${node} is killed`,
-    lastsMs,
-    disables: node,
-    begin: () => hands.untilGuarded(node).then(() => hands.end(node, 'SIGKILL')),
-    end: () => hands.revive(node),
-  }),
+  daemonKilled,
   slowed('daemon', 'paused'),
   slowed('daemon', 'starved'),
 ];
 
+const guardKilled: Kind = ({hands, pair, node}) => ({
+  name: `the guard of ${node} is killed`,
+  lastsMs: 0,
+  disables: node,
+  begin: async () => {
+    const pids = hands.daemonOf(node) === null ? [] : pair.node(node).pidsOf('ha-guard');
+    if (pids.length > 0) hands.signal(node, 'guard', 'SIGKILL');
+    const lives = (pid: number): boolean => pair.node(node).pidsOf('ha-guard').includes(pid);
+    await waitFor(`the guard of ${node} has ended`, () => !pids.some(lives));
+    await hands.untilGuarded(node);
+  },
+});
+
 const guards: readonly Kind[] = [
-  ({hands, pair, node}) => ({
-    name: `the guard of ${node} is killed`,
-    lastsMs: 0,
-    disables: node,
-    begin: async () => {
-      const pids = hands.daemonOf(node) === null ? [] : pair.node(node).pidsOf('ha-guard');
-      if (pids.length > 0) hands.signal(node, 'guard', 'SIGKILL');
-      const lives = (pid: number): boolean => pair.node(node).pidsOf('ha-guard').includes(pid);
-      await waitFor(`the guard of ${node} has ended`, () => !pids.some(lives));
-      await hands.untilGuarded(node);
-    },
-  }),
+  guardKilled,
   slowed('guard', 'paused'),
   slowed('guard', 'starved'),
 ];
@@ -209,7 +213,7 @@ const files: readonly Kind[] = [
 ];
 
 const orders: readonly (readonly string[])[] = [
-  ...['switch', 'restart', 'stop', 'start', 'freeze', 'unfreeze', 'clear'].map((verb) => [
+  ...['switch', 'restart', 'stop', 'start', 'freeze', 'unfreeze'].map((verb) => [
     verb,
     serviceName,
   ]),
@@ -258,4 +262,43 @@ export function drawBlow(setting: Setting): readonly Trouble[] {
   if (kinds[0] === cutOff && !stage.isFenced && chance.percent(60)) kinds.push(chance.pick(guards));
   if (chance.percent(70)) kinds.push(badStop);
   return kinds.map((kind) => kind(draw));
+}
+
+export interface Timed {
+  /** When it begins, counted from the beginning of the round. */
+  readonly afterMs: number;
+  readonly trouble: Trouble;
+}
+
+/**
+ * One short fault that ends near the end of a lease, on the owner or on all nodes. If no node takes
+ * over, a suspended service resumes. Sometimes its daemon or its guard dies before that.
+ */
+export function drawHiccup(setting: Setting): readonly Timed[] {
+  const {hands, chance, stage, owner} = setting;
+  const {leaseMs} = stage;
+  const isAll = chance.percent(60);
+  // Most of the longer ones on the owner alone would be plain takeovers.
+  const share = chance.between(50, chance.pick([150, 150, 300]));
+  const lastsMs = Math.round((leaseMs * share) / 100);
+  const kind = isAll && chance.percent(20) ? standstill : cutOff;
+  const parts = (isAll ? hands.names : [owner]).map((node) =>
+    kind(drawFor(setting, node, lastsMs)),
+  );
+  const hiccup: Trouble = {
+    name: `for ${lastsMs} ms: ${parts.map(({name}) => name).join('; ')}`,
+    lastsMs,
+    begin: async () => {
+      for (const {begin} of parts) await begin();
+    },
+    end: async () => {
+      await Promise.all(parts.map(async ({end}) => end?.()));
+      await hands.pair.cluster.network.heal();
+    },
+  };
+  const timed = [{afterMs: 0, trouble: hiccup}];
+  if (kind === standstill || lastsMs < leaseMs || chance.percent(50)) return timed;
+  const victim = stage.isFenced ? daemonKilled : chance.pick([daemonKilled, guardKilled]);
+  const trouble = victim(drawFor(setting, owner, chance.between(200, 2_000)));
+  return [...timed, {afterMs: chance.between(leaseMs, lastsMs), trouble}];
 }

@@ -1,16 +1,26 @@
 /**
  * The application of the service under stress: takes `NUMBER` from a client, writes it to the log,
- * and answers with the number once it is on the disk. Arguments: FILE ADDRESS PORT.
+ * and answers with the number once it is on the disk. Arguments: FILE TURN ADDRESS PORT.
+ * Like pulse.sh it notes if it ever runs after another node has started the service.
  */
 
-import {constants} from 'node:fs';
+import {appendFileSync, constants, readFileSync} from 'node:fs';
 import {open} from 'node:fs/promises';
 import {createServer} from 'node:net';
 import {createInterface} from 'node:readline';
 import {blockBytes, formatBlock, parseLog} from './log-format.ts';
 
-const [path = '', address = '', port = ''] = process.argv.slice(2);
+const [path = '', turnPath = '', address = '', port = ''] = process.argv.slice(2);
 const {HA_EPOCH: epoch, HA_NODE: node = ''} = process.env;
+
+let isBlamed = false;
+
+function checkTurn(): void {
+  if (isBlamed || readFileSync(turnPath, 'utf8').trim() === node) return;
+  isBlamed = true;
+  appendFileSync(`${path}.twice`, `${node}\n`);
+}
+setInterval(checkTurn, 20);
 
 const file = await open(path, constants.O_RDWR | constants.O_CREAT | constants.O_DSYNC);
 const writes = parseLog(await file.readFile());
@@ -28,6 +38,7 @@ function take(number: number): Promise<void> {
 /** What is there is not written twice. */
 async function write(number: number): Promise<void> {
   if (number <= last) return;
+  checkTurn();
   await file.write(formatBlock({number, epoch: Number(epoch), node}), 0, blockBytes, end);
   end += blockBytes;
   last = number;

@@ -6,6 +6,8 @@ import {fileURLToPath} from 'node:url';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {turnPath} from '../../cluster/harness/witnessed-service.ts';
+import {serviceName} from '../../cluster/kit/pair.ts';
 import {faultsOf, parseLog} from './log-format.ts';
 
 const station = {name: 'client', number: 99};
@@ -24,13 +26,11 @@ export const writtenResources = (shared: string): readonly string[] => [
   'check = yes',
 ];
 
-/**
- * Its processes end with a stop alone, as those of a database do. The server holds a lock, which
- * the kernel gives back only when the process has ended.
- */
+/** Its processes end with a stop alone, as those of a database do. */
 function scriptText(shared: string): string {
   const server = fileURLToPath(new URL('./log-server.ts', import.meta.url));
-  const argv = [process.execPath, server, `${shared}/log`, service.address, service.port];
+  const files = [`${shared}/log`, turnPath(shared, serviceName)];
+  const argv = [process.execPath, server, ...files, service.address, service.port];
   return `#!/bin/sh
 pidfile=/run/log-server.pid
 running() {
@@ -39,8 +39,6 @@ running() {
 case "$1" in
 start)
   running && exit 0
-  exec 9>>${shared}/log.lock
-  flock -n 9 || hostname >>${shared}/log.twice
   rm -f /run/log-server.out
   setsid ${argv.join(' ')} >/run/log-server.out 2>&1 </dev/null &
   echo $! >"$pidfile"
@@ -92,7 +90,7 @@ export class Writes {
     const path = join(this.#shared, 'log.twice');
     const seconds = existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
     return [
-      ...seconds.map((node) => `two writers: that of ${node} began while another one ran`),
+      ...seconds.map((node) => `two writers: that of ${node} ran after another node had started`),
       ...faultsOf(parseLog(readFileSync(join(this.#shared, 'log'))), acknowledged),
     ];
   }

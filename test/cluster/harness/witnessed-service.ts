@@ -6,6 +6,9 @@
 
 import {appendFileSync, chmodSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
+import {fileURLToPath} from 'node:url';
+
+export const pulseScript = fileURLToPath(new URL('./pulse.sh', import.meta.url));
 
 export type Happening =
   'start' | 'started' | 'again' | 'stop' | 'stopped' | 'conflict' | 'off' | Trouble;
@@ -39,12 +42,28 @@ export interface ServiceBehaviour {
   /** Seconds that `start` takes before the process is there. Default 0. */
   readonly startS?: number;
   readonly stopS?: number;
+  /** True to notice a second owner by pulse.sh, which a suspended one does not disturb. */
+  readonly hasPulse?: boolean;
+}
+
+/** The file that names the node which has last begun to start the service. */
+export const turnPath = (shared: string, name: string): string => join(shared, `${name}.turn`);
+
+/** The lines that leave the process of the service behind. */
+function launchText(name: string, shared: string, hasPulse: boolean): string {
+  const turn = turnPath(shared, name);
+  const pulse = `bash ${pulseScript} "$(hostname)" ${turn} ${shared}/${name}.log`;
+  const claim = hasPulse
+    ? [`hostname >${turn}.$(hostname)`, `mv ${turn}.$(hostname) ${turn}`]
+    : [`exec 9>>${shared}/${name}.lock`, 'flock -n 9 || note conflict'];
+  const launch = `setsid ${hasPulse ? pulse : 'sleep infinity'} >/dev/null 2>&1 </dev/null &`;
+  return [...claim, launch].join('\n  ');
 }
 
 function scriptText(
   name: string,
   shared: string,
-  {startS = 0, stopS = 0}: ServiceBehaviour,
+  {startS = 0, stopS = 0, hasPulse = false}: ServiceBehaviour,
 ): string {
   return `#!/bin/sh
 pidfile=/run/${name}.pid
@@ -71,9 +90,7 @@ start)
   note start
   sleep ${startS}
   rm -f "$pidfile"
-  exec 9>>${shared}/${name}.lock
-  flock -n 9 || note conflict
-  setsid sleep infinity >/dev/null 2>&1 </dev/null &
+  ${launchText(name, shared, hasPulse)}
   echo $! > "$pidfile"
   note started
   ;;
@@ -145,7 +162,7 @@ export function doubleOwners(entries: readonly LogEntry[]): readonly string[] {
   return entries.flatMap((entry, index) => {
     const holders = holdersOf(entries.slice(0, index + 1));
     const at = `${entry.atS}: ${entry.node} ${entry.what}`;
-    if (entry.what === 'conflict') return [`${at}: the lock was held by another node`];
+    if (entry.what === 'conflict') return [`${at}: another node had it too`];
     return entry.what === 'start' && holders.length > 1 ? [`${at}: also on ${holders[0]}`] : [];
   });
 }
