@@ -14,7 +14,7 @@ it('blames what runs after another node has started, and nothing that stands sti
   writeFileSync(log, '');
   const [running, resumed] = [0, 1].map(() => spawn('bash', [pulseScript, 'own', turn, log]));
   onTestFinished(async () => {
-    await Promise.all([running!, resumed!].map((one) => one.kill('SIGKILL') && once(one, 'exit')));
+    for (const one of [running!, resumed!]) if (one.kill('SIGKILL')) await once(one, 'exit');
     rmSync(folder, {recursive: true});
   });
   const conflicts = (): number => readFileSync(log, 'utf8').split('own conflict').length - 1;
