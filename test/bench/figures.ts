@@ -17,6 +17,7 @@ export interface Figure {
   readonly worst?: number | null;
   /** Where the measurement gives up. */
   readonly limit?: number;
+  readonly counts?: Row['counts'];
   readonly unit: string;
   /** null: the page from which it was taken did not say. */
   readonly runs: number | null;
@@ -61,11 +62,12 @@ function stored(value: number): number | null {
  * run here has no rows, and changes nothing.
  */
 export function publish(name: string, method: string, rows: readonly Row[], path = file): void {
-  const figures = rows.flatMap(({what, at, value, worst, limit, unit, runs}): Figure[] => {
+  const figures = rows.flatMap(({what, at, value, worst, limit, counts, unit, runs}): Figure[] => {
     if (runs === undefined) return [];
     const more = {
       ...(worst !== undefined && {worst: stored(worst)}),
       ...(limit !== undefined && {limit}),
+      ...(counts !== undefined && {counts}),
     };
     return [{what, at, value: stored(value), ...more, unit, runs}];
   });

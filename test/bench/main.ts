@@ -3,15 +3,15 @@
  * Figures stand beside something measured in the same run where there is such a thing, because
  * machines differ. Run it on a machine that has nothing else to do.
  *
- *   npm run bench -- [--json FILE] [--idle SECONDS] [--runs CRASHES]
+ *   npm run bench -- [PART...] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,web,ready,patroni]
- *                    [--commands "status,explain SVC"]
+ *                            reload,growth,web,ready,patroni,hiccups]
+ *                    [--commands "status,explain SVC"] [--events switch,last-path]
  *
- * `growth` and `reload` take long and run only if they are named. `--commands` selects lines of
- * `growth`. If one of their targets is missed, the exit code is 1. With `PUBLISH=1` each part
- * replaces its figures in docs/figures.json.
+ * `growth`, `reload` and `hiccups` take long and run only if they are named. `--commands` selects
+ * lines of `growth`, and `--events` those of `hiccups`. If one of their targets is missed, the exit
+ * code is 1. With `PUBLISH=1` each part replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -30,6 +30,7 @@ import {isPublishing, machine, publish} from './figures.ts';
 import {growthBench} from './growth/growth-bench.ts';
 import {guardBench} from './guard-bench.ts';
 import {hastBench} from './hast-bench.ts';
+import {hiccupsBench} from './hiccups/hiccups-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
 import {table, type Row} from './measure.ts';
@@ -50,13 +51,15 @@ const runsDefault = 30;
 /** Above this share of the cores in use, a figure says more about the others than about us. */
 const busyShare = 0.25;
 
-const {values} = parseArgs({
+const {values, positionals} = parseArgs({
+  allowPositionals: true,
   options: {
     json: {type: 'string'},
     only: {type: 'string'},
     idle: {type: 'string'},
     runs: {type: 'string'},
     commands: {type: 'string'},
+    events: {type: 'string'},
   },
 });
 const idleMs = Number(values.idle ?? idleSecondsDefault) * 1_000;
@@ -65,7 +68,7 @@ const runs = Number(values.runs ?? runsDefault);
 /** The comparison has much else to do. */
 const idleMsOf = (part: string): number => (part === 'keepalived' ? idleMs / 2 : idleMs);
 
-const long: ReadonlySet<string> = new Set(['growth', 'reload']);
+const long: ReadonlySet<string> = new Set(['growth', 'reload', 'hiccups']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
@@ -94,6 +97,7 @@ const benches: Readonly<Record<string, Bench>> = {
   reload: reloadBench,
   web: webBench,
   growth: () => growthBench(values.commands?.split(',') ?? null),
+  hiccups: () => hiccupsBench(values.events?.split(',') ?? null),
 };
 
 async function withDaemons(
@@ -110,7 +114,8 @@ async function withDaemons(
 }
 
 async function main(): Promise<number> {
-  const names = values.only?.split(',') ?? Object.keys(benches).filter((name) => !long.has(name));
+  const named = [...positionals, ...(values.only?.split(',') ?? [])];
+  const names = named.length > 0 ? named : Object.keys(benches).filter((name) => !long.has(name));
   const unknown = names.filter((name) => benches[name] === undefined);
   if (unknown.length > 0 || !(idleMs > 0) || !(Number.isInteger(runs) && runs > 0)) {
     const known = Object.keys(benches).join(', ');

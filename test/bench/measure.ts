@@ -8,6 +8,8 @@ interface Published {
   readonly worst?: number;
   /** Where the measurement gives up. Beyond it a value is Infinity. */
   readonly limit?: number;
+  /** What else the same measurement has found. */
+  readonly counts?: Readonly<Record<string, number | boolean>>;
 }
 
 /** One measured figure. */

@@ -21,6 +21,11 @@ const fixed: Readonly<Record<string, string>> = {
   replication: 'The plan of one copy, in memory.',
   hast: 'Two nodes in namespaces, with emulated programs of FreeBSD.',
   carp: 'Signed advertisements of 250 groups, in namespaces.',
+  hiccups:
+    'Each event was played once. The client connects every 100 ms, and gaps count from 300 ms. ' +
+    'The goal is no reset and no operator. Without a takeover it is also no more restarts and ' +
+    'lost connections than on the lone machine, and at most 1 s more without an answer, or 2 s ' +
+    'if network and disk were both away.',
   reload: 'Every file has changed before each reload.',
   web: 'Each request has a new connection.',
 };

@@ -14,7 +14,7 @@ export interface MadePart {
 const columnsMax = 100;
 const recipes = 'recipes/';
 /** They have a section of their own. */
-const ownSections = ['keepalived', 'clients', 'patroni'];
+const ownSections = ['keepalived', 'clients', 'patroni', 'hiccups'];
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
@@ -52,6 +52,25 @@ function sideBySide(part: Part, cell: (one: Figure) => string): string {
     }),
   ]);
   return table(['median', ...products], rows);
+}
+
+/** Each event has two figures: ours, and that of the lone machine. */
+function hiccups({figures}: Part): string {
+  const rows = [...Map.groupBy(figures, ({what}) => what)].map(([what, pair]) => {
+    const ours = pair[0]?.counts ?? {};
+    const both = (name: string): string => pair.map(({counts}) => counts?.[name]).join(' / ');
+    const said = (name: string): string => (ours[name] === true ? 'yes' : 'no');
+    return [
+      what,
+      pair.map(({value}) => value?.toFixed(1)).join(' / '),
+      ...['lost', 'restarts'].map(both),
+      String(ours['resets']),
+      ...['takeover', 'operator'].map(said),
+      ours['met'] === true ? 'met' : '**missed**',
+    ];
+  });
+  const counted = ['lost connections', 'restarts', 'resets', 'takeover', 'operator', 'goal'];
+  return table(['event', 'seconds without an answer', ...counted], rows);
 }
 
 function readme({keepalived, clients}: Figures): string {
@@ -115,8 +134,8 @@ export function madeParts(figures: Figures): readonly MadePart[] {
     ...all
       .filter(([name]) => ownSections.includes(name))
       .map(([name, part]) => {
-        const text = sideBySide(part, withWorst) + paragraph(`${part.method} ${sourceOf(part)}`);
-        return {page, name, text};
+        const rows = name === 'hiccups' ? hiccups(part) : sideBySide(part, withWorst);
+        return {page, name, text: rows + paragraph(`${part.method} ${sourceOf(part)}`)};
       }),
     {page, name: 'parts', text: parts(others)},
     ...all
