@@ -36,6 +36,21 @@
 #define WAIT (LEASE + COUNTED + MARGIN)
 #endif
 
+/* With -DLONG_LEASE a node that hears nobody takes the long lease of the last node. It does so
+ * without a goodbye here, because safety must not depend on that. */
+#ifdef LONG_LEASE
+#define EXTRA 3
+#else
+#define EXTRA 0
+#endif
+#define LONG (LEASE + EXTRA)
+
+#ifdef IGNORE_LONG    /* planted: the others wait for the ordinary lease, whatever the slot says */
+#define waitOf(n) WAIT
+#else
+#define waitOf(n) (WAIT + sawLong[n] * EXTRA)
+#endif
+
 /* From the end of a promise until what ran by it has stopped, or was reset. */
 #ifdef WATCHDOG
 #define ENDS (COUNTED > STOP -> COUNTED : STOP)
@@ -52,7 +67,7 @@
 /* The longest way of a healthy node that is alone, or of two that hear each other, to a start:
  * silence of the links and of the disk, whichever is longer, and a tick to be ready. */
 #define LONGER (WAIT > PROMISE -> WAIT : PROMISE)
-#define STARTS_BY (LONGER + STOP + 3)
+#define STARTS_BY (LONGER + EXTRA + STOP + 3)
 
 #define OFF 0
 #define STOPPED 1
@@ -91,6 +106,10 @@ byte same[2];      /* since n saw it change */
 bit looked[2];     /* n could read in this turn */
 byte fed[2];       /* since the watchdog was fed */
 
+/* Whether the lease is long: as n says, in its write, in its slot, and as n has read of the other. */
+bit isLong[2], writeLong[2], slotLong[2], sawLong[2];
+byte longLeft[2];  /* until the long lease ends */
+
 /* For L1 and L2: how long all has been well. */
 byte alone[2];     /* n and its disk are well and the other one is off */
 byte together;     /* both nodes and all cables are well */
@@ -109,6 +128,7 @@ inline forget(n) {
   silent[n] = 0; claim[n] = OFF; heard[n] = DEAD; echo[n] = DEAD; ready[n] = 0;
   seen[n] = 0; same[n] = 0; looked[n] = 0; fed[n] = 0;
   write[n] = 0; issued[n] = 0; written[n] = LEASE; hung[n] = 0; stuck[n] = 0;
+  isLong[n] = 0; writeLong[n] = 0; sawLong[n] = 0; longLeft[n] = 0;
   unwell(n); alone[1 - n] = 0
 }
 
@@ -127,7 +147,8 @@ inline boot(n) {
 
 inline reachDisk(n) {
   if
-  :: path[n] && write[n] == 1 -> write[n] = 2; valid[n] = 1; changed[n] = 1
+  :: path[n] && write[n] == 1 ->
+    write[n] = 2; valid[n] = 1; changed[n] = 1; slotLong[n] = writeLong[n]
   :: else
   fi
 }
@@ -158,12 +179,17 @@ inline useDisk(n, other) {
     if
     :: write[n] == 2 ->
       written[n] = issued[n];
-      write[n] = 0; issued[n] = 0
+      if
+      :: writeLong[n] && isLong[n] && (issued[n] < LEASE - STOP || longLeft[n] > 0) ->
+        longLeft[n] = (issued[n] < LEASE -> LONG - issued[n] : longLeft[n])
+      :: else
+      fi;
+      write[n] = 0; issued[n] = 0; writeLong[n] = 0
     :: else
     fi;
     if
     :: valid[other] && (changed[other] || !seen[n]) ->
-      seen[n] = 1; same[n] = 0; changed[other] = 0
+      seen[n] = 1; same[n] = 0; changed[other] = 0; sawLong[n] = slotLong[other]
     :: else
     fi
   :: else
@@ -178,14 +204,14 @@ inline useDisk(n, other) {
 #ifdef NEVER_STOPS    /* planted: a right that ran out is kept */
 #define rightHolds(n) true
 #else
-#define rightHolds(n) (leaseHolds(n) || echo[n] < DEAD)
+#define rightHolds(n) (leaseHolds(n) || echo[n] < DEAD || longLeft[n] > STOP)
 #endif
 
 /* src/ownership/judge-disk.ts: what the disk proves to n. */
 #ifdef BLIND          /* planted: a slot that cannot be read counts as unchanged */
-#define diskProves(n) (seen[n] && same[n] >= WAIT)
+#define diskProves(n) (seen[n] && same[n] >= waitOf(n))
 #else
-#define diskProves(n) (seen[n] && looked[n] && written[n] < LEASE && same[n] >= WAIT)
+#define diskProves(n) (seen[n] && looked[n] && written[n] < LEASE && same[n] >= waitOf(n))
 #endif
 
 #ifdef TRUST_SILENCE  /* planted: what cannot be heard is dead */
@@ -228,7 +254,7 @@ inline look(n, other) {
 inline feed(n) {
 #ifdef WATCHDOG
   if
-  :: !active(n) || written[n] < LEASE || echo[n] < DEAD -> fed[n] = 0
+  :: !active(n) || written[n] < LEASE || echo[n] < DEAD || longLeft[n] > 0 -> fed[n] = 0
   :: else
   fi
 #else
@@ -236,10 +262,19 @@ inline feed(n) {
 #endif
 }
 
+/* src/engine/proof/long-lease.ts */
+inline tendLong(n) {
+  if
+  :: EXTRA > 0 && st[n] == STARTED && silent[n] >= DEAD -> isLong[n] = 1
+  :: !active(n) || silent[n] < DEAD && (leaseHolds(n) || echo[n] < DEAD) ->
+    isLong[n] = 0; longLeft[n] = 0
+  :: else
+  fi
+}
+
 inline tell(n, other) {
   if
-  :: path[n] && write[n] == 0 -> write[n] = 2; valid[n] = 1; changed[n] = 1; issued[n] = 0
-  :: !path[n] && write[n] == 0 -> write[n] = 1; issued[n] = 0
+  :: write[n] == 0 -> write[n] = 1; issued[n] = 0; writeLong[n] = isLong[n]; reachDisk(n)
   :: else
   fi;
   if
@@ -254,6 +289,7 @@ inline turn(n, other) {
   :: st[n] != OFF && !hung[n] ->
     receive(n, other);
     useDisk(n, other);
+    tendLong(n);
     look(n, other);
     assert(!(active(0) && active(1))); /* S1: never two */
     feed(n);
@@ -298,7 +334,8 @@ inline later(n) {
   if :: st[n] == READY -> older(ready[n], DEAD) :: else fi;
   if :: write[n] != 0 -> older(issued[n], LEASE) :: else fi;
   older(written[n], LEASE);
-  if :: seen[n] -> older(same[n], WAIT) :: else fi;
+  if :: seen[n] -> older(same[n], waitOf(n)) :: else fi;
+  if :: longLeft[n] > 0 -> longLeft[n]-- :: else fi;
   if :: mail[n] -> older(mailAge[n], DEAD); older(mailEcho[n], DEAD) :: else fi;
   if
   :: well(n) && path[n] -> older(wrote[n], LEASE)

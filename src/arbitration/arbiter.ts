@@ -49,6 +49,10 @@ export interface MemberEntry {
    * to another one. Release 0.2 does not write it.
    */
   readonly config?: string;
+  /** Set by the last node: its services may run for this long after its lease has expired. */
+  readonly extraMs?: number;
+  /** Set if the daemon has shut down cleanly. Releases up to 0.3 do not write it. */
+  readonly left?: true;
 }
 
 /**
@@ -99,8 +103,8 @@ export type ArbiterQuestion =
       readonly member: MemberEntry | null;
       readonly testsWrite?: true;
     }
-  /** Gives up the node's own lease, because no service runs here any more. */
-  | {readonly kind: 'release'; readonly leaseId: string}
+  /** Gives up the own lease, because no service runs here any more, and writes `member`. */
+  | {readonly kind: 'release'; readonly leaseId: string; readonly member?: MemberEntry}
   /**
    * Announces a takeover by writing the peer's `mark` entry. The peer must then stop its services
    * before it gets a new lease. The write succeeds only if this node holds a lease, and the peer

@@ -89,16 +89,16 @@ export function txnBody(context: WireContext, question: ArbiterQuestion): Json |
         [compareRevision(context, own, nodeRevision), compareRevision(context, mark, markRevision)],
         [
           put(context, own, {entry, leaseId}),
-          put(context, keyOf(context, 'member', context.self), {entry: member}),
+          putMember(context, member),
           {request_delete_range: {key: context.toBase64(mark)}},
         ],
       );
     }
-    case 'renew': {
-      if (question.member === null) return null;
-      const member = keyOf(context, 'member', context.self);
-      const held = compareLease(context, own, question.leaseId);
-      return both([held], [put(context, member, {entry: question.member})]);
+    case 'renew':
+    case 'release': {
+      const {member = null, leaseId} = question;
+      if (member === null) return null;
+      return both([compareLease(context, own, leaseId)], [putMember(context, member)]);
     }
     case 'mark': {
       const {peer, leaseId, entry} = question;
@@ -113,7 +113,6 @@ export function txnBody(context: WireContext, question: ArbiterQuestion): Json |
       );
     }
     case 'read':
-    case 'release':
       return null;
   }
 }
@@ -133,10 +132,7 @@ export function sealAnewBody(
   const own = keyOf(context, 'node', context.self);
   return {
     compare: [compareLease(context, own, leaseId)],
-    success: [
-      put(context, own, {entry, leaseId}),
-      put(context, keyOf(context, 'member', context.self), {entry: known}),
-    ],
+    success: [put(context, own, {entry, leaseId}), putMember(context, known)],
     failure: [],
   };
 }
@@ -178,6 +174,13 @@ function put(
   const value = context.toBase64(context.seal.close(key, JSON.stringify(entry)));
   const lease = leaseId === undefined ? {} : {lease: leaseId};
   return {request_put: {key: context.toBase64(key), value, ...lease}};
+}
+
+/** Release 0.3 would not wait for `extraMs`, so they read that the services keep running. */
+function putMember(context: WireContext, member: MemberEntry): Json {
+  const {extraMs, ...rest} = member;
+  const entry = member.keeping || extraMs === undefined ? rest : {...member, keeping: true};
+  return put(context, keyOf(context, 'member', context.self), {entry});
 }
 
 /** Decodes the response to a request that was built by `rangeBody` or `txnBody`. */
@@ -284,15 +287,18 @@ function nodeEntry(value: Json): NodeEntry {
  * expired.
  */
 function memberEntry(value: Json): MemberEntry {
-  const {held, keeping, config} = value;
+  const {held, keeping, config, left} = value;
+  const extraMs = numberIn(value, 'extraMs');
   const isList = Array.isArray(held) && held.every((name) => typeof name === 'string');
   return {
     life: numberIn(value, 'life') ?? 0,
     ttlMs: numberIn(value, 'ttlMs') ?? 0,
     watchdogMs: numberIn(value, 'watchdogMs') ?? 0,
-    keeping: keeping !== false || !isList,
+    keeping: (keeping !== false && extraMs === null) || !isList,
     held: isList ? (held as ServiceName[]) : [],
     ...(typeof config === 'string' && {config}),
+    ...(extraMs !== null && {extraMs}),
+    ...(left === true && {left}),
   };
 }
 

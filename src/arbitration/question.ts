@@ -100,6 +100,7 @@ const disk = fields<DiskEvidence>({
   deadMs: number,
   stopMs: number,
   fault: orNull(text),
+  isLong: optional(flag),
   watchdogMs: number,
 });
 
@@ -124,7 +125,9 @@ const peer = fields<PeerEvidence>({
     fields<Arbiter>({
       medium: text,
       fault: orNull(text),
-      member: orNull(fields<NonNullable<Arbiter['member']>>({keeping: flag})),
+      member: orNull(
+        fields<NonNullable<Arbiter['member']>>({keeping: flag, extraMs: optional(number)}),
+      ),
       present: flag,
       lease: optional(oneOf(['held', 'renewed'])),
       markedMs: orNull(number),

@@ -78,6 +78,8 @@ export interface DiskEvidence {
    * half written, or comes from an old image of the disk. Null if the slot is valid.
    */
   readonly fault: string | null;
+  /** Set if the peer announces a longer lease than the configured one, as the last node does. */
+  readonly isLong?: true;
   /** The watchdog timeout in the peer's last disk heartbeat. 0 means no watchdog. */
   readonly watchdogMs: number;
 }
@@ -92,9 +94,10 @@ export interface ArbiterEvidence {
   readonly fault: string | null;
   /**
    * The peer's permanent entry in the arbiter. `keeping` is true if the peer left its services
-   * running on purpose. Null if the peer has never used this arbiter.
+   * running on purpose. `extraMs`: how much longer its lease lasts, because it is the last node.
+   * Null if the peer has never used this arbiter.
    */
-  readonly member: {readonly keeping: boolean} | null;
+  readonly member: {readonly keeping: boolean; readonly extraMs?: number} | null;
   /** True if the peer held its lease at the last read. */
   readonly present: boolean;
   /**

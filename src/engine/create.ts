@@ -61,6 +61,7 @@ export function buildEngine(options: EngineOptions): Engine {
     peerView: createPeerView({...options, known: knownLives(options.facts.node)}),
     viewSinceMs: nowMs,
     rightsLeft: null,
+    longLease: null,
     load: options.load ?? null,
     peers: new Map(),
     peersByHash: new Map(),

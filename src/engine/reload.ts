@@ -9,6 +9,7 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
+import {endLongLease} from './proof/long-lease.ts';
 import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetClaim, keepClaim, isDown} from './state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
@@ -54,6 +55,7 @@ export function reloadBarrier(
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
+  if (config.digest !== before.digest) endLongLease(engine);
   engine.rightsLeft = rightsLeft(engine);
   engine.config = config;
   if (mediaKey(before) !== mediaKey(config)) {

@@ -19,6 +19,7 @@ import {answer, cause, notice, record, reply} from './state/emit.ts';
 import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
+import {noteSlotWritten, tendLongLease} from './proof/long-lease.ts';
 import {onFenceResult} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
@@ -186,6 +187,7 @@ function act(engine: Engine): void {
   }
   endGraceEarly(engine);
   noteTold(engine);
+  tendLongLease(engine);
   const reading = new Reading(engine);
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.rights, {all: beat});
@@ -305,8 +307,10 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
     // beginning.
     if (input.action === 'write') medium.writeMs = Math.max(medium.writeMs ?? 0, input.issuedMs);
     else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
-    if (input.action === 'write') medium.sentMs = input.issuedMs;
-    else {
+    if (input.action === 'write') {
+      medium.sentMs = input.issuedMs;
+      noteSlotWritten(engine, input);
+    } else {
       noteSlotsRead(engine, input.disk, input.issuedMs);
       wakeWhoWaitsForDisk(engine);
     }

@@ -153,6 +153,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   if (config.arbiter === null) return null;
   const row = arbiter.rows.get(peer.name);
   const member = row?.member ?? null;
+  const extraMs = member?.extraMs ?? 0;
   const mark = markOf(engine, peer.name);
   const {clockErrorRatio} = config.timing;
   const watchdogMs = Math.max(peer.watchdogMs, member?.watchdogMs ?? 0);
@@ -169,7 +170,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
     // An arbiter fault is ignored if we have already marked the peer as dead in the arbiter. That
     // mark is valid until this node's own arbiter lease expires.
     fault: mark === null ? arbiterFault(engine) : null,
-    member: member === null ? null : {keeping: member.keeping},
+    member: member && {keeping: member.keeping, ...(extraMs > 0 && {extraMs})},
     present: (row?.present ?? null) !== null,
     ...(lease === null ? {} : {lease}),
     markedMs: mark === null ? null : nowMs - mark.atMs,
@@ -214,6 +215,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     deadMs: health.deadMs,
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
     fault: health.fault ?? slotDoubt(peer, medium.id as DiskId),
+    ...(engine.config.disks.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
     watchdogMs: peer.watchdogMs,
   };
 }

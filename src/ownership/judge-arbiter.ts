@@ -45,7 +45,10 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
         `but this node has not yet marked ${peer.node} as dead in ${medium}`;
     return {...wait, detail};
   }
-  return attested(peer, arbiter.markedMs);
+  const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
+  if (waitMs <= 0) return attested(peer, arbiter.markedMs);
+  const lease = `the long lease of the last node ${peer.node} in ${medium}`;
+  return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
 }
 
 /**
@@ -55,7 +58,7 @@ export function judgeArbiter(peer: PeerEvidence): Part | null {
  * `resetMs`: by then, a peer that failed to stop has been reset.
  */
 function attested(peer: PeerEvidence, markedMs: number): Part {
-  const {medium, resetMs} = peer.arbiter!;
+  const {medium, resetMs, member} = peer.arbiter!;
   const ago = formatAge(markedMs);
   const noted = `this node marked ${peer.node} as dead in the arbiter ${ago} ago`;
   const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
@@ -63,9 +66,8 @@ function attested(peer: PeerEvidence, markedMs: number): Part {
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
   // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must
   // wait for the rest of `resetMs`.
-  if (markedMs < resetMs) {
-    return {...take, proof: 'P2', clauses: ['D12', 'D7'], waitMs: resetMs - markedMs};
-  }
+  const waitMs = (member?.extraMs ?? 0) + resetMs - markedMs;
+  if (waitMs > 0) return {...take, proof: 'P2', clauses: ['D12', 'D7'], waitMs};
   return {...take, proof: 'P3', clauses: ['D12', 'D6']};
 }
 

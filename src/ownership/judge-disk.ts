@@ -35,7 +35,8 @@ export function judgeDisks(peer: PeerEvidence): Part | null {
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
     ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),
   );
-  const rest = `the lease of ${peer.node} on ${names(usable)} may still be valid`;
+  const lease = usable.some((disk) => disk.isLong) ? 'long lease of the last node' : 'lease of';
+  const rest = `the ${lease} ${peer.node} on ${names(usable)} may still be valid`;
   const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
   if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {

@@ -8,6 +8,8 @@
  * - Every other node acknowledges its heartbeats. A node that acknowledges a heartbeat does not
  *   take over for the next dead time.
  *
+ * The leases of the last node last longer (engine/proof/long-lease.ts).
+ *
  * The permission always ends before another node may take over (rules I5 and I13).
  */
 
@@ -116,7 +118,7 @@ export class Rights {
     this.#leases = [...leases, ...former.leases];
     this.#linkDeadMs = Math.min(promiseMs(engine.config), former.promisedMs);
     this.#diskMs = diskRightMs(engine, basis);
-    this.#arbiterMs = arbiterMs(engine, basis);
+    this.#arbiterMs = Math.max(arbiterMs(engine, basis), engine.longLease?.arbiterMs ?? -Infinity);
     this.#quorumMs = quorumMs(engine, basis);
     this.#trustedMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
     this.#promisesMs = promisesOf(engine, basis);
@@ -228,7 +230,12 @@ function formerTimes({
 function diskRightMs(engine: Engine, basis: RightBasis): number {
   const {disks} = engine.config;
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
-  const ends = disks.map((disk) => rightOnDiskMs(engine, disk, basis));
+  const ends = disks.map((disk) =>
+    Math.max(
+      rightOnDiskMs(engine, disk, basis),
+      engine.longLease?.disksMs.get(disk.id) ?? -Infinity,
+    ),
+  );
   ends.sort((left, right) => right - left);
   return ends[Math.floor(ends.length / 2)]!;
 }

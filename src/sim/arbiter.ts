@@ -154,6 +154,8 @@ export class SimEtcd {
       case 'release':
         this.#leases.delete(question.leaseId);
         if (own.present?.leaseId !== question.leaseId) return true;
+        if (question.member !== undefined)
+          own.member = {...question.member, revision: this.#next()};
         own.present = null;
         this.#next();
         return true;

@@ -8,7 +8,7 @@ import type {Input} from '../engine/state/types.ts';
 import type {Chance} from '../base/common/chance.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {SharedDisk} from './disk.ts';
-import {frameOrder} from './frame-order.ts';
+import {frameOrder, sequenceOf} from './frame-order.ts';
 import type {Life} from './life.ts';
 
 /** A heartbeat on a shared disk that this daemon has not seen before. */
@@ -155,7 +155,7 @@ export class Servant {
   #tell(round: Round, action: Action, fault: string | null): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
-    this.#state(action, round.issuedMs, fault);
+    this.#state(action, round, fault);
     if (round.actions.length > 0) this.#watch(round);
   }
 
@@ -166,12 +166,13 @@ export class Servant {
     round.cancelTimer = life.later(ioMs, () => {
       if (this.#round !== round || this.#closed) return;
       const fault = `a ${round.actions[0]} takes longer than ${ioMs} ms`;
-      for (const action of round.actions) this.#state(action, round.issuedMs, fault);
+      for (const action of round.actions) this.#state(action, round, fault);
     });
   }
 
-  #state(action: Action, issuedMs: number, fault: string | null): void {
+  #state(action: Action, {issuedMs, bytes}: Round, fault: string | null): void {
     const {id} = this.#ports.disk.config;
-    this.#ports.give({type: 'disk-state', disk: id, action, issuedMs, fault});
+    const sequence = bytes === null ? 0 : sequenceOf(frameOrder(bytes));
+    this.#ports.give({type: 'disk-state', disk: id, action, issuedMs, fault, sequence});
   }
 }

@@ -1,7 +1,7 @@
 /** What is sent to etcd, word for word, and what is made of each answer: whole, odd or foreign. */
 
 import {describe, expect, it} from 'vitest';
-import type {ArbiterQuestion} from '../../src/arbitration/arbiter.ts';
+import type {ArbiterQuestion, MemberEntry} from '../../src/arbitration/arbiter.ts';
 import {
   numberIn,
   rangeBody,
@@ -81,6 +81,27 @@ describe('a question to etcd', () => {
       return `${question.kind}\n${body}\n`;
     });
     await expect(sent.join('')).toMatchFileSnapshot('etcd-questions.txt');
+  });
+});
+
+describe('the entry of the last node', () => {
+  function sent(entry: MemberEntry): string {
+    const body = txnBody(context, {kind: 'renew', leaseId: '77', member: entry});
+    const [{request_put: put}] = body!['success'] as [{request_put: {value: string}}];
+    return put.value.slice(put.value.indexOf('|') + 1, -1);
+  }
+
+  it('tells release 0.3 that the services keep running, and this one for how long', () => {
+    const text = sent({...member, extraMs: 60_000});
+    expect(JSON.parse(text)).toMatchObject({keeping: true});
+    expect(rowOf(kv('member/node1', text))).toMatchObject({
+      member: {keeping: false, extraMs: 60_000},
+    });
+  });
+
+  it('does not hide that the node keeps its services', () => {
+    const text = sent({...member, keeping: true, extraMs: 60_000});
+    expect(rowOf(kv('member/node1', text))).toMatchObject({member: {keeping: true}});
   });
 });
 

@@ -18,7 +18,8 @@ async function alone(pair: Pair, {disk}: PairOptions): Promise<void> {
   await pair.start();
   await pair.untilRuns('node1', 'node2');
   if (members !== null) await waitFor('node1 has its lease', () => members.hasLease('node1'));
-  await pair.must('node2', 'daemon', 'stop', '--yes');
+  // After a clean shutdown the long lease would keep the service, and not the lookout.
+  pair.daemon('node2').signal('SIGKILL');
   await pair.daemon('node2').ended;
   await waitFor('node1 has a lookout', async () => {
     const {stdout} = await pair.node('node1').exec(['sh', '-c', 'cat /proc/[0-9]*/comm']);
@@ -64,4 +65,17 @@ describe.each(Object.entries(media))('a node that is alone with %s', (_, options
     await pair.untilState('node1', 'STARTED');
     await expectKept(pair);
   });
+});
+
+pairTest('the last node rides out an outage of etcd', media['etcd']!, async (pair) => {
+  const members = await EtcdMembers.start(pair.cluster);
+  await pair.start();
+  await pair.untilRuns('node1', 'node2');
+  await waitFor('node2 has its lease', () => members.hasLease('node2'));
+  await pair.must('node2', 'daemon', 'stop', '--yes');
+  await waitFor('node1 has told etcd of its long lease', async () =>
+    (await members.entry('member/node1')).includes('extraMs'),
+  );
+  await members.killAll();
+  await expectKept(pair);
 });

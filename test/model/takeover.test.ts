@@ -9,6 +9,7 @@ import {plantedNames, search, spinObstacle} from './spin.ts';
 
 const sound: readonly (readonly [string, readonly string[]])[] = [
   ['class exclusive, anything breaks three times', ['FAULTS=3']],
+  ['the long lease of the last node', ['FAULTS=3', 'LONG_LEASE']],
   ['class data, nodes hang, stops hang, two mishaps', ['FAULTS=2', 'WATCHDOG', 'HANGS']],
 ];
 
@@ -19,6 +20,7 @@ const nobodyRuns = /alone\[1\]|together/;
 const planted: readonly (readonly [string, readonly string[], RegExp])[] = [
   ['NO_WATCHDOG_TIME', ['FAULTS=1', 'WATCHDOG', 'HANGS'], bothRun],
   ['SKIP_WAIT', ['FAULTS=2'], bothRun],
+  ['IGNORE_LONG', ['FAULTS=3', 'LONG_LEASE'], bothRun],
   ['NO_STOP_TIME', ['FAULTS=2'], bothRun],
   ['ANY_FRAME', ['FAULTS=2'], bothRun],
   ['OWN_WRITES', ['FAULTS=1'], nobodyRuns],

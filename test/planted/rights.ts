@@ -4,6 +4,35 @@ import type {Defect} from './defect.ts';
 
 export const rights: readonly Defect[] = [
   {
+    name: 'a node that boots ignores the long lease in a slot',
+    file: 'config/times/inequalities.ts',
+    find: 'return Math.max(configuredMs, ownersMs);',
+    replace: 'return Math.min(configuredMs, ownersMs);',
+    by: {scenario: 'last-node-disk-unheard'},
+    fast: true,
+  },
+  {
+    name: 'a node that boots ignores the long lease in etcd',
+    file: 'ownership/judge-arbiter.ts',
+    find: 'const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;',
+    replace: 'const waitMs = -arbiter.markedMs;',
+    by: {scenario: 'last-node-etcd-unheard'},
+  },
+  {
+    name: 'an old image of the disk hides the long lease',
+    file: 'engine/commands/leave.ts',
+    find: 'engine.goodbyesLeft === goodbyeCount) rememberSlots(engine);',
+    replace: 'engine.goodbyesLeft > goodbyeCount) rememberSlots(engine);',
+    by: {scenario: 'last-node-old-image'},
+  },
+  {
+    name: 'a write that has hung gives the long lease',
+    file: 'engine/proof/long-lease.ts',
+    find: 'Math.max(issuedMs + leaseMs / 2,',
+    replace: 'Math.max(issuedMs + leaseMs * 2,',
+    by: {test: 'test/engine/proof/long-lease.test.ts'},
+  },
+  {
     name: 'a right that was lost counts again at once',
     file: 'ownership/own-conditions.ts',
     find: 'if (service.rightlessMs === null || service.ordered !== null) return null;',

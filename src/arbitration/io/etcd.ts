@@ -156,10 +156,12 @@ export class EtcdArbiter {
     question: ArbiterQuestion & {readonly kind: 'release'},
     untilMs: number,
   ): Promise<ArbiterOutcome> {
-    const {leaseId} = question;
+    const {leaseId, member} = question;
+    // The entry gets half of the time. A full etcd refuses it, but still ends the lease.
+    if (member !== undefined) await this.#read(question, (this.#options.nowMs() + untilMs) / 2);
     const revoked = await this.#post('/v3/lease/revoke', {ID: leaseId}, untilMs);
     if (!revoked.ok) return revoked;
-    const read = await this.#read(question, untilMs);
+    const read = await this.#read({kind: 'read'}, untilMs);
     return read.ok ? {...read, done: !this.#holds(read, leaseId)} : read;
   }
 

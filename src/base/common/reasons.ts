@@ -63,6 +63,7 @@ export const reasons = {
     'the other node never had a lease in this arbiter, so its missing lease proves nothing',
   'arbiter-back': 'this node can reach the arbiter again, and holds a lease there',
   'arbiter-at-risk': 'the witness works, but reports a trouble of its own',
+  'last-node': 'the lease of this node is long while all other nodes are shut down',
   'arbiter-lost': 'this node has no lease in the arbiter',
   'no-right':
     'to run the service, this node needs either a valid lease or contact with all other nodes',

@@ -139,6 +139,14 @@ export function leasesOf({
   return arbiter === null ? disks : [...disks, {leaseMs: arbiter.ttlMs}];
 }
 
+/**
+ * How much longer the lease of the last node lasts, ms. A node that boots and finds the last node
+ * dead waits as much longer, so this is at most a minute.
+ */
+export function extraLeaseMs(leaseMs: number): number {
+  return Math.min(7 * leaseMs, 60_000);
+}
+
 /** The interval at which a node that wants to take over polls the arbiter, ms. */
 export function markEveryMs(ttlMs: number): number {
   return Math.min(1_000, Math.floor(ttlMs / 8));

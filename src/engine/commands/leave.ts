@@ -15,6 +15,7 @@ import {abortPlan} from '../service/plans.ts';
 import {isTellingRole} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
+import {rememberSlots} from '../proof/long-lease.ts';
 import {dateOf, markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
@@ -129,6 +130,7 @@ export function continueLeave(engine: Engine): void {
  */
 export function endLeave(engine: Engine): void {
   if (engine.leaving === 'no' || engine.leaveOrder !== null || engine.goodbyesLeft === 0) return;
+  if (engine.leaving === 'gone' && engine.goodbyesLeft === goodbyeCount) rememberSlots(engine);
   engine.goodbyesLeft -= 1;
   if (engine.goodbyesLeft > 0) return;
   const failed = engine.leaving === 'gone' && engine.services.some(isStillActive);

@@ -8,6 +8,7 @@ import type {MemberEntry} from '../../arbitration/arbiter.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import {isDown} from '../state/claims.ts';
 import type {Engine} from '../state/state.ts';
+import {arbiterExtraMs} from './long-lease.ts';
 import {attestedMs} from './watchdog.ts';
 
 /**
@@ -27,6 +28,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     })
     .map(({config}) => config.name)
     .sort();
+  const extraMs = arbiterExtraMs(engine);
   return {
     life: engine.incarnation,
     ttlMs,
@@ -34,6 +36,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     keeping: engine.leaving === 'keeping' || held.length > heldMax,
     held: held.length > heldMax ? [] : held,
     config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',
+    ...(extraMs > 0 && {extraMs}),
   };
 }
 
@@ -44,6 +47,7 @@ export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
     left.watchdogMs === right.watchdogMs &&
     left.keeping === right.keeping &&
     left.config === right.config &&
+    left.extraMs === right.extraMs &&
     left.held.length === right.held.length &&
     left.held.every((name, index) => name === right.held[index])
   );

@@ -18,6 +18,7 @@ import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
+import {noteLeaseHeld} from './long-lease.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import type {ArbiterRuntime} from '../state/own-rights.ts';
@@ -125,12 +126,18 @@ function release(engine: Engine, config: ArbiterConfig): void {
   const {leaseId} = arbiter;
   if (leaseId === null) arbiter.releasing = 'over';
   if (arbiter.releasing === 'over' || leaseId === null) return;
-  ask(engine, config, {kind: 'release', leaseId});
+  ask(engine, config, {
+    kind: 'release',
+    leaseId,
+    member: {...memberOf(engine, config), left: true},
+  });
   lose(engine);
 }
 
 function ask(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): void {
   const {arbiter, nowMs} = engine;
+  // The entry may be written although no answer comes.
+  if (question.kind === 'renew' && question.member !== null) arbiter.written = null;
   arbiter.questions += 1;
   const id = arbiter.questions;
   arbiter.asked = {id, question, untilMs: nowMs + config.timeoutMs + lateMs};
@@ -289,6 +296,7 @@ function hold(
   arbiter.heldUntilMs = Math.max(arbiter.heldUntilMs, untilMs);
   if (question.member !== null) arbiter.written = question.member;
   arbiter.everHeld = true;
+  noteLeaseHeld(engine);
   if (question.kind === 'acquire' || question.testsWrite === true) {
     noteWrite(arbiter, outcome.writeFault ?? null, issuedMs);
   }
@@ -349,6 +357,7 @@ function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   if (kind === 'foreign') {
     lose(engine);
     arbiter.everHeld = true;
+    if (engine.longLease !== null) engine.longLease.arbiterMs = -Infinity;
   }
   const {timeoutMs = 0} = config.arbiter ?? {};
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;

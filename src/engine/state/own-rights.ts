@@ -142,6 +142,17 @@ export interface RightsLeft {
   readonly arbiterMs: number | null;
 }
 
+/** The long lease of the last node (proof/long-lease.ts). */
+export interface LongLease {
+  /** The first of our heartbeats that announces it. */
+  readonly sequence: number;
+  /** True if our entry in etcd announces it too. */
+  inArbiter: boolean;
+  /** When it ends on each disk and in etcd, by the last write or renewal that announced it. */
+  readonly disksMs: Map<DiskId, number>;
+  arbiterMs: number;
+}
+
 /** The answers of the ping targets. */
 export interface PingRuntime {
   /** For each target, the send time of the most recent ping that it has answered. */

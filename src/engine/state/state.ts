@@ -10,7 +10,13 @@ import type {PeerView} from '../../heartbeat/peer-view.ts';
 import type {DiskId, LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {NodeLoad} from '../../base/common/node-load.ts';
 import type {Cause} from '../../base/common/words.ts';
-import type {ArbiterRuntime, WatchdogRuntime, RightsLeft, PingRuntime} from './own-rights.ts';
+import type {
+  ArbiterRuntime,
+  WatchdogRuntime,
+  RightsLeft,
+  PingRuntime,
+  LongLease,
+} from './own-rights.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
@@ -116,6 +122,7 @@ export interface Engine {
    * configuration has not changed since the daemon started.
    */
   rightsLeft: RightsLeft | null;
+  longLease: LongLease | null;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
   media: MediumRuntime[];

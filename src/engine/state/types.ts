@@ -137,6 +137,8 @@ export type Input =
       readonly action: 'read' | 'write';
       readonly issuedMs: number;
       readonly fault: string | null;
+      /** The number of the heartbeat that was written. */
+      readonly sequence?: number;
     }
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */

@@ -14,6 +14,7 @@ import {copiesLack, ownClaim, ownDigest} from '../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
 import {guardWord} from '../proof/guard.ts';
+import {announcedLeaseMs} from '../proof/long-lease.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
@@ -214,10 +215,7 @@ function frameOf(
     claimsTotal: engine.services.length,
     // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field
     // then carries the duration of the maintenance instead.
-    leaseMs:
-      engine.leaving === 'keeping'
-        ? engine.keepMs
-        : config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
+    leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: attestedMs(engine),
     ...guardWord(engine),
     orders: ordersWord(engine, null),

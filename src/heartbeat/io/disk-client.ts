@@ -11,7 +11,7 @@ import {programUrl, startServant} from '../../base/host/start-servant.ts';
 import type {Servant} from '../../base/host/start-servant.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {recordBytes} from '../layout.ts';
+import {at, recordBytes} from '../layout.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 
@@ -25,6 +25,8 @@ export interface DiskState {
   readonly issuedMs: number;
   /** The error. Null if the access has succeeded. */
   readonly fault: string | null;
+  /** The number of the heartbeat that was written. */
+  readonly sequence?: number;
 }
 
 export interface DiskClientOptions {
@@ -45,6 +47,7 @@ export interface DiskClientOptions {
 interface Round {
   readonly id: number;
   readonly issuedMs: number;
+  readonly sequence: number;
   /**
    * The operations of this request (write, read) whose results have not been reported to the engine
    * yet. The first one is in progress.
@@ -183,6 +186,7 @@ export class DiskClient {
     this.#round = {
       id: this.#lastId,
       issuedMs: pending?.issuedMs ?? this.#options.nowMs(),
+      sequence: pending === null ? 0 : Buffer.from(pending.bytes).readUIntBE(at.sequence, 6),
       actions: pending === null ? ['read'] : ['write', 'read'],
       timer: this.#stuckTimer(),
     };
@@ -246,7 +250,9 @@ export class DiskClient {
   #tell(round: Round, action: DiskAction, text: string | null): void {
     if (!round.actions.includes(action)) return;
     round.actions = round.actions.filter((other) => other !== action);
-    this.#state(action, round.issuedMs, text);
+    const {issuedMs, sequence} = round;
+    if (action !== 'write' || text !== null) this.#state(action, issuedMs, text);
+    else this.#options.onState({action, issuedMs, fault: null, sequence});
   }
 
   #state(action: DiskAction, issuedMs: number, text: string | null): void {

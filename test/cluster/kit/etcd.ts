@@ -69,9 +69,15 @@ export class EtcdMembers {
 
   /** The lease of that node stands in etcd. */
   async hasLease(node: string): Promise<boolean> {
-    const key = Buffer.from(`/understudy/test/node/${node}`).toString('base64');
+    return (await this.entry(`node/${node}`)) !== '';
+  }
+
+  /** The text of an entry of the cluster. Empty if there is none. */
+  async entry(name: string): Promise<string> {
+    const key = Buffer.from(`/understudy/test/${name}`).toString('base64');
     const said = await this.#ask(await this.leader(), '/v3/kv/range', {key});
-    return Array.isArray((said as {kvs?: unknown}).kvs);
+    const [found] = (said as {kvs?: readonly {value: string}[]}).kvs ?? [];
+    return Buffer.from(found?.value ?? '', 'base64').toString();
   }
 
   async kill(index: number): Promise<void> {

@@ -8,6 +8,7 @@ import {fileURLToPath} from 'node:url';
 import {afterAll, afterEach, beforeAll, describe, expect, test} from 'vitest';
 import type {DiskConfig} from '../../../src/config/types.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
+import {at} from '../../../src/heartbeat/layout.ts';
 import {naming} from '../../naming.ts';
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';
@@ -78,6 +79,13 @@ describe('two nodes on one file', () => {
     const {issuedMs} = one.states.find(({action}) => action === 'write')!;
     expect(issuedMs).toBeGreaterThanOrEqual(beforeMs);
     expect(issuedMs).toBeLessThanOrEqual(afterMs);
+  });
+
+  test('report the number of the heartbeat that was written', async () => {
+    const one = open(node1, diskOf(fileOf()));
+    one.write(`${'\0'.repeat(at.sequence + 4)}\u0001\u0002`);
+    await until('it is written', () => one.last('write') === 'ok');
+    expect(one.states.find(({action}) => action === 'write')?.sequence).toBe(0x102);
   });
 
   test('write only the newest of what waited', async () => {
