@@ -3,7 +3,7 @@
 import {failbackKeys} from './service/failback.ts';
 import {key} from './read/key.ts';
 import {slotBlockMax, slotBlocksMax} from './read/limits.ts';
-import {retryDefaults, settleMsDefault} from './service/deadlines.ts';
+import {retryDefaults, settleMsDefault, suspendMsDefault} from './service/deadlines.ts';
 import {placementPolicies, plainPlacement, priorityDefault} from './service/placement.ts';
 import {quorumPolicies} from './cluster/quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
@@ -220,6 +220,14 @@ export const retryKeys = {
   ),
 } as const;
 
+const suspendKeys = {
+  suspend_timeout: key.duration(
+    'For how long the service may stay [suspended](safety.md#suspension) after its lease has ' +
+      'ended. Then it is killed. 0: it is stopped before the lease ends.',
+    {range: [0, '1d'], default: suspendMsDefault},
+  ),
+} as const;
+
 /** `[DEFAULT]` of a service file. */
 export const defaultKeys = {
   nodes: key.names('Nodes that may run the service, the preferred one first.', {agree: true}),
@@ -276,6 +284,7 @@ export const defaultKeys = {
     default: 1,
   }),
   restart: key.integer("OpenSVC's name of `restarts`.", {range: [0, 100], otherwise: '`restarts`'}),
+  ...suspendKeys,
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,
@@ -378,6 +387,7 @@ export const serviceOverrideKeys = {
   check_timeout: defaultKeys.check_timeout,
   settle_timeout: defaultKeys.settle_timeout,
   restarts: defaultKeys.restarts,
+  ...suspendKeys,
   ...retryKeys,
   ...trackKeys,
   ...failbackKeys,

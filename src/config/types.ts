@@ -304,6 +304,8 @@ export interface ServiceConfig {
   readonly origin: 'openha' | 'service';
   /** Which node starts the service, and its relations to other services. */
   readonly placement: Placement;
+  /** For how long the guard may suspend it. 0: never. Absent: the default. */
+  readonly suspendMs?: number;
   /** Absent unless the running service returns to a node that it prefers. */
   readonly failback?: FailbackConfig;
   /**

@@ -278,6 +278,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     lacksClaims: true,
     hearsQuestions: false,
     appliedSequence: 0,
+    signMs: engine.nowMs,
     proven: false,
     heardThisLife: false,
     claimsTotal: 0,
@@ -302,6 +303,7 @@ const nothingPending = {
   deferredMs: null,
   unableSinceMs: null,
   rightlessMs: null,
+  lapsedMs: null,
 } as const;
 
 const nothingSeen = {
@@ -335,6 +337,7 @@ export function addService(
 ): ServiceRuntime {
   const known = entry.facts ?? birthFacts(engine, entry.service);
   const facts = frozenSecondary(engine, entry.service, known);
+  const isSuspended = facts.suspended === true && facts.bootId === engine.bootId;
   const service: ServiceRuntime = {
     config: entry.service,
     listed: entry.service.nodes,
@@ -349,6 +352,7 @@ export function addService(
     epoch: facts.epoch,
     owner: facts.owner,
     rightLost: false,
+    suspension: isSuspended ? {endMs: engine.nowMs, endedBy: null} : null,
     waiting: null,
     waitUntilMs: null,
     verdicts: new Map(),

@@ -6,7 +6,8 @@
 import {leasedResources, reachOf} from '../config/check/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
-import type {Grips, GuardOrder, Term} from '../guard/types.ts';
+import {canSuspend} from '../guard/suspension.ts';
+import type {Grips, GuardOrder, GuardReport, Term} from '../guard/types.ts';
 import {noGrip, type Grip} from '../base/common/grip.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
@@ -136,6 +137,19 @@ export class GripBook {
     entry.told = told;
     this.#ports.changed(entry.config.name, grips, isMeasured);
   }
+}
+
+/** What the engine must know of the grips on a service. */
+export function reportOf(service: ServiceName, grips: Grips): GuardReport {
+  const those = (test: (grip: Grip) => boolean) =>
+    Object.keys(grips).filter((rid) => test(grips[rid]!));
+  return {
+    kind: 'grips',
+    service,
+    loose: those(({isWhole}) => !isWhole),
+    removed: those(({suspend, addresses = []}) => suspend === 'end' || addresses.length > 0),
+    canSuspend: canSuspend(Object.values(grips)),
+  };
 }
 
 function mayChange(resource: ResourceConfig, grip: Grip | undefined): boolean {

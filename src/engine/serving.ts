@@ -7,6 +7,7 @@ import type {ClusterConfig} from '../config/types.ts';
 import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothRights} from '../ownership/deadline.ts';
 import {Rights} from '../ownership/rights.ts';
+import {willSuspend} from './proof/guard.ts';
 import {runnerOf} from './service/orders.ts';
 import {ordersAbout} from './state/order-record.ts';
 import type {ServiceRuntime} from './state/service.ts';
@@ -60,7 +61,8 @@ export function servingNow(
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, look, config} = service;
   if (state === 'UNKNOWN') {
-    if (probe?.state === 'unknown' || service.interrupted !== null) return false;
+    if (probe?.state === 'unknown' || (service.interrupted ?? service.suspension) !== null)
+      return false;
     if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) !== null) return false;
   } else if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
   if (engine.guard.doomed.has(config.name) || engine.guard.spent.has(config.name)) return false;
@@ -72,6 +74,6 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
 function guardActsMs(engine: Engine, service: ServiceRuntime, rights: BothRights): number | null {
   const lastMs = engine.guard.deadlines.get(service.config.name);
   if (lastMs === undefined) return null;
-  if (!rights.presumed.bind(service)) return lastMs;
+  if (!rights.presumed.bind(service) || willSuspend(engine, service)) return lastMs;
   return Math.min(lastMs, deadlineOf(engine, service, {rights, lastMs}).stopMs);
 }

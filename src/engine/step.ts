@@ -225,7 +225,7 @@ function act(engine: Engine): void {
 function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: boolean}): void {
   let laterMs = Infinity;
   for (const service of engine.services) {
-    if (all || service.dueMs <= engine.nowMs) service.dueMs = serviceDueMs(service, rights);
+    if (all || service.dueMs <= engine.nowMs) service.dueMs = serviceDueMs(engine, service, rights);
     if (service.dueMs <= engine.nowMs) markDirty(engine, service);
     else laterMs = Math.min(laterMs, service.dueMs);
   }
@@ -251,7 +251,7 @@ function lookAtDirty(engine: Engine, reading: Reading): void {
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.
   for (const service of looked) {
-    service.dueMs = serviceDueMs(service, reading.rights);
+    service.dueMs = serviceDueMs(engine, service, reading.rights);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
   }
 }
@@ -335,7 +335,7 @@ function wakeWhoWaitsForDisk(engine: Engine): void {
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
     const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
-    if (waits) markDirty(engine, service);
+    if (waits || service.suspension !== null) markDirty(engine, service);
   }
 }
 

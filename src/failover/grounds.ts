@@ -31,6 +31,8 @@ export interface Grounds {
    * For a start: true if it only starts standby resources, on a node that does not run the service.
    */
   readonly standby?: boolean;
+  /** For a start: true if it brings back an address of a suspension, which no node has taken. */
+  readonly resumes?: boolean;
   /** For a start: true if the resource runs, and only what was added since is to be started. */
   readonly onlyNew?: boolean;
   /**
@@ -49,7 +51,7 @@ export interface Grounds {
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
   const {proof, gone = [], forced, behind, alone, standby, onlyNew, stale, stillRuns} = grounds;
-  const {left = [], roles} = grounds;
+  const {left = [], roles, resumes} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
@@ -59,6 +61,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(alone === true ? {alone} : {}),
     ...(standby === true ? {standby} : {}),
     ...(onlyNew === true ? {onlyNew} : {}),
+    ...(resumes === true ? {resumes} : {}),
     ...(stale === true ? {stale} : {}),
     ...(stillRuns === true ? {stillRuns} : {}),
     ...(roles === undefined ? {} : {roles}),

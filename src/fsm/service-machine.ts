@@ -107,10 +107,16 @@ export const serviceMachine = setup({
   states: {
     /**
      * The state from the start of the daemon until the first probe. If the probe gives no clear
-     * answer, the service stays in this state, and this is reported.
+     * answer, the service stays in this state, and this is reported. It is also the state of a
+     * suspended service, which is not probed.
      */
     UNKNOWN: {
       on: {
+        'resume': {
+          guard: passes('untaken', 'renewed', 'unchanged'),
+          target: 'FOUND_UP',
+          actions: permit('resume'),
+        },
         'probe.done': [
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
@@ -220,6 +226,7 @@ export const serviceMachine = setup({
           actions: permit('repair'),
         },
         'start.part': startPart,
+        'suspend': {target: 'UNKNOWN'},
         'stop': [
           {guard: 'stopAsFailed', target: 'STOPPING', actions: ['thenFail', 'stop']},
           {target: 'STOPPING', actions: 'stop'},
@@ -319,6 +326,7 @@ export const serviceMachine = setup({
         'probe.done': {guard: 'probedDown', target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'declare': [{guard: 'declaredUp'}, {target: 'FROZEN_STOP', actions: 'frozenAsStopped'}],
         'start.part': startPart,
+        'suspend': {target: 'UNKNOWN'},
       },
     },
   },

@@ -18,6 +18,9 @@ export type Rule =
   | 'steady'
   | 'acknowledged'
   | 'armed'
+  | 'untaken'
+  | 'renewed'
+  | 'unchanged'
   | Preference;
 
 /** Conditions of placement and pace. They can hold a start back, but never permit one. */
@@ -27,21 +30,24 @@ export type Preference = 'wanted' | 'fits' | 'undamped' | 'first' | 'room' | 'du
 export interface Proposal {
   /**
    * - `propose`: start the service.
+   * - `resume`: let the suspended service go on.
    * - `repair`: restart its failed resources.
    * - `start.part`: start some resources of the running service, by order.
    * - `start.standby`: start resources that may be up on every node.
    */
-  readonly type: 'propose' | 'repair' | 'start.part' | 'start.standby';
+  readonly type: 'propose' | 'resume' | 'repair' | 'start.part' | 'start.standby';
   readonly petition: {passes(rule: Rule): boolean};
 }
 
 /** What a permit allows to start. */
-export type PermitScope = 'service' | 'repair' | 'part' | 'standby';
+export type PermitScope = 'service' | 'resume' | 'repair' | 'part' | 'standby';
 
 /** Something that has happened, or that was ordered. */
 export type ServiceEvent =
   | {readonly type: 'probe.done'; readonly probed: ProbeState; readonly cause: Cause}
   | {readonly type: 'yield'; readonly cause: Cause}
+  /** The guard has suspended the service. */
+  | {readonly type: 'suspend'; readonly cause: Cause}
   /**
    * Stops the service. `failed` is true if the reason is that resources have failed while the
    * service was running. After the stop, the service then goes to START_FAILED, so that another

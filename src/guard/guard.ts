@@ -1,6 +1,7 @@
 /**
- * The guard holds a deadline for each leased service, and ends the service if the daemon does not
- * move that deadline (docs/safety.md). For one service:
+ * The guard holds a deadline for each leased service, and lets nothing of the service run past it
+ * (docs/safety.md). If it can, it suspends the service at `endMs`, until the daemon resumes it or
+ * gives it up. Otherwise:
  * 1. At `stopMs` it runs the ordinary stop, unless the daemon is doing that.
  * 2. At `endMs` it kills the processes and removes the addresses.
  * 3. If anything is left `checkMs` later, it resets the node.
@@ -10,13 +11,14 @@
  * This class has no clock and no operating system, so the simulator runs it too.
  */
 
-import {checkMs} from '../base/common/ending.ts';
-import type {Grip} from '../base/common/grip.ts';
+import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
+import {noGrip, type Grip} from '../base/common/grip.ts';
 import type {ServiceName} from '../base/common/ids.ts';
+import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
 import type {FoundHold, Grips, GuardNews, GuardOrder, Term} from './types.ts';
 
 /** None of these functions may throw or wait. */
-export interface GuardPorts {
+export interface GuardPorts extends ResourcePorts {
   /**
    * Begins the ordinary stop, which reports to `stepDone` and `stopEnded`. Returns false if it can
    * not begin yet: call `tick` when it can.
@@ -24,8 +26,6 @@ export interface GuardPorts {
   stop(service: ServiceName): boolean;
   /** The service is not held any more. Cancels its ordinary stop. */
   release(service: ServiceName): void;
-  /** Applies a grip. Returns a function that says what is left of the resource, or null. */
-  strike(grip: Grip): () => string | null;
   reset(news: GuardNews): void;
   tell(news: GuardNews): void;
 }
@@ -33,15 +33,60 @@ export interface GuardPorts {
 interface Hold {
   term: Term;
   /** `tried`: the ordinary stop has failed. `over`: nothing more is done about this deadline. */
-  phase: 'held' | 'stopping' | 'tried' | 'ending' | 'over';
+  phase: 'held' | 'stopping' | 'tried' | 'suspended' | 'ending' | 'over';
   /** From the deadline on: when the guard struck, and how to check each resource. */
   struckMs: number;
   readonly checks: Map<string, () => string | null>;
   /** After a stall of the guard: nothing is done until this time, whatever the term says. */
   sparedMs: number;
+  /** For a service that was found suspended: until when the guard waits for its grips. */
+  describedMs: number;
+  /** If anything is left at this time, the node is reset. */
+  resetMs: number;
+  /** Set from the freeze until the thaw. */
+  suspension: Suspension | null;
+  /** In a suspension: by when nothing may run, when that is checked, and when it becomes a kill. */
+  lookEndMs: number;
+  watchMs: number;
+  giveUpMs: number;
+  /** When the daemon has ordered to resume. Null once that is done. */
+  resumeMs: number | null;
+  /** True if the guard was stalled for so long that another node may have started already. */
+  isMissed: boolean;
+  /** True if `term` is the time for a stop after a missed deadline. Nothing moves it. */
+  isOvertime: boolean;
+}
+
+const untouched = {
+  phase: 'held',
+  struckMs: 0,
+  sparedMs: 0,
+  describedMs: 0,
+  resetMs: 0,
+  suspension: null,
+  lookEndMs: 0,
+  watchMs: 0,
+  giveUpMs: Infinity,
+  resumeMs: null,
+  isMissed: false,
+  isOvertime: false,
+} as const;
+
+interface Moment {
+  readonly nowMs: number;
+  /** True if the service may be suspended, and all of it can be. */
+  readonly suspends: boolean;
 }
 
 const pollMs = 10;
+/** How often the guard checks that nothing of a suspended service runs. */
+const watchMs = 500;
+/** Of the time until the reset, this much is kept for the kill of what does not freeze. */
+const killMsMin = 300;
+/** After a missed deadline the daemon gets this time to ask the other nodes and the disk. */
+const secondLookMs = 2_000;
+/** A new daemon has asked its drivers for the grips within this time. */
+const describeMs = 6_000;
 /** A guard that wakes this much too late was stalled, and probably the daemon with it. */
 const stalledMs = 100;
 /** After such a stall the daemon gets this time to keep an address of class `address`. */
@@ -63,15 +108,22 @@ export class Guard {
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
+  /** When the guard last woke from a stall. */
+  #wokeMs = -Infinity;
+  readonly #lagMs: number;
 
-  constructor(ports: GuardPorts) {
+  /** `lagMs`: the clock of a guard that stands in for another one is this much behind. */
+  constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
+    this.#lagMs = lagMs;
   }
 
-  /** Another guard has dealt with the deadline of this service. */
-  settle(service: ServiceName): void {
+  /** Takes the news of another guard. What that one has finished is not done again. */
+  settle({service, kind}: GuardNews): void {
     const hold = this.#holds.get(service);
-    if (hold !== undefined) hold.phase = 'over';
+    if (hold === undefined || kind === 'suspended' || kind === 'stopping') return;
+    if (kind !== 'resumed') hold.phase = 'over';
+    else if (hold.resumeMs !== null) Object.assign(hold, untouched);
   }
 
   /** True if no deadline is pending. */
@@ -97,7 +149,7 @@ export class Guard {
     this.#keptMs = Math.max(this.#keptMs, untilMs);
     this.#stallCount = 0;
     for (const hold of this.#holds.values()) {
-      if (hold.phase !== 'held' || hold.term.endMs >= untilMs) continue;
+      if (hold.phase !== 'held' || hold.isOvertime || hold.term.endMs >= untilMs) continue;
       hold.term = this.#kept(hold.term);
       if (hold.term.scope === 'service') this.#endWait(hold);
     }
@@ -117,23 +169,30 @@ export class Guard {
   found(): readonly FoundHold[] {
     return [...this.#holds]
       .filter(([, {phase}]) => phase !== 'over')
-      .map(([service, {term, phase}]) => ({
+      .map(([service, {term, phase, isOvertime}]) => ({
         service,
         endMs: term.endMs,
-        isDoomed: phase !== 'held',
+        isDoomed: phase !== 'held' || isOvertime,
+        ...(phase === 'suspended' && {isSuspended: true as const}),
       }));
   }
 
-  order({atMs, quietMs, mayReset, isAlone, terms, released}: GuardOrder): void {
+  order(order: GuardOrder): void {
+    const {atMs, quietMs, mayReset, isAlone, terms, released} = order;
     this.#absentMs = atMs + quietMs;
     this.#isExpecting = false;
     this.#mayReset = mayReset;
     this.#isAlone = isAlone === true;
-    for (const term of terms) for (const name of term.services) this.#move(name, term, atMs);
+    for (const term of terms) for (const name of term.services) this.#move(name, term, order);
     for (const name of released === 'others' ? this.#unnamed(terms) : released) this.#forget(name);
   }
 
+  /** Nobody would ever thaw the processes of a service that is not held. */
   #forget(service: ServiceName): void {
+    const hold = this.#holds.get(service);
+    if (hold?.phase === 'suspended') hold.suspension!.killFrozen();
+    else if (hold?.phase === 'held' && hold.resumeMs !== null)
+      this.#resume(service, hold, hold.resumeMs);
     this.#holds.delete(service);
     this.#grips.delete(service);
     this.#ports.release(service);
@@ -179,15 +238,19 @@ export class Guard {
   /** Does what is due. Returns when to call it again. Pass all waiting orders first. */
   tick(nowMs: number): number {
     const lateMs = nowMs - this.#dueMs;
+    if (lateMs > stalledMs) this.#wokeMs = nowMs;
     if (this.#isAlone && lateMs > stalledMs) this.#awaitLook(nowMs, lateMs);
     this.#resettableMs = Infinity;
-    for (const {term, phase} of this.#mayReset ? this.#holds.values() : []) {
-      if (term.scope !== 'service' || phase === 'over') continue;
+    for (const {term, phase, suspension} of this.#mayReset ? this.#holds.values() : []) {
+      if (term.scope !== 'service' || phase === 'over' || suspension?.isSettled === true) continue;
       this.#resettableMs = Math.min(this.#resettableMs, term.endMs);
     }
     let dueMs = Infinity;
     for (const [name, hold] of this.#holds) dueMs = Math.min(dueMs, this.#tend(name, hold, nowMs));
     // A check takes longer than a kill, so none comes before the last kill.
+    for (const [name, hold] of this.#holds) {
+      if (hold.phase === 'suspended') dueMs = Math.min(dueMs, this.#watch(name, hold, nowMs));
+    }
     for (const [name, hold] of this.#holds) {
       if (hold.phase === 'ending') dueMs = Math.min(dueMs, this.#check(name, hold, nowMs));
     }
@@ -201,7 +264,8 @@ export class Guard {
     const isAgain = lateMs > lookMs && this.#stallCount <= stallsMax;
     for (const hold of this.#holds.values()) {
       const {scope, stopMs, endMs} = hold.term;
-      if (scope !== 'service' || hold.phase !== 'held' || nowMs < stopMs) continue;
+      if (scope !== 'service' || hold.phase !== 'held' || hold.isOvertime || nowMs < stopMs)
+        continue;
       if (hold.sparedMs > 0 && !isAgain) continue;
       hold.sparedMs = Math.min(nowMs + lookMs, nowMs < endMs ? endMs : Infinity);
     }
@@ -212,15 +276,26 @@ export class Guard {
     return [...this.#holds.keys()].filter((name) => !named.has(name));
   }
 
-  #move(name: ServiceName, term: Term, atMs: number): void {
+  #move(name: ServiceName, term: Term, {atMs, resumed}: GuardOrder): void {
     const hold = this.#holds.get(name);
     if (hold === undefined || (hold.phase === 'over' && term.endMs > hold.term.endMs)) {
-      this.#holds.set(name, {term, phase: 'held', struckMs: 0, checks: new Map(), sparedMs: 0});
+      const describedMs = term.isSuspended === true ? atMs + describeMs : 0;
+      this.#holds.set(name, {...untouched, term, describedMs, checks: new Map()});
       return;
     }
+    const isResumed = resumed?.includes(name) === true && !hold.isOvertime;
+    if (isResumed && (hold.phase === 'suspended' || hold.phase === 'held')) {
+      Object.assign(hold, {term, phase: 'held', sparedMs: 0, describedMs: 0, resumeMs: atMs});
+      return;
+    }
+    if (hold.phase === 'ending' || hold.phase === 'over') return;
     // A lease that has ended stays ended: another node may have taken over in the gap.
     const hasLapsed = hold.term.scope === 'service' && atMs >= hold.term.endMs;
-    if (hasLapsed || hold.phase === 'ending' || hold.phase === 'over') return;
+    if (hasLapsed || hold.phase === 'suspended' || hold.isOvertime) {
+      if (term.isTaken === true) hold.term = {...hold.term, isTaken: true};
+      if (term.isStopping) hold.giveUpMs = Math.min(hold.giveUpMs, atMs);
+      return;
+    }
     if (hold.phase === 'tried' && term.stopMs > atMs) hold.phase = 'held';
     hold.term = hold.phase === 'held' ? this.#kept(term) : term;
     this.#endWait(hold);
@@ -232,16 +307,30 @@ export class Guard {
     if (scope !== 'service' || !this.#isAlone || stopMs > hold.sparedMs) hold.sparedMs = 0;
   }
 
+  #gripsOf(service: ServiceName): ReadonlyMap<string, Grip> {
+    return this.#grips.get(service) ?? new Map([['all', noGrip]]);
+  }
+
   #tend(service: ServiceName, hold: Hold, nowMs: number): number {
-    const {scope, stopMs, endMs, isStopping} = hold.term;
-    if (hold.phase === 'over' || hold.phase === 'ending') return Infinity;
+    const {scope, stopMs, endMs, isStopping, suspendMs, isTaken} = hold.term;
+    if (hold.phase === 'over' || hold.phase === 'ending' || hold.phase === 'suspended')
+      return Infinity;
     if (scope === 'addresses') {
       if (nowMs - endMs > stalledMs && hold.sparedMs === 0) hold.sparedMs = nowMs + graceMs;
       const dueMs = Math.max(endMs, hold.sparedMs);
       return nowMs < dueMs ? dueMs : this.#strike(service, hold, nowMs);
     }
     if (nowMs < hold.sparedMs) return hold.sparedMs;
-    if (nowMs >= endMs) return this.#strike(service, hold, nowMs);
+    if (hold.isOvertime && (isTaken === true || hold.phase === 'tried')) {
+      return this.#strike(service, hold, nowMs);
+    }
+    const isAble = canSuspend(this.#gripsOf(service).values());
+    if (!isAble && nowMs < hold.describedMs) return hold.describedMs;
+    const suspends = isAble && suspendMs !== undefined;
+    if (nowMs >= endMs) return this.#atDeadline(service, hold, {nowMs, suspends});
+    if (hold.resumeMs !== null && nowMs < hold.resumeMs) return hold.resumeMs;
+    if (hold.resumeMs !== null) this.#resume(service, hold, nowMs);
+    if (suspends) return endMs;
     const idleMs = this.#isExpecting ? (stopMs + endMs) / 2 : stopMs;
     const beginMs = isStopping ? Math.max(stopMs, this.#absentMs) : idleMs;
     if (hold.phase === 'held' && nowMs >= beginMs && this.#ports.stop(service)) {
@@ -251,18 +340,89 @@ export class Guard {
     return hold.phase === 'held' && nowMs < beginMs ? Math.min(beginMs, endMs) : endMs;
   }
 
+  /** A guard that has just woken suspends what it can of any service, for a second look. */
+  #atDeadline(service: ServiceName, hold: Hold, {nowMs, suspends}: Moment): number {
+    const {endMs, isStopping, isTaken, suspendMs = 0} = hold.term;
+    const lateMs = nowMs + this.#lagMs - endMs;
+    hold.resumeMs = null;
+    hold.isMissed = lateMs > lastStepsMs && !hold.isOvertime && nowMs - this.#wokeMs < lookMs;
+    const isIdle = hold.phase === 'held' && !isStopping && !hold.isOvertime && isTaken !== true;
+    if (!isIdle || !(suspends || nowMs - this.#wokeMs < lookMs)) {
+      return this.#giveUp(service, hold, nowMs);
+    }
+    const grips = this.#gripsOf(service);
+    hold.phase = 'suspended';
+    hold.suspension = new Suspension(this.#ports, grips);
+    // The time that the daemon would need to stand in for this guard is free for the freeze.
+    hold.resetMs = nowMs + checkMs + Math.max(0, backupMs - lateMs);
+    const killMs = hasLoose(grips) ? hold.resetMs : hold.resetMs - killMsMin;
+    hold.lookEndMs = hold.isMissed ? nowMs + secondLookMs : killMs;
+    hold.giveUpMs = Math.min(
+      hold.giveUpMs,
+      Math.max(hold.lookEndMs, suspends ? nowMs + suspendMs : 0),
+    );
+    this.#ports.tell({service, kind: 'suspended', remains: [], lateMs: nowMs - endMs});
+    return Infinity;
+  }
+
+  /** Whatever runs after the freeze has had its time, ends the suspension. */
+  #watch(service: ServiceName, hold: Hold, nowMs: number): number {
+    const suspension = hold.suspension!;
+    if (nowMs >= hold.giveUpMs) return this.#giveUp(service, hold, nowMs);
+    if (nowMs < hold.watchMs) return Math.min(hold.watchMs, hold.giveUpMs);
+    if (suspension.isWhole()) suspension.isSettled = true;
+    else if (suspension.isSettled || nowMs >= hold.lookEndMs) {
+      return this.#giveUp(service, hold, nowMs);
+    }
+    hold.watchMs = suspension.isSettled
+      ? nowMs + watchMs
+      : Math.min(nowMs + pollMs, hold.lookEndMs);
+    return Math.min(hold.watchMs, hold.giveUpMs);
+  }
+
+  /** It also thaws what an earlier guard has frozen. */
+  #resume(service: ServiceName, hold: Hold, nowMs: number): void {
+    const grips = hold.suspension?.grips ?? this.#gripsOf(service);
+    const lateMs = nowMs - hold.resumeMs!;
+    for (const grip of grips.values()) if (grip.suspend === 'freeze') this.#ports.thaw(grip);
+    Object.assign(hold, untouched);
+    this.#ports.tell({service, kind: 'resumed', remains: [], lateMs});
+  }
+
+  /**
+   * A reset can not bring back a deadline that was missed. So if nobody is known to have taken
+   * over, what only its own stop ends gets the time for that stop, as overtime.
+   */
+  #giveUp(service: ServiceName, hold: Hold, nowMs: number): number {
+    const {stopMs, endMs, isTaken} = hold.term;
+    const grips = this.#gripsOf(service);
+    if (!hold.isMissed || isTaken === true || hold.phase === 'tried' || !hasLoose(grips)) {
+      return this.#strike(service, hold, nowMs);
+    }
+    hold.suspension?.killFrozen();
+    for (const grip of grips.values()) removalOf(this.#ports, grip)();
+    const times = {stopMs: nowMs, endMs: nowMs + Math.max(lookMs, endMs - stopMs)};
+    hold.term = {...hold.term, ...times, isStopping: true};
+    const phase = hold.phase === 'stopping' ? 'stopping' : 'held';
+    Object.assign(hold, {...untouched, phase, isOvertime: true});
+    this.#ports.tell({service, kind: 'stopping', remains: [], lateMs: nowMs - endMs});
+    return nowMs;
+  }
+
   #strike(service: ServiceName, hold: Hold, nowMs: number): number {
+    const {suspension} = hold;
     hold.phase = 'ending';
     hold.struckMs = nowMs;
-    for (const [rid, grip] of this.#grips.get(service) ?? []) {
+    if (suspension?.isSettled !== false || hold.isMissed) hold.resetMs = nowMs + checkMs;
+    else if (!hasLoose(suspension.grips)) hold.resetMs = Math.max(hold.resetMs, nowMs + killMsMin);
+    for (const [rid, grip] of suspension?.grips ?? this.#grips.get(service) ?? []) {
       const isAll = hold.term.scope === 'service';
       const rest = isAll ? this.#ports.strike({...grip, addresses: []}) : () => null;
       const unheld = isAll && !grip.isWhole ? 'only its own stop ends it' : null;
-      // The addresses go after the last kill, because a network driver that hangs can block that.
-      let address: (() => string | null) | undefined;
+      const removal = removalOf(this.#ports, grip);
       hold.checks.set(rid, () => {
-        address ??= this.#ports.strike({addresses: grip.addresses ?? [], isWhole: true});
-        return rest() ?? address() ?? unheld;
+        const address = removal();
+        return rest() ?? address ?? unheld;
       });
     }
     return Infinity;
@@ -275,14 +435,18 @@ export class Guard {
       return left === null ? [] : [`${rid}: ${left}`];
     });
     if (grips === undefined) remains.push('the daemon has not described its resources');
-    const untilMs = hold.struckMs + checkMs;
-    if (remains.length > 0 && nowMs < untilMs) return Math.min(untilMs, nowMs + pollMs);
+    if (remains.length > 0 && nowMs < hold.resetMs) return Math.min(hold.resetMs, nowMs + pollMs);
     hold.phase = 'over';
     const isService = hold.term.scope === 'service';
-    const news = {service, remains, lateMs: hold.struckMs - hold.term.endMs};
+    const lateMs = hold.suspension === null ? Math.max(0, hold.struckMs - hold.term.endMs) : 0;
+    const news = {service, remains, lateMs};
     if (remains.length === 0) this.#ports.tell({...news, kind: isService ? 'ended' : 'unplugged'});
     else if (isService && this.#mayReset) this.#ports.reset({...news, kind: 'reset'});
     else this.#ports.tell({...news, kind: 'left'});
     return Infinity;
   }
+}
+
+function hasLoose(grips: ReadonlyMap<string, Grip>): boolean {
+  return [...grips.values()].some(({isWhole}) => !isWhole);
 }

@@ -14,6 +14,12 @@ export interface Term {
   readonly endMs: number;
   /** True while the daemon stops the services. */
   readonly isStopping: boolean;
+  /** Set if they may be suspended instead of stopped: for how long. */
+  readonly suspendMs?: number;
+  /** Set if they are suspended already, perhaps by an earlier guard. */
+  readonly isSuspended?: true;
+  /** Set if another node has taken them over. After the deadline they get no further time. */
+  readonly isTaken?: true;
 }
 
 export interface GuardOrder {
@@ -25,6 +31,8 @@ export interface GuardOrder {
   /** Set while all other nodes are off. A lookout then moves the deadlines too: `Guard.keep`. */
   readonly isAlone?: true;
   readonly terms: readonly Term[];
+  /** The suspended services that have a permit to go on. `terms` has their new deadline. */
+  readonly resumed?: readonly ServiceName[];
   /** The services that need no deadline any more. `others`: all that `terms` does not name. */
   readonly released: readonly ServiceName[] | 'others';
 }
@@ -32,12 +40,23 @@ export interface GuardOrder {
 /** How to end each resource of a service that is not known to have stopped, by resource id. */
 export type Grips = Readonly<Record<string, Grip>>;
 
-export const newsKinds = ['stopping', 'stopped', 'ended', 'unplugged', 'reset', 'left'] as const;
+export const newsKinds = [
+  'suspended',
+  'resumed',
+  'stopping',
+  'stopped',
+  'ended',
+  'unplugged',
+  'reset',
+  'left',
+] as const;
 
 /** What the guard has done with a service. */
 export interface GuardNews {
   readonly service: ServiceName;
   /**
+   * - `suspended`: at the deadline it has frozen the processes and removed the addresses.
+   * - `resumed`: it has thawed the processes.
    * - `stopping`, `stopped`: it runs the ordinary stop, or that has succeeded.
    * - `ended`: at the deadline it has removed and killed everything.
    * - `unplugged`: it has removed the addresses of a service of class `address`.
@@ -57,6 +76,17 @@ export interface FoundHold {
   readonly endMs: number;
   /** True if the guard has begun to stop or end the service. */
   readonly isDoomed: boolean;
+  /** Set if it has only suspended it. Release 0.3 does not read this, and stops the service. */
+  readonly isSuspended?: true;
+}
+
+/** What the grips on a running service say. */
+export interface Measured {
+  /** The resources that the guard could not end. */
+  readonly loose: readonly string[];
+  /** The resources that a suspension removes, so that they need a start afterwards. */
+  readonly removed: readonly string[];
+  readonly canSuspend: boolean;
 }
 
 /** What the daemon tells the engine about the guard. */
@@ -69,8 +99,7 @@ export type GuardReport =
       readonly found: readonly FoundHold[];
     }
   | {readonly kind: 'failed'; readonly detail: string}
-  /** The resources of a running service that the guard could not end. */
-  | {readonly kind: 'grips'; readonly service: ServiceName; readonly loose: readonly string[]}
+  | ({readonly kind: 'grips'; readonly service: ServiceName} & Measured)
   /** `date` is set if it happened before this daemon, `ageMs` if while this daemon hung. */
   | {
       readonly kind: 'news';

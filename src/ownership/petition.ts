@@ -19,6 +19,7 @@ import {isAlive} from '../engine/state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';
+import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
@@ -44,6 +45,9 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   steady: ({engine, service, reading}) => unsteady(engine, service, reading.rights),
   acknowledged,
   armed,
+  untaken: takenOver,
+  renewed: unrenewed,
+  unchanged: mayHaveRun,
 };
 
 /** A repair adds no instance to a clone, so the other nodes have no say in it. */

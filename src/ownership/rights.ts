@@ -199,7 +199,7 @@ export class Rights {
  * these are the service's nodes at our own site. A node at the other site is included if its
  * configuration could differ from ours: that node might then believe that it belongs to our site.
  */
-function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
+export function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
   if (config.drpnodes.length === 0) return config.nodes;
   const site = siteNodes(config, node);
   return config.nodes.filter((one) => site.includes(one) || peers.get(one)?.isSkewed === true);

@@ -34,7 +34,12 @@ function drawShape(chance: Chance, shape: ClusterShape): ClusterShape {
     ...shape,
     ...(chance.percent(20) ? {reset: 'no'} : {}),
     ...(chance.percent(10) && !needsNew ? {old: [chance.between(1, 2)]} : {}),
-    services: shape.services.map((service) => drawService(chance, service)),
+    services: shape.services
+      .map((service) => drawService(chance, service))
+      .map((service) => ({
+        ...service,
+        ...chance.pick([{}, {}, {suspendMs: 0}, {suspendMs: 20_000}]),
+      })),
   };
 }
 

@@ -159,6 +159,12 @@ export class Machine {
     return this.resourcesOf(service).some(({isInstance, up}) => isInstance && !up);
   }
 
+  /** When a start script of the service last began here, apart from its standby instance. */
+  lastStartMs(service: ServiceName): number {
+    const own = this.resourcesOf(service).filter(({isInstance}) => !isInstance);
+    return Math.max(...own.map(({startedMs}) => startedMs));
+  }
+
   /** True if any resource of the service runs here, apart from a mere standby. */
   isActive(service: ServiceName): boolean {
     return this.resourcesOf(service).some((resource) => resource.active && !resource.isInstance);

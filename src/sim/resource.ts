@@ -77,6 +77,8 @@ const records: {readonly place: 'state' | 'run'} = {place: 'state'};
 
 export class Resource {
   readonly behaviour: Behaviour;
+  /** When its last start script began. */
+  startedMs = -Infinity;
   readonly #clock: VirtualClock;
   readonly #onChange: () => void;
   readonly #processes = new Set<Running>();
@@ -84,6 +86,7 @@ export class Resource {
   #instance: Resource | null = null;
   #primary: Resource | null = null;
   #up = false;
+  #isFrozen = false;
   #foreignSinceMs: number | null = null;
   /** The scripts that the daemon has recorded as started, but not yet as finished. */
   #entered: Entered[] = [];
@@ -156,12 +159,24 @@ export class Resource {
 
   /** True if the resource runs, or if a script may be starting it. */
   get active(): boolean {
-    if (this.#up) return true;
+    if (this.#up && !this.isFrozen) return true;
     return this.running('start') > 0;
+  }
+
+  /** True if it is up, but none of its processes runs. What survives SIGKILL does not freeze. */
+  get isFrozen(): boolean {
+    return this.#isFrozen && this.#up && this.behaviour.nature === 'program';
+  }
+
+  freeze(isFrozen: boolean): void {
+    this.#isFrozen = isFrozen;
+    this.#onChange();
   }
 
   /** Runs the script. `onExit` is called once, but never before this function returns. */
   run(action: 'start' | 'stop', onExit: (exit: Exit) => void): ScriptProcess {
+    // The drivers kill what they find frozen, before they run a script beside it.
+    if (this.#isFrozen) this.strike();
     const mode = action === 'start' ? this.behaviour.start : this.behaviour.stop;
     const baseMs = action === 'start' ? this.behaviour.startMs : this.behaviour.stopMs;
     const takesMs = mode === 'slow' ? baseMs * slowFactor : mode === 'refuse' ? refuseMs : baseMs;
@@ -178,6 +193,7 @@ export class Resource {
     };
     this.#processes.add(process);
     if (action === 'start') this.#stoppedMs = Infinity;
+    if (action === 'start') this.startedMs = process.beganMs;
     this.#entered.push({process, isKnown: true, isOrphan: false});
     const works = mode === 'ok' || mode === 'slow' || mode === 'half';
     // A hanging start script still starts the resource. A hanging stop script does not stop it.
@@ -283,6 +299,7 @@ export class Resource {
     this.#instance?.strike();
     for (const process of this.#processes) if (!process.stuck) process.release();
     if (this.#up && (nature === 'program' || nature === 'address')) this.#set(false);
+    this.#isFrozen = false;
     return !this.survivesKill;
   }
 
@@ -296,7 +313,7 @@ export class Resource {
     for (const process of this.#processes) for (const cancel of process.timers) cancel();
     this.#processes.clear();
     this.#entered = [];
-    this.#up = false;
+    this.#up = this.#isFrozen = false;
     this.#afterStop = null;
     this.#foreignSinceMs = null;
     this.#onChange();

@@ -62,6 +62,7 @@ function formatService(service: ServiceShape): string {
     monitor: [formatDuration(service.monitorMs), formatDuration(standard.monitorMs)],
     restarts: [service.restarts, standard.restarts],
     memory: [service.failureMemoryMs === null ? '' : formatDuration(service.failureMemoryMs), ''],
+    suspend: [service.suspendMs === undefined ? '' : formatDuration(service.suspendMs), ''],
     retry: [
       service.retryDelayMaxMs === undefined ? '' : formatDuration(service.retryDelayMaxMs),
       '',
@@ -136,7 +137,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 
 const serviceFields = (
   'class orchestrate origin nodes drp resources optional parallel requires weak ' +
-  'addresses loose unkillable triggers probe start stop failback flex promotable soft ' +
+  'addresses loose unkillable triggers probe start stop failback flex promotable soft suspend ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
 
@@ -162,6 +163,7 @@ export function parseService(text: string, faults: string[]): ServiceShape {
     restarts: count(given['restarts'], standard.restarts),
     failureMemoryMs: given['memory'] === undefined ? null : duration(given['memory'], 0),
     ...(given['retry'] === undefined ? {} : {retryDelayMaxMs: duration(given['retry'], 0)}),
+    ...(given['suspend'] === undefined ? {} : {suspendMs: duration(given['suspend'], 0)}),
     ...(given['track'] === undefined ? {} : {trackMs: duration(given['track'], 0)}),
     ...(given['failback'] === undefined ? {} : {failbackMs: duration(given['failback'], 0)}),
     ...arrangement(given),

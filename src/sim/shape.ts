@@ -3,7 +3,7 @@
  * duration of their scripts. It is converted to a normal configuration.
  */
 
-import {retryDefaults} from '../config/service/deadlines.ts';
+import {retryDefaults, suspendTimeoutOf} from '../config/service/deadlines.ts';
 import {diskConfig} from '../config/cluster/disk-lease.ts';
 import type {Place} from '../config/findings/place.ts';
 import {baseDefaults} from '../config/resources/base.ts';
@@ -69,6 +69,8 @@ export interface ServiceShape extends ResourcesShape {
    * monitored.
    */
   readonly trackMs?: number;
+  /** The `suspend_timeout`. Absent for the default. */
+  readonly suspendMs?: number;
   /** The `failback_delay`. Absent if the service does not fail back. */
   readonly failbackMs?: number;
   /** Present for a service with `topology = flex`. */
@@ -372,6 +374,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     origin,
     placement: placementOf(shape),
     ...(shape.flex !== undefined && {flex: shape.flex}),
+    ...suspendTimeoutOf(shape.suspendMs),
     ...trackOf(shape),
     ...(shape.failbackMs !== undefined && {failback: {delayMs: shape.failbackMs}}),
     ...(shape.triggers === true ? {triggers: everyTrigger} : {}),

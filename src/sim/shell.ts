@@ -184,7 +184,7 @@ export class SimShell {
         return;
       }
       case 'run-plan':
-        if (effect.plan.kind === 'stop') this.perform(effect);
+        if (effect.plan.kind === 'stop' || effect.plan.resumes === true) this.perform(effect);
         else this.#refuse(effect.plan);
         return;
       case 'reply': {

@@ -41,6 +41,8 @@ const words: Readonly<Record<string, string>> = {
   'propose to STARTING': 'acknowledged',
   'propose to STOPPED': 'a rule fails',
   'yield': 'probe',
+  'suspend': 'suspended',
+  'resume': 'resumed',
   'stop': 'stop',
   'clear': 'ha clear',
   'plan.done': 'done',

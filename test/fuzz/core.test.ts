@@ -192,13 +192,26 @@ const kinds = {
   }),
   guard: (_scene: Scene, draw: number): Input => {
     const name = pick(services, draw);
-    const found = [{service: name, endMs: draw >> 4, isDoomed: draw % 5 === 0}];
+    const found = [
+      {
+        service: name,
+        endMs: draw >> 4,
+        isDoomed: draw % 5 === 0,
+        ...(draw % 10 === 0 && {isSuspended: true as const}),
+      },
+    ];
     const news = {service: name, kind: pick(newsKinds, draw >> 2), remains: [], lateMs: 0};
     const reports: readonly GuardReport[] = [
       {kind: 'holding', pid: draw, resetFault: null, found: []},
       {kind: 'holding', pid: draw, resetFault: 'not root', found},
       {kind: 'failed', detail: 'as told'},
-      {kind: 'grips', service: name, loose: draw % 2 === 0 ? [] : ['script']},
+      {
+        kind: 'grips',
+        service: name,
+        loose: draw % 2 === 0 ? [] : ['script'],
+        removed: draw % 3 === 0 ? ['script'] : [],
+        canSuspend: draw % 4 === 0,
+      },
       {kind: 'news', news},
       {kind: 'news', news, date: '2026-01-01T00:00:00Z'},
     ];

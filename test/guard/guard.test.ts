@@ -1,50 +1,9 @@
-/** The guard's own rules, with a clock and resources in memory. */
+/** The guard's own rules, for a service that is not to be suspended. */
 
 import {describe, expect, it} from 'vitest';
-import {Guard} from '../../src/guard/guard.ts';
-import type {Grips, GuardOrder, Term} from '../../src/guard/types.ts';
 import {checkMs} from '../../src/base/common/ending.ts';
-import {noGrip, type Grip} from '../../src/base/common/grip.ts';
-import {serviceName} from '../../src/base/common/ids.ts';
-
-const web = serviceName('web');
-const address: Grip = {addresses: [{address: '192.0.2.1'}], isWhole: true};
-const program: Grip = {processes: [{group: '/web'}], isWhole: true};
-
-function rig(grips: Grips | null = {'app#1': program, 'ip#1': address}) {
-  const done: string[] = [];
-  const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false};
-  const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
-  const guard = new Guard({
-    stop: () => world.canStop,
-    release: () => note('release'),
-    strike({addresses = [], processes = []}) {
-      if (addresses.length > 0) note('remove');
-      if (processes.length > 0) note('kill');
-      return () => (world.survives && processes.length > 0 ? 'alive' : null);
-    },
-    reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
-    tell: ({kind}) => note(kind),
-  });
-  if (grips !== null) guard.grip(web, grips);
-  const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
-  const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
-    const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};
-    const whole: Term = {services: [web], scope: 'service', isStopping: false, ...times, ...term};
-    const terms = term === null ? [] : [whole];
-    const usual = {atMs: world.nowMs, quietMs: 2_000, mayReset: true, released: 'others'} as const;
-    guard.order({...usual, terms, ...rest});
-    tick();
-  };
-  const runTo = (ms: number): void => {
-    while (world.dueMs <= ms) {
-      world.nowMs = world.dueMs;
-      tick();
-    }
-    world.nowMs = ms;
-  };
-  return {guard, world, done, order, runTo, tick};
-}
+import {noGrip} from '../../src/base/common/grip.ts';
+import {address, program, rig, web} from './rig.ts';
 
 describe('the guard', () => {
   it('does nothing while the deadline moves', () => {
@@ -155,11 +114,13 @@ describe('the guard', () => {
   });
 
   it('ends the service after a pause of the machine, although the daemon has a new lease', () => {
-    const {world, done, order} = rig();
+    const {world, done, order, runTo} = rig();
     order({});
     world.nowMs = 30_000;
     order({});
-    expect(done).toEqual(['30000 kill', '30000 remove', '30000 ended']);
+    runTo(60_000);
+    expect(done.slice(0, 3)).toEqual(['30000 freeze', '30000 suspended', '30000 remove']);
+    expect(done.slice(3)).toEqual(['32000 kill', '32000 remove', '32000 ended']);
   });
 
   it('ends nothing after its own pause if the daemon has renewed in time', () => {
@@ -239,7 +200,7 @@ describe('the guard of a node that is alone', () => {
   it.each([
     {wokeMs: 30_000, keptMs: 38_000, first: '34000 stopping'},
     {wokeMs: 30_000, keptMs: null, first: '31000 kill'},
-    {wokeMs: 7_500, keptMs: null, first: '8000 kill'},
+    {wokeMs: 7_500, keptMs: null, first: '8000 freeze'},
   ])('waits for one look after a stall: $first', ({wokeMs, keptMs, first}) => {
     const {guard, world, done, order, runTo, tick} = rig();
     order({}, {isAlone});
@@ -269,6 +230,6 @@ describe('the guard of a node that is alone', () => {
     const {world, done, order, tick} = rig();
     order({}, {isAlone});
     for (world.nowMs = 10_000; world.nowMs < 90_000; world.nowMs += 10_000) tick();
-    expect(done[0]).toBe('40000 kill');
+    expect(done[0]).toBe('40000 freeze');
   });
 });

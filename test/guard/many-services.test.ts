@@ -9,6 +9,8 @@ test('the guard kills all services that are due before it checks the first', () 
     stop: () => false,
     release: ignore,
     reset: ignore,
+    freeze: () => () => null,
+    thaw: () => undefined,
     tell: ignore,
     strike: ({commands}) => {
       if (commands !== undefined) steps.push('kill');

@@ -12,6 +12,21 @@ export const guard: readonly Defect[] = [
     fast: true,
   },
   {
+    name: 'a suspended service is resumed without a permit, as soon as the lease is back',
+    file: 'fsm/service-machine.ts',
+    find: "guard: passes('untaken', 'renewed', 'unchanged'),",
+    replace: "guard: passes('renewed'),",
+    by: {scenario: 'suspension-taken-over-and-back'},
+    fast: true,
+  },
+  {
+    name: 'a node that is out now is taken to have run nothing during a suspension',
+    file: 'ownership/resume.ts',
+    find: 'if (Math.max(peer.signMs, ...heardMs) + deadMs >= endMs) return false;',
+    replace: '',
+    by: {scenario: 'suspension-taken-over-unheard'},
+  },
+  {
     name: 'the guard never resets',
     file: 'guard/guard.ts',
     find: 'this.#mayReset = mayReset;',
@@ -56,8 +71,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a deadline that has lapsed is moved again',
     file: 'guard/guard.ts',
-    find: "if (hasLapsed || hold.phase === 'ending'",
-    replace: "if (hold.phase === 'ending'",
+    find: "if (hasLapsed || hold.phase === 'suspended'",
+    replace: "if (hold.phase === 'suspended'",
     by: {test: 'test/guard/guard.test.ts'},
   },
   {

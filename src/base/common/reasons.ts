@@ -134,6 +134,9 @@ export const reasons = {
   'lease-lost':
     'this node has lost its lease, and has also lost contact with at least one other node',
   'self-fenced': 'this node lost its lease and could not stop the service, so it resets itself',
+  'guard-suspended':
+    'the lease has ended, so the guard has frozen the processes and removed the addresses',
+  'guard-resumed': 'no other node has taken the suspended service over, so it goes on',
   'guard-stopping':
     'the lease is about to end and the daemon does not act, so the guard runs the stop',
   'guard-stopped': 'the guard has stopped the service before its lease ended',

@@ -16,6 +16,7 @@ import type {IniSection} from '../read/ini.ts';
 import {baseDefaults} from '../resources/base.ts';
 import {readLeftovers} from '../resources/leftovers.ts';
 import type {ScriptResource} from '../../drivers/script/type.ts';
+import {suspendTimeoutOf} from '../service/deadlines.ts';
 import {readRetries} from '../service/start-retries.ts';
 import {readTrack, type TrackDefaults} from '../service/track.ts';
 import type {ServiceConfig} from '../types.ts';
@@ -58,6 +59,7 @@ export function openhaService(
     restarts: values.get('restarts'),
     monitorActions: [],
     ...readRetries(values, report),
+    ...suspendTimeoutOf(values.written('suspend_timeout')),
     origin: 'openha',
     placement: plainPlacement,
     ...readFailback(values, {orchestrate, policy: null}, report),

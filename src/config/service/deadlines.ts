@@ -27,3 +27,12 @@ export interface Deadlines {
   readonly probeMs: number;
   readonly settleMs: number;
 }
+
+/** The default of `suspend_timeout`, ms. A switch has rebooted by then. */
+export const suspendMsDefault = 300_000;
+
+export function suspendTimeoutOf(suspendMs: number | null | undefined): {
+  readonly suspendMs?: number;
+} {
+  return suspendMs == null ? {} : {suspendMs};
+}

@@ -31,6 +31,7 @@ import {isSameSettings} from '../edit/renames.ts';
 import {passiveTrigger, readRoleCommands} from './role-commands.ts';
 import {readSection, type Section} from '../read/section.ts';
 import {readServiceText, type ServiceText} from './service-language.ts';
+import {suspendTimeoutOf} from './deadlines.ts';
 import {readRetries} from './start-retries.ts';
 import {sortSections, type KnownSection, type SortedSections} from './service-sections.ts';
 import {readTrackChecks} from './track-checks.ts';
@@ -448,6 +449,7 @@ function identity(
     restarts: defaults.written('restarts') ?? defaults.get('restart') ?? defaults.get('restarts'),
     monitorActions: defaults.get('monitor_action') ?? [],
     ...readRetries(defaults, report),
+    ...suspendTimeoutOf(defaults.written('suspend_timeout')),
     origin: 'service',
     place: defaults.place.line === 0 ? wholeFile(source) : defaults.place,
   };

@@ -11,10 +11,10 @@ import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
 import {resetFault} from '../../base/host/reset.ts';
 import {programUrl} from '../../base/host/start-servant.ts';
-import {againMs, GripBook} from '../../engine/grip-book.ts';
+import {againMs, GripBook, reportOf} from '../../engine/grip-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
-import {drive, reset, strike} from '../../guard/io/last-steps.ts';
+import {drive, freeze, reset, strike, thaw} from '../../guard/io/last-steps.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
 import type {FoundHold, Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
 import {backupMs} from '../../base/common/ending.ts';
@@ -76,13 +76,18 @@ export class GuardKeeper {
       },
       changed: (...change) => this.#describe(...change),
     });
-    this.#backup = new Guard({
-      stop: () => false,
-      release: () => undefined,
-      strike,
-      reset: (news) => void reset(ports.setup.state, news).then((left) => this.#hear(left)),
-      tell: (news) => this.#hear(news),
-    });
+    this.#backup = new Guard(
+      {
+        stop: () => false,
+        release: () => undefined,
+        strike,
+        freeze,
+        thaw,
+        reset: (news) => void reset(ports.setup.state, news).then((left) => this.#hear(left)),
+        tell: (news) => this.#hear(news),
+      },
+      backupMs,
+    );
     this.#wakeBackup = drive(this.#backup, () => performance.now() - backupMs);
   }
 
@@ -142,7 +147,7 @@ export class GuardKeeper {
   readonly #listener = {
     news: (news: GuardNews, atMs: number): void => {
       dropNotes(this.#ports.setup.state);
-      if (news.kind !== 'stopping') this.#backup.settle(news.service);
+      this.#backup.settle(news);
       this.#hear(news, machineMs() - atMs);
     },
     kept: (untilMs: number): void => {
@@ -217,7 +222,6 @@ export class GuardKeeper {
     if (isNews) this.#described.set(service, known.config);
     this.#line?.send({service, grips, ...(isNews ? {stop: packStop(known)} : {})});
     this.#backup.grip(service, grips);
-    const loose = Object.keys(grips).filter((rid) => !grips[rid]!.isWhole);
-    if (isMeasured) this.#ports.report({kind: 'grips', service, loose});
+    if (isMeasured) this.#ports.report(reportOf(service, grips));
   }
 }

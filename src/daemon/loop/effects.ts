@@ -154,8 +154,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
 
 /**
  * Handles a decision whose record could not be written to the state directory. Starts and fencing
- * are refused, and everybody who waits for them is informed. Stops, and decisions that need no
- * record, are still carried out.
+ * are refused, and everybody who waits for them is informed. Stops, the end of a suspension, which
+ * needs no new epoch, and decisions that need no record, are still carried out.
  */
 export function dropEffect(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
   within(effect, ports, () => drop(effect, error, ports));
@@ -164,7 +164,7 @@ export function dropEffect(effect: OutwardEffect, error: HaError, ports: EffectP
 function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
   switch (effect.type) {
     case 'run-plan':
-      if (effect.plan.kind === 'stop') runPlan(effect.plan, ports);
+      if (effect.plan.kind === 'stop' || effect.plan.resumes === true) runPlan(effect.plan, ports);
       else
         refusePlan(
           effect.plan,

@@ -226,6 +226,7 @@ function readService(value: unknown, clocks: BothClocks): ServiceFacts | null {
   return {
     ...later,
     ...spared,
+    ...(value['suspended'] === true && {suspended: true as const}),
     ...(value['marked'] === true && {marked: true as const}),
     ...readFailback(value['failback']),
     ...readNames(value),

@@ -4,6 +4,7 @@
  */
 
 import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/check/guard.ts';
+import {suspendMsDefault} from '../../config/service/deadlines.ts';
 import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -11,7 +12,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
-import {Rights} from '../../ownership/rights.ts';
+import {isLeased, mayAttestP3, Rights} from '../../ownership/rights.ts';
 import {announceService, isDown} from '../state/claims.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {isAlive} from '../state/peer.ts';
@@ -34,7 +35,27 @@ export function guardWord({guard, config}: Engine): Pick<Frame, 'guard'> {
 /** The resources that only their own stop or a reset ends. Until measured, all that may be such. */
 export function looseOf({guard}: Engine, {config}: ServiceRuntime): readonly string[] {
   const doubtful = () => leasedResources(config).filter((one) => reachOf(one) !== 'always');
-  return guard.loose.get(config.name) ?? doubtful().map(({rid}) => rid);
+  return guard.measured.get(config.name)?.loose ?? doubtful().map(({rid}) => rid);
+}
+
+/** For how long the guard may suspend the service at its deadline. 0 if it is to be stopped. */
+export function suspendMsOf(engine: Engine, service: ServiceRuntime): number {
+  const {state, plan, owner, failed, interrupted, config} = service;
+  const runs = state === 'STARTED' || state === 'FROZEN_START' || state === 'UNKNOWN';
+  if (!runs || !owner || !isLeased(engine, service) || (plan ?? failed ?? interrupted) !== null)
+    return 0;
+  const mustReset = config.serviceClass === 'data' && mayAttestP3(engine);
+  if (mustReset || engine.config.quorum?.policy === 'self-fence') return 0;
+  return engine.guard.doomed.has(config.name) ? 0 : (config.suspendMs ?? suspendMsDefault);
+}
+
+/** True if the guard suspends the service when its lease ends. */
+export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
+  const {state, measured, deadlines} = engine.guard;
+  const {name} = service.config;
+  const isAble =
+    state === 'holding' && measured.get(name)?.canSuspend === true && deadlines.has(name);
+  return isAble && suspendMsOf(engine, service) > 0;
 }
 
 /**
@@ -60,7 +81,7 @@ export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void
     const term = tend(engine, service, rights);
     if (term === null) released.push(service.config.name);
     else {
-      const key = `${term.scope} ${term.stopMs} ${term.endMs} ${term.isStopping}`;
+      const key = JSON.stringify(term);
       if (!terms.has(key)) terms.set(key, {...term, services: []});
       terms.get(key)!.services.push(service.config.name);
     }
@@ -71,11 +92,14 @@ export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void
   guard.changed.clear();
   const order = {atMs: nowMs, quietMs: beatMs + stallMs, mayReset: noResetWhy(engine) === null};
   const watched = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
+  const resumed = guard.resumed.size > 0 ? {resumed: [...guard.resumed]} : {};
+  guard.resumed.clear();
   engine.out.push({
     type: 'guard',
     order: {
       ...order,
       ...watched,
+      ...resumed,
       terms: [...terms.values()],
       released: isAll ? 'others' : released,
     },
@@ -90,17 +114,19 @@ function tend(
 ): Omit<Term, 'services'> | null {
   const {guard} = engine;
   const {name} = service.config;
-  const isLeased = rights.presumed.bind(service);
+  const isBound = rights.presumed.bind(service);
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
-    for (const known of [guard.spent, guard.doomed, guard.loose]) known.delete(name);
+    for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
+    service.suspension = null;
   }
   if (guard.doomed.has(name) && isUp(service)) {
     service.rightLost = true;
     markDirty(engine, service);
   }
-  noteUnguarded(engine, service, isLeased);
-  const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isLeased}) : null;
+  noteUnguarded(engine, service, isBound);
+  if (service.suspension?.endedBy === null) return suspendedTerm(engine, service);
+  const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isBound}) : null;
   if (term === null || isSpent(engine, name, term)) {
     guard.deadlines.delete(name);
     return null;
@@ -108,6 +134,28 @@ function tend(
   guard.spent.delete(name);
   guard.deadlines.set(name, term.endMs);
   return term;
+}
+
+/** Its deadline has passed, so that a new guard suspends it as well. */
+function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
+  const {endMs} = service.suspension!;
+  const isStopping = service.state === 'STOPPING' || service.plan?.aborted === true;
+  engine.guard.deadlines.set(service.config.name, endMs);
+  return {
+    scope: 'service',
+    isStopping,
+    stopMs: endMs,
+    endMs,
+    isSuspended: true,
+    ...fateOf(engine, service),
+  };
+}
+
+function fateOf(engine: Engine, service: ServiceRuntime): Pick<Term, 'suspendMs' | 'isTaken'> {
+  const suspendMs = suspendMsOf(engine, service);
+  if (service.cause.reason === 'higher-epoch' && service.state !== 'STARTED')
+    return {isTaken: true};
+  return suspendMs > 0 ? {suspendMs} : {};
 }
 
 /**
@@ -122,16 +170,18 @@ function isSpent({guard, nowMs}: Engine, name: ServiceName, term: Omit<Term, 'se
 function termOf(
   engine: Engine,
   service: ServiceRuntime,
-  {rights, isLeased}: {readonly rights: BothRights; readonly isLeased: boolean},
+  {rights, isBound}: {readonly rights: BothRights; readonly isBound: boolean},
 ): Omit<Term, 'services'> | null {
   const {state, plan, config} = service;
   const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
-  if (isLeased) {
+  if (isBound) {
     if (isBeyondLease(engine)) return null;
     const {deadlines, spent} = engine.guard;
     const lastMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
     const times = deadlineOf(engine, service, {rights, lastMs});
-    return times.endMs === Infinity ? null : {scope: 'service', isStopping, ...times};
+    return times.endMs === Infinity
+      ? null
+      : {scope: 'service', isStopping, ...times, ...fateOf(engine, service)};
   }
   const endMs = config.serviceClass === 'address' ? addressesEndMs(engine, service) : null;
   return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
@@ -141,13 +191,13 @@ function isUp({state, plan}: ServiceRuntime): boolean {
   return state === 'STARTED' || (state === 'STARTING' && plan?.aborted !== true);
 }
 
-function noteUnguarded(engine: Engine, service: ServiceRuntime, isLeased: boolean): void {
+function noteUnguarded(engine: Engine, service: ServiceRuntime, isBound: boolean): void {
   const {guard} = engine;
   const {name} = service.config;
   const mayOutlive = (): boolean =>
     noResetWhy(engine) !== null && looseOf(engine, service).length > 0;
   const isUnguarded =
-    isLeased && !sharesMachine(engine.config) && (guard.state === 'failed' || mayOutlive());
+    isBound && !sharesMachine(engine.config) && (guard.state === 'failed' || mayOutlive());
   if (isUnguarded === guard.unguarded.has(name)) return;
   if (isUnguarded) guard.unguarded.add(name);
   else guard.unguarded.delete(name);
@@ -155,7 +205,8 @@ function noteUnguarded(engine: Engine, service: ServiceRuntime, isLeased: boolea
 }
 
 function forgetRemoved({guard, byName}: Engine): void {
-  for (const known of [guard.deadlines, guard.spent, guard.doomed, guard.loose, guard.unguarded]) {
+  const {deadlines, spent, doomed, measured, unguarded} = guard;
+  for (const known of [deadlines, spent, doomed, measured, unguarded]) {
     for (const name of known.keys()) if (!byName.has(name)) known.delete(name);
   }
 }
@@ -218,8 +269,11 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
   if (report.kind === 'news') return onNews(engine, report);
   if (report.kind === 'grips') {
-    if (!guard.deadlines.has(report.service)) return;
-    guard.loose.set(report.service, report.loose);
+    const service = engine.byName.get(report.service);
+    if (service === undefined || !guard.deadlines.has(report.service)) return;
+    const wasAble = willSuspend(engine, service);
+    guard.measured.set(report.service, report);
+    if (wasAble || service.suspension !== null) markDirty(engine, service);
     guard.changed.add(report.service);
     return;
   }
@@ -231,9 +285,11 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (report.kind !== 'holding') return;
   guard.pid = report.pid;
   guard.resetFault = report.resetFault;
-  for (const {service, endMs, isDoomed} of report.found) {
-    guard.deadlines.set(service, endMs);
-    if (isDoomed) guard.doomed.add(service);
+  for (const {service: name, endMs, isDoomed, isSuspended} of report.found) {
+    guard.deadlines.set(name, endMs);
+    const service = engine.byName.get(name);
+    if (isSuspended === true && service !== undefined) noteSuspended(engine, service, endMs);
+    else if (isDoomed) guard.doomed.add(name);
   }
   if (pid === null) return;
   guard.replacedCount += 1;
@@ -248,6 +304,9 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const service = engine.byName.get(name) ?? null;
   // The daemon takes the last steps too if the guard is late, so the same news can come twice.
   if (date === undefined && guard.spent.has(name)) return;
+  const isKnown = date === undefined && (service?.suspension != null || guard.doomed.has(name));
+  if (kind === 'resumed') guard.last = {news, atMs: engine.nowMs - ageMs};
+  if (kind === 'resumed' || (kind === 'suspended' && isKnown)) return;
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}, while no daemon answered)`;
@@ -255,8 +314,18 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const why = cause(reason, `${detail}${when}`);
   guard.last = {news, atMs};
   tell(engine, service, 'alarm', why);
+  if (service === null) return;
   const endMs = guard.deadlines.get(name);
-  if (date !== undefined || service === null || endMs === undefined) return;
+  const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
+  if (kind === 'suspended') {
+    if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
+    return;
+  }
+  if (service.suspension !== null) service.suspension = {...service.suspension, endedBy: why};
+  // What the guard has ended while no daemon listened is started again too.
+  if (date !== undefined && kind !== 'unplugged') service.resumes = true;
+  if (date !== undefined || endMs === undefined) return;
+  markDirty(engine, service);
   guard.changed.add(name);
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
   if (kind === 'stopping') return;
@@ -264,9 +333,22 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   service.nextProbeMs = service.dueMs = engine.serviceDueMs = engine.nowMs;
 }
 
+function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
+  service.suspension = {endMs, endedBy: null};
+  // A check that is under way may have found the service half suspended.
+  service.looksAnew ||= service.probing;
+  engine.guard.changed.add(service.config.name);
+  markDirty(engine, service);
+}
+
 function causeOf({kind, remains}: GuardNews): Cause {
   const left = remains.join('; ');
   return {
+    suspended: cause(
+      'guard-suspended',
+      'the lease has ended, so the guard has frozen the processes and removed the addresses',
+    ),
+    resumed: cause('guard-resumed', 'the guard has thawed the processes'),
     stopping: cause(
       'guard-stopping',
       'the guard stops the service, because its lease ends and the daemon does not stop it',

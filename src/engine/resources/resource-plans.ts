@@ -50,6 +50,7 @@ export function beginSide(
     within: true,
     force: true,
     stale,
+    resumes: side.purpose === 'resume',
     ...toldRoles(engine, service),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',

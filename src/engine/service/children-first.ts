@@ -31,7 +31,13 @@ const safetyReasons: ReadonlySet<ReasonCode> = new Set([
   'reservation-lost',
 ]);
 
-/** Begins the stop of a service that has just gone from the state `from` to STOPPING. */
+/** The stop of a suspended service waits at most this long for the guard to kill it, ms. */
+const killMsMax = 2_000;
+
+/**
+ * Begins the stop of a service that has just gone from the state `from` to STOPPING. A suspended
+ * one waits too, until its processes are killed: a stop command must not wake them.
+ */
 export function beginStop(
   engine: Engine,
   service: ServiceRuntime,
@@ -41,7 +47,8 @@ export function beginStop(
   const {nowMs, config} = engine;
   const waitMs = childrenWaitMs(config.services, service.config.name);
   if (service.handUntilMs !== null) service.handUntilMs += orderDelayMs(engine, service);
-  if (waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason)) {
+  const isFree = waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason);
+  if (isFree && service.suspension === null) {
     startPlan(engine, service, {type: 'stop', cause: why});
     return;
   }
@@ -77,6 +84,11 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
   const {plan, config} = service;
   if (plan?.isHeld !== true) return;
   const {nowMs} = engine;
+  if (service.suspension?.endedBy === null && nowMs < plan.startedMs + killMsMax) {
+    service.waitUntilMs = plan.startedMs + killMsMax;
+    return;
+  }
+  service.suspension = null;
   const {rights} = look.reading;
   const children = awaitedChildren(engine, service, look.reading);
   const limitOf = ({state}: Child): number =>

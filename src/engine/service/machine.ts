@@ -75,9 +75,20 @@ export function sendProposal(petition: Petition, reasonFor: (to: ServiceState) =
   markDirty(engine, service);
 }
 
+/** Proposes to resume a suspended service. Returns the permit if the state machine agrees. */
+export function sendResume(petition: Petition, why: Cause): Permit | null {
+  const {engine, service} = petition;
+  const scope = decide('resume', petition);
+  if (scope === null) return null;
+  const permit = issuePermit(petition, scope);
+  enter(engine, service, {from: 'UNKNOWN', to: stateOf(service.actor.getSnapshot()), cause: why});
+  markDirty(engine, service);
+  return permit;
+}
+
 /** Asks the state machine for a permit to start some resources. The state does not change. */
 export function askPermit(
-  type: Exclude<Proposal['type'], 'propose'>,
+  type: Exclude<Proposal['type'], 'propose' | 'resume'>,
   petition: Petition,
 ): {readonly ok: true; readonly permit: Permit} | Refusal {
   const scope = decide(type, petition);

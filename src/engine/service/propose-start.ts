@@ -115,6 +115,9 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
 }
 
 function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict | null): Cause {
+  if (service.ordered === 'restart' && service.resumes === true) {
+    return cause('last-owner', 'it was stopped here without an order, and comes back');
+  }
   if (service.ordered !== null) return cause('operator-order', 'ordered by an operator');
   if (verdict !== null) return verdict.cause;
   const handed = handedBy(engine, service);

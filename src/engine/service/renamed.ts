@@ -67,7 +67,7 @@ function renameNotes({guard, peers, standing}: Engine, {from, to}: Names): void 
   const maps: readonly Map<ServiceName, unknown>[] = [
     guard.deadlines,
     guard.spent,
-    guard.loose,
+    guard.measured,
     standing.applied,
     standing.stopsMs,
   ];

@@ -1,6 +1,6 @@
 /** What the engine knows about the guard of this node, and about that of its peers. */
 
-import type {GuardNews} from '../../guard/types.ts';
+import type {GuardNews, Measured} from '../../guard/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 import type {Outliving} from './saved-state.ts';
@@ -21,8 +21,10 @@ export interface GuardRuntime {
   readonly spent: Map<ServiceName, number>;
   /** The services that the guard has begun to stop or end. The engine must not keep them up. */
   readonly doomed: Set<ServiceName>;
-  /** For each running service, the resources that the guard could not end, as measured. */
-  readonly loose: Map<ServiceName, readonly string[]>;
+  /** For each running service, what the guard could do with its resources. */
+  readonly measured: Map<ServiceName, Measured>;
+  /** The services that have got a permit to resume since the last order to the guard. */
+  readonly resumed: Set<ServiceName>;
   /** The services that may outlive the lease. Our heartbeats say so. */
   readonly unguarded: Set<ServiceName>;
   /** The services whose state has changed since the last order to the guard. */
@@ -30,8 +32,8 @@ export interface GuardRuntime {
   /** True if the last order said that all other nodes are off. */
   isAlone: boolean;
   /**
-   * After a stall while alone, only the guard knows whether the services may still run. Until this
-   * time the daemon leaves their stop to it, and renews its lease.
+   * After a stall only the guard knows whether the services may still run. Until this time the
+   * daemon leaves their stop to it, and renews its lease.
    */
   trustedMs: number;
   /** True if the next order must be about all services. */
@@ -55,7 +57,8 @@ export function createGuard(): GuardRuntime {
     deadlines: new Map(),
     spent: new Map(),
     doomed: new Set(),
-    loose: new Map(),
+    measured: new Map(),
+    resumed: new Set(),
     unguarded: new Set(),
     changed: new Set(),
     isAlone: false,

@@ -97,6 +97,8 @@ export interface PeerRuntime {
    * heartbeat that arrives later, over a slower link, is ignored.
    */
   appliedSequence: number;
+  /** When that number last grew, be it by an old slot. At first, the start of this daemon. */
+  signMs: number;
   /** True if both nodes hear each other on at least one link. */
   proven: boolean;
   /** True if both nodes have heard each other since this daemon started. */

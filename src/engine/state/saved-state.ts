@@ -76,6 +76,8 @@ export interface ServiceFacts {
   readonly failback?: FailbackFacts;
   /** True if the service runs under a freeze of the node that the other nodes know of. */
   readonly spared?: true;
+  /** True from its suspension until its addresses are back. That outlasts the guard. */
+  readonly suspended?: true;
   /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */
   readonly startedAs?: string;
   /** The settings of a service that was removed, but may still run here (`asText`). */

@@ -52,6 +52,11 @@ export interface ServiceRuntime {
    * lease has been renewed since.
    */
   rightLost: boolean;
+  /**
+   * Set while the guard has suspended the service. `endMs` is the deadline that has passed, and
+   * `endedBy` says that the guard has killed the processes since.
+   */
+  suspension: {readonly endMs: number; readonly endedBy: Cause | null} | null;
   /** True if the service outlives the lease, because the others know that this node is frozen. */
   isSpared: boolean;
   waiting: Cause | null;
@@ -199,9 +204,11 @@ export interface ServiceRuntime {
   /**
    * The last time at which this node had neither a lease nor contact with its peers. The next
    * automatic start of the service is delayed until a while after this time. Null unless the
-   * service was stopped because both were missing.
+   * service was stopped because both were missing, and not for the first time.
    */
   rightlessMs: number | null;
+  /** When the service was last stopped for that reason. */
+  lapsedMs: number | null;
   /**
    * Set if an operator ordered a start here. Then `orchestrate` and the preference among the nodes
    * do not matter.
@@ -209,7 +216,7 @@ export interface ServiceRuntime {
   ordered: 'start' | 'takeover' | 'restart' | null;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
-  /** True if it was stopped for a parent, and is to come back after it. */
+  /** True if it was stopped for a parent or for lack of a lease, and is to come back. */
   resumes?: boolean;
   /** When to look again at the parents or the children. */
   relativesDueMs?: number;
@@ -257,7 +264,7 @@ export interface RunningPlan {
 
 /** An action for some resources, which does not change the state of the service. */
 export interface SidePlan extends RunningPlan {
-  readonly purpose: 'standby' | 'part' | 'rest' | 'claim';
+  readonly purpose: 'standby' | 'part' | 'rest' | 'claim' | 'resume';
   readonly rids: readonly ResourceId[];
   /** The operator's command that is waiting for this action to finish. */
   readonly order: {readonly id: number; readonly actor: string} | null;

@@ -336,6 +336,10 @@ export interface HoldView {
   readonly leftMs: number;
   /** The resources that only their own stop or a reset ends. */
   readonly loose: readonly string[];
+  /** Set if the guard would suspend the service, and not end it: for at most this long. */
+  readonly suspendMs?: number;
+  /** Set while the service is suspended. */
+  readonly suspended?: true;
 }
 
 export interface WatchdogView {

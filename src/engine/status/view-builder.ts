@@ -6,7 +6,14 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause} from '../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
-import {guardKeepRisk, guardWord, looseOf, noResetWhy} from '../proof/guard.ts';
+import {
+  guardKeepRisk,
+  guardWord,
+  looseOf,
+  noResetWhy,
+  suspendMsOf,
+  willSuspend,
+} from '../proof/guard.ts';
 import {unguardedOn} from '../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
@@ -94,7 +101,9 @@ function guardView(engine: Engine): Pick<EngineView, 'guard'> {
 function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {
   const endMs = engine.guard.deadlines.get(service.config.name);
   if (endMs === undefined) return {};
-  return {hold: {leftMs: Math.max(0, endMs - engine.nowMs), loose: looseOf(engine, service)}};
+  const hold = {leftMs: Math.max(0, endMs - engine.nowMs), loose: looseOf(engine, service)};
+  const limit = willSuspend(engine, service) && {suspendMs: suspendMsOf(engine, service)};
+  return {hold: {...hold, ...limit, ...(service.suspension !== null && {suspended: true})}};
 }
 
 function watchdogView(engine: Engine): WatchdogView {

@@ -30,6 +30,8 @@ import {hiddenByRemoved} from '../service/removed.ts';
 import {settleName} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
+import {tendSuspension} from '../resources/suspension.ts';
+import {willSuspend} from '../proof/guard.ts';
 import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
 import {claimOf, markDirty} from '../state/state.ts';
@@ -59,6 +61,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   tendChecks(engine, service);
   tendRole(engine, service);
   tendBid(engine, service);
+  if (tendSuspension(engine, service, reading)) return settleOrders(engine, service);
   if (resolveConflict(engine, service)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
@@ -84,7 +87,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       followParents(engine, service, reading);
       break;
     case 'STARTED':
-      if (!service.isSpared && (rightLost || reading.rights.isOver(service)))
+      if (mustStop(engine, service, {rightLost, reading}))
         giveUp(engine, service, {rightLost, reading});
       else freezeOnceStarted(engine, service);
       stopIfUnfit(engine, service);
@@ -183,16 +186,26 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   sendEvent(engine, service, {type: 'freeze', cause: why});
 }
 
+interface Look {
+  readonly rightLost: boolean;
+  readonly reading: Reading;
+}
+
+/** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
+function mustStop(engine: Engine, service: ServiceRuntime, {rightLost, reading}: Look): boolean {
+  if (service.isSpared || willSuspend(engine, service)) return false;
+  return rightLost || reading.rights.isOver(service);
+}
+
+/** A lease that is lost again within this many dead times is flapping. */
+const flappingDeads = 60;
+
 /**
- * Stops a service because this node has lost both its lease and its contact with the peers. Before
- * the service starts here again, the lease or the contact must be stable for some time. There is no
- * such wait if the cause was a stall of this daemon (`rightLost`).
+ * Stops a service because this node has lost both its lease and its contact with the peers. If that
+ * repeats itself, the lease or the contact must be stable for some time before the next start here.
+ * There is no such wait if the cause was a stall of this daemon (`rightLost`).
  */
-function giveUp(
-  engine: Engine,
-  service: ServiceRuntime,
-  {rightLost, reading}: {readonly rightLost: boolean; readonly reading: Reading},
-): void {
+function giveUp(engine: Engine, service: ServiceRuntime, {rightLost, reading}: Look): void {
   const leftMs = Math.round(reading.rights.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
@@ -200,7 +213,12 @@ function giveUp(
       `acknowledge its heartbeats (${leftMs} ms left for the stop)`,
   );
   notice(engine, 'alarm', service, why);
-  if (!rightLost) service.rightlessMs = service.unableSinceMs = engine.nowMs;
+  if (!rightLost) {
+    const agoMs = engine.nowMs - (service.lapsedMs ?? -Infinity);
+    if (agoMs < flappingDeads * engine.config.timing.deadMs) service.rightlessMs = engine.nowMs;
+    service.lapsedMs = service.unableSinceMs = engine.nowMs;
+  }
+  service.resumes = true;
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
 }
@@ -243,7 +261,7 @@ function wait(service: ServiceRuntime, why: Cause, untilMs: number | null): void
 /**
  * Returns when this service must next be evaluated, even if no event arrives. Infinity if never.
  */
-export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
+export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Rights): number {
   const due = Math.min(
     service.waitUntilMs ?? Infinity,
     service.nextProbeMs ?? Infinity,
@@ -257,5 +275,5 @@ export function serviceDueMs(service: ServiceRuntime, rights: Rights): number {
   );
   const holds = (service.state === 'STARTED' && !service.isSpared) || service.state === 'STARTING';
   if (!holds || service.plan?.aborted === true || !rights.bind(service)) return due;
-  return Math.min(due, rights.stopBeginsMs(service));
+  return willSuspend(engine, service) ? due : Math.min(due, rights.stopBeginsMs(service));
 }

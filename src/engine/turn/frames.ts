@@ -67,7 +67,7 @@ export function sendDue(engine: Engine): boolean {
   }
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
-  writeSlots(engine, news || wanted || engine.readsAgain);
+  writeSlots(engine, news || wanted || engine.readsAgain || (beat && awaitsAnswer(engine)));
   engine.readsAgain = false;
   if (beat) engine.nextBeatMs = nextBeat(engine);
   return sends;
@@ -204,7 +204,7 @@ function frameOf(
       keeping: engine.leaving === 'keeping',
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
-      wantAll: lacksClaims(engine) || isInGrace(engine),
+      wantAll: lacksClaims(engine) || isInGrace(engine) || awaitsAnswer(engine),
       unfit: engine.leaving === 'stopping' || engine.draining || engine.storageFault !== null,
       diskless: isDiskless(engine),
     },
@@ -237,6 +237,13 @@ function lacksClaims(engine: Engine): boolean {
     if (isHeard && !peer.complete && peer.configDigest === engine.config.digest) return true;
   }
   return false;
+}
+
+/** For a suspended service the other nodes and the disks are asked at once, and at each beat. */
+function awaitsAnswer({services, nowMs, config, nextBeatMs}: Engine): boolean {
+  const isAsked = ({suspension, sinceMs}: ServiceRuntime): boolean =>
+    suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
+  return services.some(isAsked);
 }
 
 /**

@@ -124,6 +124,7 @@ function slotPathMs(engine: Engine, disk: DiskId): number {
 function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   const {frame} = word;
   if (frame.incarnation !== peer.incarnation || frame.sequence < peer.appliedSequence) return;
+  if (frame.sequence > peer.appliedSequence) peer.signMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isNow(word)});
   hearOrders(engine, peer, {frame, isCurrent: isNow(word)});
@@ -212,6 +213,7 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
     for (const service of engine.services) {
       const waits = service.state === 'START_READY' && service.readySequence > 0;
       if (waits && heard.sequence >= service.readySequence) markDirty(engine, service);
+      if (service.suspension !== null) markDirty(engine, service);
       // A primary may write alone as soon as the others know that they are behind.
       if (service.lackSequence > 0 && service.ready.election?.alone === false)
         markDirty(engine, service);

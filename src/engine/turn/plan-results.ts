@@ -8,6 +8,7 @@ import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';
 import {lookAnew} from '../service/plans.ts';
+import {resumeEnded} from '../resources/suspension.ts';
 import {claimEnded} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
@@ -72,6 +73,7 @@ export function onPlanResult(
     if (service.side.purpose === 'part') partEnded(engine, service, ended);
     else if (service.side.purpose === 'rest') restEnded(engine, service, ended);
     else if (service.side.purpose === 'claim') claimEnded(engine, service, ended);
+    else if (service.side.purpose === 'resume') resumeEnded(engine, service, ended);
     else standbyEnded(engine, service, ended);
     return;
   }

@@ -65,7 +65,7 @@ export function onProbeResult(
   const {looksAgain: isOld, looksAnew: isOver} = service;
   service.looksAgain = service.looksAnew = false;
   if (isOld || isOver) requestProbe(engine, service);
-  if (isOver) return;
+  if (isOver || service.suspension !== null) return;
   if (isReviewing(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
     service.nextProbeMs = engine.nowMs;
@@ -91,7 +91,7 @@ export function onProbeResult(
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
-  if (service.side?.purpose === 'part') {
+  if (service.side?.purpose === 'part' || service.side?.purpose === 'resume') {
     // Some resources are being started or stopped right now, so the probe result is unreliable.
     // Only check for the urgent case that another node has taken a resource, such as a disk.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);

@@ -2,8 +2,8 @@
  * Handles a stall: a period in which the daemon could not run (docs/safety.md). After a stall,
  * timers fire before the queued packets are read, so healthy peers would look silent. To avoid
  * this, the daemon first reads all packets, and then gives each peer a full dead time again. This
- * node's own leases are not extended like that, because the peers' clocks kept running. Only if
- * the peers were off does it wait for a renewal, because the guard has watched for them meanwhile.
+ * node's own leases are not extended like that, because the peers' clocks kept running. But the
+ * guard enforces them, so the daemon tries a renewal before it stops anything.
  */
 
 import {leasesOf} from '../../config/times/inequalities.ts';
@@ -48,14 +48,24 @@ export function onDrained(engine: Engine): void {
   engine.nextBeatMs = engine.nowMs;
   engine.announce = true;
   const rights = new Rights(engine);
-  for (const service of engine.services) service.rightLost = rights.isOver(service);
+  const {deadlines, isAlone} = engine.guard;
+  for (const service of engine.services) {
+    // A start must not go on for even a moment after its deadline.
+    const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
+    const isLate = service.plan !== null && hasLapsed && rights.bind(service);
+    service.rightLost = isLate || rights.isOver(service);
+  }
   markAllDirty(engine);
   engine.reviewLeft = engine.dirty.length;
 }
 
+/** The time for that renewal, ms. */
+const renewalMs = 500;
+
+/** If the peers were off, the guard has watched for them meanwhile, so there is no hurry. */
 function trustGuard({guard, config}: Engine, nowMs: number): void {
-  const leasesMs = leasesOf(config).map(({leaseMs}) => leaseMs);
-  if (guard.isAlone) guard.trustedMs = nowMs + Math.max(0, ...leasesMs);
+  const leasesMs = guard.isAlone ? leasesOf(config).map(({leaseMs}) => leaseMs) : [];
+  guard.trustedMs = Math.max(guard.trustedMs, nowMs + Math.max(renewalMs, ...leasesMs));
 }
 
 /** True during the grace time after a stall. */

@@ -12,7 +12,7 @@ import {checkMs, noteMs} from '../../base/common/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {listenForKnocks} from './knock.ts';
-import {drive, note, reset, strike} from './last-steps.ts';
+import {drive, freeze, note, reset, strike, thaw} from './last-steps.ts';
 import {Lookout} from './lookout.ts';
 import {Stopper} from './stopper.ts';
 import {lineOf, machineMs, readLines, socketPrefix} from './wire.ts';
@@ -33,10 +33,9 @@ let pendingCount = 0;
 const guard: Guard = new Guard({
   stop: (service) => inTime(() => stopper.stop(service)),
   release: (service) => stopper.release(service),
-  strike(grip) {
-    const check = inTime(() => strike(grip));
-    return () => inTime(check);
-  },
+  strike: (grip) => stepInTime(() => strike(grip)),
+  freeze: (grip) => stepInTime(() => freeze(grip)),
+  thaw,
   reset: (news) => stayFor(reset(setup.state, news).then(tell), pendingMsMax),
   tell,
 });
@@ -55,6 +54,11 @@ const lookout = new Lookout(setup.lookout, (keptMs) => {
 /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */
 function inTime<Value>(call: () => Value): Value {
   return deadMan(Math.max(0, guard.resettableMs - machineMs()) + checkMs + noteMs, call);
+}
+
+function stepInTime(step: () => () => string | null): () => string | null {
+  const check = inTime(step);
+  return () => inTime(check);
 }
 
 function say(message: FromGuard): void {

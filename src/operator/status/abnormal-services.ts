@@ -13,10 +13,10 @@ import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
-import {unguardedInstance} from './guard.ts';
+import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from './levels.ts';
-import {formatWait, isFrozenInstance, isMoving, runningNodes} from './model.ts';
+import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isDown, isPresent, movesByItself, runsTwice} from './model.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
@@ -177,6 +177,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
     severity: 'critical',
     subject: service.name,
   } as const;
+  if (own !== undefined && isSuspended(own)) return [{...common, ...suspensionText(service, own)}];
   const [failed] = failedItems(view, service);
   if (failed !== undefined) {
     const title = `${service.name} is down: it is ${failed.kind} on ${failed.where}`;

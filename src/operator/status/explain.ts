@@ -24,7 +24,7 @@ import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong} from './lines.ts';
 import type {Line, Piece} from './lines.ts';
 import {instanceCell, nodeTones} from './matrix.ts';
-import {formatWait, isRunning, runningNodes} from './model.ts';
+import {formatWait, isRunning, runningNodes, isSuspended} from './model.ts';
 import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
 import {skewCommands, skewSentences} from './skew.ts';
@@ -114,6 +114,8 @@ function whereItRuns(explanation: Explanation): string {
   if (running.length > 0) return `runs on ${nodes(running)}`;
   const stuck = instances.filter((instance) => instance.state === 'STOP_FAILED');
   if (stuck.length > 0) return `may still run on ${nodes(stuck)}`;
+  const suspended = instances.filter(isSuspended);
+  if (suspended.length > 0) return `is suspended on ${nodes(suspended)}`;
   const unknown = instances.filter((instance) => instance.state === 'UNKNOWN');
   return unknown.length > 0 ? `might run on ${nodes(unknown)} (UNKNOWN there)` : 'runs nowhere';
 }

@@ -11,6 +11,7 @@ import type {
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';
+import type {Item} from './item.ts';
 import {formatWait, isPresent} from './model.ts';
 
 // For the page, which may not import the engine.
@@ -51,16 +52,40 @@ export function holdSentences({guard}: DaemonView, service: ServiceView): readon
 
 type Held = Pick<GuardView, 'state' | 'noReset'> & HoldView;
 
-export function holdText({state, noReset, leftMs, loose}: Held, serviceClass: string): string {
+export function holdText(held: Held, serviceClass: string): string {
+  const {state, noReset, leftMs, loose, suspendMs, suspended} = held;
+  if (suspended === true) return 'The guard has suspended the service.';
   if (state === 'failed') return 'No guard runs, so nothing ends the service if the daemon fails.';
   const when = `in ${formatWait(leftMs)} unless`;
   if (serviceClass === 'address') {
     return `The guard removes the addresses ${when} the daemon sends a heartbeat.`;
   }
+  if (suspendMs !== undefined)
+    return `The guard suspends the service ${when} the lease is renewed.`;
   const ends = `The guard ends the service ${when} the lease is renewed.`;
   if (loose.length === 0) return ends;
   const instead = noReset === null ? 'it resets the node' : 'the service may run on';
   return `${ends} It can not end ${loose.join(', ')}: if the stop fails or is late, ${instead}.`;
+}
+
+/** What the status says of a service that is suspended on this node. */
+export function suspensionText(
+  {name}: ServiceView,
+  {node, stateAgeMs, local}: InstanceView,
+): Pick<Item, 'title' | 'ageMs' | 'sentences' | 'commands'> {
+  const limitMs = local?.hold?.suspendMs;
+  const rest =
+    limitMs === undefined ? '' : `, or in ${formatWait(Math.max(0, limitMs - stateAgeMs))}`;
+  return {
+    title: `${name} is suspended on ${node}: its processes are frozen, its addresses removed`,
+    ageMs: stateAgeMs,
+    sentences: [
+      `It waits, because ${local?.waiting?.detail ?? 'its lease has ended'}.`,
+      'It goes on by itself when the network, the disk or etcd is back. It is killed if another ' +
+        `node has taken it over${rest}.`,
+    ],
+    commands: ['ha hb'],
+  };
 }
 
 /** The living nodes that say nothing of a guard, although this node has one to speak of. */

@@ -11,7 +11,15 @@ import {reasons} from '../../base/common/reasons.ts';
 import {guardlessNodes} from './guard.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from './levels.ts';
-import {countLinks, formatWait, isFailed, isMoving, isPresent, runningNodes} from './model.ts';
+import {
+  countLinks,
+  formatWait,
+  isFailed,
+  isMoving,
+  isPresent,
+  isSuspended,
+  runningNodes,
+} from './model.ts';
 import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {unreadyNodes, weakestText} from './readiness.ts';
@@ -149,6 +157,8 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
  * operator can decide whether to act.
  */
 function downReason(view: DaemonView, service: ServiceView): string {
+  const suspended = service.instances.find(isSuspended);
+  if (suspended !== undefined) return `, suspended on ${suspended.node} until it has a lease`;
   const failed = service.instances.find(isFailed);
   const nodes = mayStillRunOn(view, service);
   const doubt = nodes.length === 0 ? '' : `, which may still run on ${nodes.join(' or ')}`;

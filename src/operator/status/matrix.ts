@@ -5,7 +5,7 @@ import type {InstanceView, NodeState, NodeView, ServiceView} from '../../engine/
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
-import {isDown, isMoving, runsTwice} from './model.ts';
+import {isDown, isMoving, isSuspended, runsTwice} from './model.ts';
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
 import {instancesText, roleWord} from './instances.ts';
@@ -116,6 +116,7 @@ function isUnverified(instance: InstanceView): boolean {
  */
 export function instanceCell(instance: InstanceView | undefined): Piece {
   if (instance === undefined) return dim('-');
+  if (isSuspended(instance)) return {text: 'SUSPENDED', tone: 'bad'};
   const tone = stateTones[instance.state];
   const progress = instance.local?.progress ?? null;
   const step = progress === null ? '' : ` ${progress.step}/${progress.steps}`;

@@ -73,6 +73,11 @@ export function movesByItself(service: ServiceView): boolean {
   return !service.instances.some((one) => isRunning(one) && !main.includes(one));
 }
 
+/** Only its own node knows that. For the others the state is UNKNOWN. */
+export function isSuspended({state, local}: InstanceView): boolean {
+  return state === 'UNKNOWN' && local?.hold?.suspended === true;
+}
+
 export function isFrozenInstance(instance: InstanceView): boolean {
   return instance.state === 'FROZEN_STOP' || instance.state === 'FROZEN_START';
 }
@@ -102,7 +107,7 @@ export function hasOrder({orders = []}: ServiceView, {node}: InstanceView): bool
  */
 export function isDown(service: ServiceView): boolean {
   if (runningNodes(service).length > 0) return false;
-  if (service.instances.some(isFailed)) return true;
+  if (service.instances.some((one) => isFailed(one) || isSuspended(one))) return true;
   const kept = service.instances.some(({local}) => local?.waiting?.reason === 'peer-maintenance');
   if (kept) return false;
   return !isRestingOnPurpose(service) && !service.instances.some(isMoving);

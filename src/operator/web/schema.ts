@@ -169,7 +169,16 @@ const guard = of<GuardView>()(
     keepRisk: z.string().nullable(),
     last: object({
       service: z.string(),
-      kind: z.enum(['stopping', 'stopped', 'ended', 'unplugged', 'reset', 'left']),
+      kind: z.enum([
+        'suspended',
+        'resumed',
+        'stopping',
+        'stopped',
+        'ended',
+        'unplugged',
+        'reset',
+        'left',
+      ]),
       remains: texts,
       lateMs: z.number(),
       ageMs: ms,
@@ -294,7 +303,14 @@ const instance = object({
   planBudgetMs: ms.nullable().exactOptional(),
   resources: z.array(anything).nullable().exactOptional(),
   faults: z.array(anything).exactOptional(),
-  hold: object({leftMs: ms, loose: texts}).nullable().exactOptional(),
+  hold: object({
+    leftMs: ms,
+    loose: texts,
+    suspendMs: ms.exactOptional(),
+    suspended: z.literal(true).exactOptional(),
+  })
+    .nullable()
+    .exactOptional(),
 }).meta({id: 'Instance'});
 
 const resource = object({

@@ -78,7 +78,10 @@ function kindOf({kind, text}: Violation): string {
   return kind ?? text.replaceAll(/(?<![A-Za-z\d])\d+(?:\.\d+)?/g, '#');
 }
 
-/** True if the action starts more than standby resources, which need no ownership. */
-export function startsService({kind, steps}: ActionPlan): boolean {
-  return kind === 'start' && !steps.every(({standby}) => standby);
+/**
+ * True if the action starts more than standby resources, which need no ownership, or the addresses
+ * of a resumed service, whose ownership goes on.
+ */
+export function startsService({kind, steps, resumes}: ActionPlan): boolean {
+  return kind === 'start' && resumes !== true && !steps.every(({standby}) => standby);
 }

@@ -3,10 +3,11 @@
  * call of its start script to the end of its stop script, whatever the daemons report, and whatever
  * name they have for it. Only the cases of `excuses.ts` are no violation. A service with
  * `topology = flex` may run on `flex_max` nodes (S20). If two machines have promoted a resource,
- * the rule is S19.
+ * the rule is S19. A suspended service does not run.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
+import type {GuardNews} from '../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
@@ -53,6 +54,22 @@ export class SingleEffect implements Observer {
     if (action !== 'start' || resource.running('start') === 0) return;
     const text = `action ${plan.id} started ${rid} again before its previous start had finished`;
     this.#report({rule: 'S1', node, service: plan.service, text});
+  }
+
+  /** Suspended processes know nothing of what another machine has done, so they must not go on. */
+  onGuard(node: NodeName, {service: name, kind}: GuardNews, atMs: number): void {
+    const {ledger, circumstances} = this.#witnesses;
+    const {world} = ledger;
+    const service = world.firstConfig.services.find((one) => one.name === world.firstName(name));
+    if (kind !== 'resumed' || service === undefined || service.flex !== undefined) return;
+    const machine = world.machine(node);
+    const startedMs = (one: Machine): number => circumstances.start(one, name)?.atMs ?? NaN;
+    const later = world.machines.find(
+      (one) => startedMs(one) > startedMs(machine) && one.lastStartMs(name) > startedMs(machine),
+    );
+    if (later === undefined || this.#isExcused(service, [machine, later], atMs)) return;
+    const text = `the service is resumed although ${later.node} has run it meanwhile`;
+    this.#report({rule: 'S1', node, service: name, text});
   }
 
   #look(service: ServiceConfig, nowMs: number): void {

@@ -5,7 +5,7 @@ import type {FoundHold, Grips, GuardNews, GuardOrder} from '../../guard/types.ts
 import {noteMs} from '../../base/common/ending.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
-import {strike, ticker} from './last-steps.ts';
+import {resourcePorts, ticker, wakesOf} from './last-steps.ts';
 import {beginLookout, type LookoutPorts, type Watch} from './lookout.ts';
 import type {SimProcess} from './process.ts';
 import {SimStopper, type StopOrder} from './stopper.ts';
@@ -51,7 +51,7 @@ export class SimGuard {
         this.#orders.delete(service);
         this.#stopper?.cancel(service);
       },
-      strike: (grip) => strike(host.machine, grip),
+      ...resourcePorts(host.machine),
       reset: (news) => {
         this.#isResetting = true;
         host.acted(news);
@@ -81,7 +81,7 @@ export class SimGuard {
     this.process.event(() => {
       this.#guard.order(order);
       if (this.#guard.keptMs > this.process.nowMs()) this.#line?.kept(this.#guard.keptMs);
-      for (const {stopMs} of order.terms) this.#wake(stopMs);
+      for (const ms of wakesOf(order, 'stopMs')) this.#wake(ms);
     });
   }
 

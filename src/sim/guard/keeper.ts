@@ -5,7 +5,7 @@
 
 import {needsGuard} from '../../config/check/guard.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {againMs, GripBook} from '../../engine/grip-book.ts';
+import {againMs, GripBook, reportOf} from '../../engine/grip-book.ts';
 import type {PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import type {Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
@@ -14,7 +14,7 @@ import type {DiskId, NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Life} from '../life.ts';
 import type {SimGuard} from './guard.ts';
 import type {Guards} from './guards.ts';
-import {gripOf, strike, ticker} from './last-steps.ts';
+import {gripOf, resourcePorts, ticker, wakesOf} from './last-steps.ts';
 import type {Watch} from './lookout.ts';
 import type {StopOrder} from './stopper.ts';
 
@@ -54,20 +54,23 @@ export class SimKeeper {
         life.later(askMs, () => done(resources.map((one) => gripOf(guards.machine, name, one)))),
       changed: (...change) => this.#describe(...change),
     });
-    this.#backup = new Guard({
-      stop: () => false,
-      release: () => undefined,
-      strike: (grip) => strike(guards.machine, grip),
-      reset: (news) => {
-        guards.acted(news);
-        guards.note(news);
-        life.later(noteMs, () => guards.reset());
+    this.#backup = new Guard(
+      {
+        stop: () => false,
+        release: () => undefined,
+        ...resourcePorts(guards.machine),
+        reset: (news) => {
+          guards.acted(news);
+          guards.note(news);
+          life.later(noteMs, () => guards.reset());
+        },
+        tell: (news) => {
+          guards.acted(news);
+          ports.report({kind: 'news', news});
+        },
       },
-      tell: (news) => {
-        guards.acted(news);
-        ports.report({kind: 'news', news});
-      },
-    });
+      backupMs,
+    );
     this.#wakeBackup = ticker(life, () => this.#backup.tick(life.nowMs() - backupMs) + backupMs);
   }
 
@@ -94,7 +97,7 @@ export class SimKeeper {
     guard?.order(order);
     this.#tellWatch(order);
     this.#backup.order(order);
-    for (const {endMs} of order.terms) this.#wakeBackup(endMs + backupMs);
+    for (const ms of wakesOf(order, 'endMs')) this.#wakeBackup(ms + backupMs);
     if (guard?.process.isPaused !== true) return;
     this.#ports.life.later(silentMsMax, () => {
       if (guard.process.isPaused) guard.kill();
@@ -160,7 +163,7 @@ export class SimKeeper {
 
   #hear(news: GuardNews): void {
     this.#ports.guards.takeNotes();
-    if (news.kind !== 'stopping') this.#backup.settle(news.service);
+    this.#backup.settle(news);
     this.#ports.report({kind: 'news', news});
   }
 
@@ -168,8 +171,7 @@ export class SimKeeper {
     const known = this.#ports.service(service);
     this.#guard?.describe(service, grips, known && {config: known.config, epoch: known.epoch});
     this.#backup.grip(service, grips);
-    const loose = Object.keys(grips).filter((rid) => !grips[rid]!.isWhole);
-    if (isMeasured) this.#ports.report({kind: 'grips', service, loose});
+    if (isMeasured) this.#ports.report(reportOf(service, grips));
   }
 }
 

@@ -5,7 +5,10 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {noGrip, type Grip} from '../../base/common/grip.ts';
 import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';
 import type {Timers} from '../../base/common/work.ts';
+import type {ResourcePorts} from '../../guard/suspension.ts';
+import type {GuardOrder} from '../../guard/types.ts';
 import type {Machine} from '../machine.ts';
+import type {Resource} from '../resource.ts';
 
 /** As with a real script, the processes are known to be the whole resource only once it is up. */
 export function gripOf(machine: Machine, service: ServiceName, config: ResourceConfig): Grip {
@@ -13,25 +16,46 @@ export function gripOf(machine: Machine, service: ServiceName, config: ResourceC
   const {nature} = resource.behaviour;
   const key = `${service}/${config.rid}`;
   const reach = reachOf(config);
-  if (nature === 'address') return {addresses: [{address: key}], isWhole: true};
+  if (nature === 'address') return {addresses: [{address: key}], isWhole: true, suspend: 'end'};
   if (reach === 'never') return noGrip;
   const isSeen = nature !== 'loose' && resource.up && resource.running('start') === 0;
-  return {processes: [{group: key}], isWhole: reach === 'always' || isSeen};
+  const isWhole = reach === 'always' || isSeen;
+  return {processes: [{group: key}], isWhole, ...(isWhole && {suspend: 'freeze'})};
 }
 
-/** See `GuardPorts.strike`. */
-export function strike(machine: Machine, grip: Grip): () => string | null {
-  const resources = [
-    ...(grip.addresses ?? []).map(({address}) => address),
-    ...(grip.processes ?? []).flatMap((set) => ('group' in set ? [set.group] : [])),
-  ].map((key) => {
-    const [service = '', rid = ''] = key.split('/');
-    return machine.resource(serviceName(service), resourceId(rid));
-  });
-  const check = (): string | null =>
-    resources.filter((one) => !one.strike()).length === 0 ? null : 'it has survived SIGKILL';
-  check();
-  return check;
+export function resourcePorts(machine: Machine): ResourcePorts {
+  const resourcesOf = (keys: readonly string[]): readonly Resource[] =>
+    keys.map((key) => {
+      const [service = '', rid = ''] = key.split('/');
+      return machine.resource(serviceName(service), resourceId(rid));
+    });
+  const groupsOf = ({processes = []}: Grip): readonly string[] =>
+    processes.flatMap((set) => ('group' in set ? [set.group] : []));
+  return {
+    strike(grip) {
+      const addresses = (grip.addresses ?? []).map(({address}) => address);
+      const resources = resourcesOf([...addresses, ...groupsOf(grip)]);
+      // As the real check, this one kills again, but does not remove an address again.
+      const isLeft = (one: Resource): boolean =>
+        one.behaviour.nature === 'address' ? one.up : !one.strike();
+      for (const one of resources) one.strike();
+      return () => (resources.filter(isLeft).length === 0 ? null : 'it has survived SIGKILL');
+    },
+    freeze(grip) {
+      const resources = resourcesOf(groupsOf(grip));
+      for (const one of resources) one.freeze(true);
+      return () => (resources.some((one) => one.active) ? 'it is not frozen' : null);
+    },
+    thaw(grip) {
+      for (const one of resourcesOf(groupsOf(grip))) one.freeze(false);
+    },
+  };
+}
+
+/** When a guard may have something to do for this order. The real one ticks after each. */
+export function wakesOf(order: GuardOrder, time: 'stopMs' | 'endMs'): readonly number[] {
+  const isUrgent = order.resumed !== undefined || order.terms.some(({isStopping}) => isStopping);
+  return [...(isUrgent ? [order.atMs] : []), ...order.terms.map((term) => term[time])];
 }
 
 /** The smallest step that a timer takes, so that rounding can not make it fire early for ever. */

@@ -174,7 +174,10 @@ describe('a service of class address', () => {
 
 describe('the other node is told that a service is unguarded', () => {
   const grips = (desk: Desk, loose: readonly string[]): void =>
-    desk.give({type: 'guard', report: {kind: 'grips', service: web, loose}});
+    desk.give({
+      type: 'guard',
+      report: {kind: 'grips', service: web, loose, removed: [], canSuspend: false},
+    });
 
   it('if the guard can neither end it nor reset the node', () => {
     const [one, two] = pair({...leased, neverReset: [node1]});

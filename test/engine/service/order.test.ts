@@ -117,7 +117,7 @@ describe('a parent does not wait', () => {
   const near = 'web class=none nodes=1 parents=db stop=50s stoplimit=60s';
 
   it.each(dangers)('when it has lost %s', (_, lines) => {
-    expect(after(running(['db', near]), ...lines, 10)).toMatch(/^-db@1 &-web@1/);
+    expect(after(running(['db suspend=0', near]), ...lines, 10)).toMatch(/^-db@1 &-web@1/);
   });
 
   it.each(dangers)('any longer when it loses %s', (_, lines) => {

@@ -141,13 +141,15 @@ class IpDriver {
     const seat = seatOf(resource, found);
     if (typeof seat === 'string') return refused(seat);
     const {on, prefix} = seat;
-    const conflict = await this.#searches.beforeStart(resource, context);
+    const {resumes = false} = context;
+    const conflict = resumes ? null : await this.#searches.beforeStart(resource, context);
     if (conflict !== null) return {...refused(conflict.detail), brief: conflict.brief};
     if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
-    const isAlone = await this.#lookout.isFree(resource, address, {...context, waits: false});
+    const isAlone =
+      resumes || (await this.#lookout.isFree(resource, address, {...context, waits: false}));
     const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
     const added = await addAddress(order, on, {address, prefix, device, label, isCovered, isAlone});
     if (added.kind !== 'done') return added;

@@ -71,10 +71,11 @@ export const plannedReasons: ReadonlySet<string> = new Set([
   'not-a-member',
   'surplus-instance',
 ]);
+const leaseEnds = ['lease-lost', 'guard-suspended'];
 /** These stop all services of a node, which is one incident. */
-const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', 'lease-lost']);
+const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', ...leaseEnds]);
 /** The service was in order until such a stop began. */
-const healthyStops = new Set([...plannedReasons, 'lease-lost', 'affinity', 'parent-down']);
+const healthyStops = new Set([...plannedReasons, ...leaseEnds, 'affinity', 'parent-down']);
 /** Records that are further apart do not have one cause. */
 const togetherMs = 60_000;
 const ordersMax = 20;
@@ -298,7 +299,7 @@ class Reader {
     const atMs = timeOf(record);
     const epoch = typeof data['epoch'] === 'number' ? data['epoch'] : null;
     track.toldMs.set(node, atMs);
-    if (to === 'UNKNOWN' || typeof to !== 'string') return;
+    if (typeof to !== 'string' || (to === 'UNKNOWN' && cause.reason !== 'guard-suspended')) return;
     if (this.#clones.take(record)) return this.#ofInstance(record, track);
     const wasDisplaced = track.displaced.delete(node);
     if (to === 'START_READY') {
@@ -344,7 +345,7 @@ class Reader {
     const known = track.absences.at(-1);
     track.runsOn = successor;
     const wasAlive = isRunning(data['from']);
-    if (known?.from === node && (!wasAlive || cause.reason === 'lease-lost')) {
+    if (known?.from === node && (!wasAlive || leaseEnds.includes(cause.reason))) {
       known.state = 'open';
       const isStalled = known.episode.records.some(({kind}) => kind === 'stall');
       if (wasAlive && !isStalled) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});

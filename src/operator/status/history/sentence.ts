@@ -68,6 +68,7 @@ const causes: Readonly<Record<string, string>> = {
   'frozen-by-operator': '{who} stopped {what} on {node}',
   'operator-order': '{who} stopped {what} on {node}',
   'lease-lost': '{node} could not renew its lease and had to stop {what}',
+  'guard-suspended': '{node} could not renew its lease and had to suspend {what}',
   'clients-elsewhere': 'Clients could not reach {what} on {node}',
   'clients-cut-off': 'Clients could not reach {what} on {node}',
   'found-stopped': '{what} was found stopped on {node}',

@@ -1,0 +1,95 @@
+/**
+ * A service that the guard has suspended at the end of its lease (docs/safety.md). It is UNKNOWN
+ * meanwhile: other nodes neither start it nor count it as running, and it is not probed. It is
+ * resumed with a permit, or killed and stopped.
+ */
+
+import type {Cause} from '../../base/common/words.ts';
+import type {PlanOutcome} from '../../failover/types.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import type {Permit} from '../../ownership/permit.ts';
+import {Petition} from '../../ownership/petition.ts';
+import {beginSide, endSide} from './resource-plans.ts';
+import {cause, notice, persistChanged} from '../state/emit.ts';
+import type {ServiceRuntime, SidePlan} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {sendEvent, sendResume} from '../service/machine.ts';
+import {abortPlan, abortSide, lookAnew} from '../service/plans.ts';
+
+const resumed = cause('guard-resumed', 'the same processes run again');
+
+/** Called before each other decision about the service. True if it is suspended. */
+export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+  const {suspension, state, plan, failed, interrupted} = service;
+  if (suspension === null || state === 'STOPPING' || state === 'STOP_FAILED') return false;
+  if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
+  if (plan !== null || failed !== null || interrupted !== null) {
+    const why = cause('lease-lost', 'the lease has ended in the middle of an action');
+    return plan?.aborted !== true && stop(engine, service, why);
+  }
+  abortSide(engine, service);
+  const why = cause('guard-suspended', 'its lease has ended');
+  if (state !== 'UNKNOWN') sendEvent(engine, service, {type: 'suspend', cause: why});
+  persistChanged(engine, service);
+  service.waiting = why;
+  service.nextProbeMs = null;
+  service.waitUntilMs = engine.nowMs + engine.config.timing.beatMs;
+  // A new guard can thaw nothing before the drivers have said what.
+  if (service.side !== null || !engine.guard.measured.has(service.config.name)) return true;
+  const petition = new Petition(engine, service, reading);
+  const permit = sendResume(petition, resumed);
+  if (permit !== null) return resume(engine, service, permit);
+  const refusal = petition.refusal!.cause;
+  if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown') {
+    const detail = `${refusal.detail}; the suspended processes are killed`;
+    return stop(engine, service, cause(refusal.reason, detail));
+  }
+  service.waiting = refusal;
+  return true;
+}
+
+/** The guard thaws the processes with its next order, and a start brings the addresses back. */
+function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false {
+  service.suspension = null;
+  engine.guard.resumed.add(service.config.name);
+  notice(engine, 'info', service, resumed);
+  const {removed} = engine.guard.measured.get(service.config.name)!;
+  const rids = service.config.resources
+    .map(({rid}) => rid)
+    .filter((rid) => removed.includes(rid) && !service.held.has(rid));
+  const order = {kind: 'start', purpose: 'resume', rids, order: null, next: null} as const;
+  if (rids.length === 0 || beginSide(engine, service, {...order, why: resumed, permit}) !== null) {
+    persistChanged(engine, service);
+    lookAnew(engine, service);
+  }
+  return false;
+}
+
+/** An address that has not come back is repaired like any other. */
+export function resumeEnded(
+  engine: Engine,
+  service: ServiceRuntime,
+  {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
+): void {
+  const why = cause(outcome.kind === 'done' ? 'guard-resumed' : 'part-failed', outcome.detail);
+  endSide(engine, service, {side, outcome, why});
+  if (outcome.kind !== 'done') notice(engine, 'warning', service, why);
+}
+
+/** The guard has killed the processes. In a freeze only a probe follows. */
+function tidyUp(engine: Engine, service: ServiceRuntime, why: Cause): false {
+  service.suspension = null;
+  persistChanged(engine, service);
+  if (service.freeze !== null) lookAnew(engine, service);
+  else if (service.plan?.aborted !== true) stop(engine, service, why);
+  return false;
+}
+
+/** The stop commands wait until the guard has killed the processes: see `beginStop`. */
+function stop(engine: Engine, service: ServiceRuntime, why: Cause): false {
+  notice(engine, 'alarm', service, why);
+  service.resumes = true;
+  abortPlan(engine, service);
+  sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+  return false;
+}

@@ -1,0 +1,50 @@
+/** A guard with a clock and resources in memory. */
+
+import {Guard} from '../../src/guard/guard.ts';
+import type {Grips, GuardOrder, Term} from '../../src/guard/types.ts';
+import type {Grip} from '../../src/base/common/grip.ts';
+import {serviceName} from '../../src/base/common/ids.ts';
+
+export const web = serviceName('web');
+export const address: Grip = {addresses: [{address: '192.0.2.1'}], isWhole: true, suspend: 'end'};
+export const program: Grip = {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'};
+
+export function rig(grips: Grips | null = {'app#1': program, 'ip#1': address}) {
+  const done: string[] = [];
+  const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false};
+  const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
+  const guard = new Guard({
+    stop: () => world.canStop,
+    release: () => note('release'),
+    strike({addresses = [], processes = []}) {
+      if (addresses.length > 0) note('remove');
+      if (processes.length > 0) note('kill');
+      return () => (world.survives && processes.length > 0 ? 'alive' : null);
+    },
+    freeze() {
+      note('freeze');
+      return () => (world.survives ? 'running' : null);
+    },
+    thaw: () => note('thaw'),
+    reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
+    tell: ({kind}) => note(kind),
+  });
+  if (grips !== null) guard.grip(web, grips);
+  const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
+  const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
+    const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};
+    const whole: Term = {services: [web], scope: 'service', isStopping: false, ...times, ...term};
+    const terms = term === null ? [] : [whole];
+    const usual = {atMs: world.nowMs, quietMs: 2_000, mayReset: true, released: 'others'} as const;
+    guard.order({...usual, terms, ...rest});
+    tick();
+  };
+  const runTo = (ms: number): void => {
+    while (world.dueMs <= ms) {
+      world.nowMs = world.dueMs;
+      tick();
+    }
+    world.nowMs = ms;
+  };
+  return {guard, world, done, order, runTo, tick};
+}
