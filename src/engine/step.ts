@@ -59,13 +59,15 @@ import {tendPlannedMoves} from './commands/planned-moves.ts';
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
   engine.nowMs = Math.max(engine.nowMs, nowMs);
-  const stalled = detectStall(engine, engine.nowMs);
+  const stalled = detectStall(engine, engine.nowMs, input.waitedMs);
   if (engine.deferred.length > 0 && !isReviewing(engine)) {
     for (const late of engine.deferred.splice(0)) handle(engine, late);
   }
   handle(engine, input);
-  if (!engine.draining && !stalled && engine.fenced === null) act(engine);
-  engine.dueMs = nextDue(engine);
+  if (input.hasMore !== true || engine.draining) {
+    if (!engine.draining && !stalled && engine.fenced === null) act(engine);
+    engine.dueMs = nextDue(engine);
+  }
   const effects = engine.out;
   engine.out = [];
   return effects;

@@ -2,10 +2,12 @@
  * The main loop, which drives the engine. Other components add inputs to a queue without waiting.
  * The loop feeds them to the engine in order, and keeps one timer for the engine's next deadline.
  *
- * If that deadline has passed, the engine is called BEFORE it gets any queued input. This matters
- * after a stall, when the kernel delivers packets that are seconds old. The engine thus learns of
- * the stall first. It then makes no decisions until the input `drained` tells it that the backlog
- * of packets has been read.
+ * Heartbeats come before timers. Each turn follows a poll of the sockets, and begins with all
+ * heartbeats and slots that have arrived. The engine judges no timer before the last of them.
+ *
+ * After a stall these may be seconds old. The engine sees from its clock that it is late, before it
+ * handles any input. It then makes no decisions until the input `drained` tells it that the backlog
+ * of packets has been read. It does the same if other inputs have waited for too long.
  */
 
 import type {Effect, Input} from '../../engine/state/types.ts';
@@ -16,23 +18,23 @@ import type {LoopLag} from './lag.ts';
 
 /**
  * The capacity of the input queue. Action results and commands always fit, because their number is
- * limited elsewhere. Heartbeats can not fill the queue, because they are dropped once it is longer
- * than `packetsMax`.
+ * limited elsewhere.
  */
 const inputsMax = 8_192;
 /**
- * When the queue is longer than this, incoming heartbeats from the network and from disks are
- * dropped. This is harmless, because the next heartbeat repeats the information.
+ * Heartbeats from the network and from disks have their own queue. What does not fit is dropped.
+ * This is harmless, because the next heartbeat repeats the information.
  */
 const packetsMax = 2_048;
 /**
  * After processing inputs for this many ms, the loop yields so that timers and sockets are handled.
  */
 const turnMsMax = 10;
-/**
- * Maximum number of event loop turns for which `drain` reads packets. libuv reads up to 32 packets
- * per socket in each turn, so this is enough for 8,000 packets from each socket.
- */
+/** libuv reads this many packets from a socket in one turn. After that, more may be waiting. */
+const packetsPerPoll = 32;
+/** Timers wait for at most this many turns in a row, so that a flood can not stop them. */
+const heldTurnsMax = 16;
+/** Maximum number of turns for which `drain` reads packets: 8,000 from each socket. */
 const drainTurnsMax = 256;
 /**
  * The longest time until the next call of the engine, ms. It must be below 24 days, the longest
@@ -49,8 +51,11 @@ export interface LoopPorts {
   submit(effects: readonly Effect[], done?: () => void): void;
 }
 
-interface Waiting {
-  readonly input: Input;
+type Beat = Extract<Input, {readonly type: 'packet' | 'slot'}>;
+
+interface Waiting<Given extends Input = Input> {
+  readonly input: Given;
+  readonly givenMs: number;
   readonly done: (() => void) | undefined;
 }
 
@@ -58,12 +63,14 @@ export class Loop {
   readonly #ports: LoopPorts;
   readonly #lag = new LagMeter();
   readonly #queue = new BoundedQueue<Waiting>(inputsMax);
+  readonly #beats = new BoundedQueue<Waiting<Beat>>(packetsMax);
   #timer: NodeJS.Timeout | null = null;
   #armedMs = Number.POSITIVE_INFINITY;
   #scheduled = false;
   #running = false;
-  #givenCount = 0;
-  #droppedCount = 0;
+  #startedMs = 0;
+  #beatCount = 0;
+  #heldTurns = 0;
 
   constructor(ports: LoopPorts) {
     this.#ports = ports;
@@ -75,11 +82,12 @@ export class Loop {
 
   /** The number of inputs that were dropped because the queue was full. */
   get refusedCount(): number {
-    return this.#queue.refusedCount + this.#droppedCount;
+    return this.#queue.refusedCount + this.#beats.refusedCount;
   }
 
   start(): void {
     this.#running = true;
+    this.#startedMs = this.#ports.nowMs();
     this.#arm();
     this.#schedule();
   }
@@ -95,32 +103,29 @@ export class Loop {
    * is called once the engine's decisions on this input have been carried out or discarded.
    */
   give(input: Input, done?: () => void): boolean {
-    this.#givenCount += 1;
-    const beat = input.type === 'packet' || input.type === 'slot';
-    if (beat && this.#queue.size >= packetsMax) {
-      this.#droppedCount += 1;
-      return false;
-    }
-    const taken = this.#queue.push({input, done});
+    const givenMs = this.#ports.nowMs();
     this.#schedule();
-    return taken;
+    if (input.type !== 'packet' && input.type !== 'slot') {
+      return this.#queue.push({input, givenMs, done});
+    }
+    this.#beatCount += 1;
+    return this.#beats.push({input, givenMs, done});
   }
 
   /**
    * Waits until the backlog of packets in the sockets has been read, then gives the engine the
    * input `drained`. `done` is called when the resulting decisions have been carried out.
    *
-   * One event loop iteration is not enough, because libuv reads at most 32 packets per socket in
-   * each. The sockets count as empty after two iterations in a row without new input.
+   * The sockets count as empty after two turns in a row without a new heartbeat.
    */
   drain(done?: () => void): void {
     this.#drainTurn({turns: 0, quiet: 0}, done);
   }
 
   #drainTurn(count: {readonly turns: number; readonly quiet: number}, done?: () => void): void {
-    const before = this.#givenCount;
+    const before = this.#beatCount;
     setImmediate(() => {
-      const quiet = this.#givenCount === before ? count.quiet + 1 : 0;
+      const quiet = this.#beatCount === before ? count.quiet + 1 : 0;
       const isOver = quiet >= 2 || count.turns >= drainTurnsMax;
       // If the queue is full, `drained` is added in a later turn.
       if (isOver && this.give({type: 'drained'}, done)) return;
@@ -149,27 +154,39 @@ export class Loop {
 
   #turn(): void {
     const startMs = this.#ports.nowMs();
-    this.#tickIfDue();
+    if (!this.#hearAll()) return this.#schedule();
+    if (this.#isDue()) this.#step({type: 'tick'});
     while (this.#queue.size > 0 && this.#running) {
-      const {input, done} = this.#queue.shift()!;
-      this.#step(input, done);
-      if (this.#ports.nowMs() - startMs > turnMsMax) break;
-      this.#tickIfDue();
+      const {input, givenMs, done} = this.#queue.shift()!;
+      const waitedMs = this.#ports.nowMs() - Math.max(givenMs, this.#startedMs);
+      this.#step({...input, waitedMs}, done);
+      // What has become due meanwhile waits for the next poll.
+      if (this.#ports.nowMs() - startMs > turnMsMax || this.#isDue()) break;
     }
     if (this.#queue.size > 0) this.#schedule();
     this.#arm();
   }
 
-  #tickIfDue(): void {
-    const nowMs = this.#ports.nowMs();
-    const dueMs = this.#ports.nextDueMs();
-    if (nowMs < dueMs) return;
-    this.#lag.add(nowMs - dueMs);
-    this.#step({type: 'tick'}, undefined);
+  /** Gives the engine all heartbeats. Returns false if the sockets must be polled again first. */
+  #hearAll(): boolean {
+    const isHeld = this.#beats.size >= packetsPerPoll && this.#heldTurns < heldTurnsMax;
+    this.#heldTurns = isHeld ? this.#heldTurns + 1 : 0;
+    while (this.#beats.size > (isHeld ? 1 : 0) && this.#running) {
+      const {input, done} = this.#beats.shift()!;
+      this.#step(this.#beats.size > 0 ? {...input, hasMore: true} : input, done);
+    }
+    return !isHeld;
   }
 
-  #step(input: Input, done: (() => void) | undefined): void {
-    this.#ports.submit(this.#ports.step(input, this.#ports.nowMs()), done);
+  #isDue(): boolean {
+    return this.#running && this.#ports.nowMs() >= this.#ports.nextDueMs();
+  }
+
+  #step(input: Input, done?: () => void): void {
+    const nowMs = this.#ports.nowMs();
+    const lateMs = nowMs - this.#ports.nextDueMs();
+    if (lateMs >= 0 && input.hasMore !== true) this.#lag.add(lateMs);
+    this.#ports.submit(this.#ports.step(input, nowMs), done);
   }
 
   /**
@@ -192,6 +209,7 @@ export class Loop {
 
   #onTimer(): void {
     this.#timer = null;
-    this.#work();
+    // Node.js runs its timers before it polls the sockets.
+    this.#schedule();
   }
 }

@@ -108,7 +108,14 @@ export type Scope =
   | {readonly kind: 'node'}
   | {readonly kind: 'cluster'};
 
-export type Input =
+export type Input = News & {
+  /** More heartbeats have arrived. No timer is judged before the last of them. */
+  readonly hasMore?: true;
+  /** How long the input has waited for the engine, ms. A long wait counts as a stall. */
+  readonly waitedMs?: number;
+};
+
+type News =
   /** The received bytes, and the address of the sender. */
   | {
       readonly type: 'packet';

@@ -13,12 +13,12 @@ import {markAllDirty} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
-/** Returns true if this turn is so late that the daemon must have been blocked. */
-export function detectStall(engine: Engine, nowMs: number): boolean {
-  const lateMs = nowMs - engine.dueMs;
+/** Returns true if this turn or its input is so late that the daemon must have been blocked. */
+export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolean {
+  const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
   if (lateMs <= engine.config.timing.stallMs || engine.draining) return false;
   engine.stallCount += 1;
-  engine.stallSinceMs = engine.dueMs;
+  engine.stallSinceMs = nowMs - lateMs;
   engine.stallLastMs = nowMs;
   engine.stallWorstMs = Math.max(engine.stallWorstMs, lateMs);
   engine.draining = true;

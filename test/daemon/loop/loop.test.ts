@@ -1,5 +1,7 @@
+import {createSocket} from 'node:dgram';
+import {once} from 'node:events';
 import {setTimeout as wait} from 'node:timers/promises';
-import {afterEach, describe, expect, test} from 'vitest';
+import {afterEach, describe, expect, onTestFinished, test} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
 import {linkId} from '../../../src/base/common/ids.ts';
@@ -26,13 +28,18 @@ afterEach(() => {
 /** A loop over a stand-in for the engine that writes down what it is given. */
 function started(options: {readonly beatMs: number; readonly onStep?: (input: Input) => void}) {
   const seen: string[] = [];
+  /** How many inputs it had seen whenever it judged its timer. */
+  const judgedAt: number[] = [];
   let dueMs = performance.now() + options.beatMs;
   const loop = new Loop({
     nowMs: () => performance.now(),
     nextDueMs: () => dueMs,
     step: (input, nowMs): readonly Effect[] => {
       seen.push(input.type === 'packet' ? `packet ${input.bytes[0]!}` : input.type);
-      if (input.type === 'tick') dueMs = nowMs + options.beatMs;
+      if (nowMs >= dueMs && input.hasMore !== true) {
+        dueMs = nowMs + options.beatMs;
+        judgedAt.push(seen.length);
+      }
       options.onStep?.(input);
       return [];
     },
@@ -40,7 +47,7 @@ function started(options: {readonly beatMs: number; readonly onStep?: (input: In
   });
   loops.push(loop);
   loop.start();
-  return {loop, seen};
+  return {loop, seen, judgedAt};
 }
 
 describe('the loop', () => {
@@ -59,14 +66,52 @@ describe('the loop', () => {
     expect(seen).toEqual(['packet 0', 'packet 1', 'packet 2', 'packet 3', 'packet 4']);
   });
 
-  test('gives a tick that is late before the packets that queued up meanwhile', async () => {
-    const {loop, seen} = started({beatMs: 30});
+  test('gives all heartbeats before a timer that is late, and before other inputs', async () => {
+    const {loop, seen, judgedAt} = started({beatMs: 30});
+    loop.give({type: 'drained'});
     loop.give(packet(1));
     loop.give(packet(2));
     block(60);
-    await eventually(() => expect(seen).toContain('packet 2'));
-    expect(seen.slice(0, 3)).toEqual(['tick', 'packet 1', 'packet 2']);
+    await eventually(() => expect(seen).toContain('drained'));
+    expect(seen.slice(0, 2)).toEqual(['packet 1', 'packet 2']);
+    expect(judgedAt[0]).toBe(2);
     expect(loop.lag.maxMs).toBeGreaterThanOrEqual(29);
+  });
+
+  test('empties a socket before a timer is judged', async () => {
+    const socket = createSocket('udp4').bind(0, '127.0.0.1');
+    onTestFinished(() => void socket.close());
+    await once(socket, 'listening');
+    socket.connect(socket.address().port, '127.0.0.1');
+    await once(socket, 'connect');
+    const {loop, judgedAt} = started({beatMs: 0});
+    socket.on('message', () => loop.give(packet(0)));
+    // The end of a turn of the event loop: what is sent now is read in the next three.
+    await new Promise(setImmediate);
+    for (let count = 0; count < 80; count += 1) socket.send('x');
+    const before = judgedAt.length;
+    await eventually(() => expect(judgedAt.length).toBeGreaterThan(before));
+    expect(judgedAt[before]).toBe(judgedAt[before - 1]! + 80);
+  });
+
+  test('judges its timers even where packets never end', async () => {
+    let flooding = true;
+    onTestFinished(() => void (flooding = false));
+    const {loop, judgedAt} = started({beatMs: 5});
+    const flood = (): void => {
+      for (let count = 0; count < 32; count += 1) loop.give(packet(0));
+      if (flooding) setImmediate(flood);
+    };
+    flood();
+    await eventually(() => expect(judgedAt.length).toBeGreaterThan(2));
+  });
+
+  test('tells the engine how long an input has waited', async () => {
+    const given: Input[] = [];
+    const {loop} = started({beatMs: 60_000, onStep: (input) => given.push(input)});
+    loop.give({type: 'drained'});
+    block(30);
+    await eventually(() => expect(given[0]?.waitedMs).toBeGreaterThanOrEqual(30));
   });
 
   test('says drained only after all that still came out of the sockets', async () => {
@@ -100,18 +145,18 @@ describe('the loop', () => {
 
   test('keeps its beats while inputs pour in', async () => {
     const {loop, seen} = started({beatMs: 5, onStep: () => block(1)});
-    for (let count = 0; count < 100; count += 1) loop.give(packet(1));
+    for (let count = 0; count < 100; count += 1) loop.give({type: 'drained'});
     await eventually(() => expect(seen.filter((one) => one !== 'tick')).toHaveLength(100));
     expect(seen.slice(0, 100)).toContain('tick');
   });
 
-  test('drops packets before anything else where too much waits, and counts it', () => {
+  test('drops what is too much, and counts it; packets take no room from other inputs', () => {
     const {loop} = started({beatMs: 60_000});
     const packets = Array.from({length: 3_000}, () => loop.give(packet(0)));
     expect(packets.filter(Boolean)).toHaveLength(2_048);
-    const others = Array.from({length: 7_000}, () => loop.give({type: 'tick'}));
-    expect(others.filter(Boolean)).toHaveLength(8_192 - 2_048);
-    expect(loop.refusedCount).toBe(952 + 856);
+    const others = Array.from({length: 9_000}, () => loop.give({type: 'tick'}));
+    expect(others.filter(Boolean)).toHaveLength(8_192);
+    expect(loop.refusedCount).toBe(952 + 808);
   });
 
   test('gives nothing any more once it was stopped', async () => {

@@ -3,9 +3,9 @@
 import {describe, expect, it} from 'vitest';
 import type {Input} from '../../../src/engine/index.ts';
 import {nextDueMs, view} from '../../../src/engine/index.ts';
-import {serviceName} from '../../../src/base/common/ids.ts';
+import {linkId, serviceName} from '../../../src/base/common/ids.ts';
 import {servicesPerTurnMax} from '../../../src/base/common/limits.ts';
-import {fenceOff, fences} from '../fenced-pair.ts';
+import {fenceOff, fences, lost} from '../fenced-pair.ts';
 import {
   Desk,
   clusterConfig,
@@ -195,4 +195,27 @@ it('after a stall in the middle of a takeover the rest is taken over as well', (
   desk.give({type: 'drained'});
   desk.runUntil(desk.nowMs + 60_000);
   expect(starts()).toBe(6);
+});
+
+describe('a busy daemon', () => {
+  it('judges no timer while more heartbeats wait', () => {
+    const {one} = lost();
+    const stray = {type: 'packet', link: linkId('hb#1'), bytes: Uint8Array.of(), from: ''} as const;
+    const dueMs = nextDueMs(one.engine);
+    one.effects.length = 0;
+    one.nowMs = dueMs + 100;
+    one.give({...stray, hasMore: true});
+    expect([one.effects, nextDueMs(one.engine)]).toEqual([[], dueMs]);
+    one.give(stray);
+    expect(nextDueMs(one.engine)).toBeGreaterThan(one.nowMs);
+  });
+
+  it('has stalled if it is behind with its inputs, although its timers are on time', () => {
+    const {one} = lost();
+    const {stallMs} = one.engine.config.timing;
+    one.give({type: 'tick', waitedMs: stallMs});
+    expect(one.engine.draining).toBe(false);
+    one.give({type: 'tick', waitedMs: stallMs + 1});
+    expect(one.engine.draining).toBe(true);
+  });
 });
