@@ -109,9 +109,8 @@ export class WriteAheadExecutor {
    * `done` is called when the last decision was carried out or dropped.
    */
   submit(effects: readonly Effect[], done?: () => void): void {
-    // The guard must hold a service before its start, and a slow disk must not end a lease.
-    for (const effect of effects) if (effect.type === 'guard') this.#perform(effect);
-    const left = this.#passDirectly(effects.filter(({type}) => type !== 'guard'));
+    for (const effect of effects) if (isUrgent(effect)) this.#perform(effect);
+    const left = this.#passDirectly(effects.filter((effect) => !isUrgent(effect)));
     if (left.length === 0) {
       done?.();
       return;
@@ -324,6 +323,14 @@ export class WriteAheadExecutor {
       this.#ports.dropped(effect, this.#failure);
     } else this.#ports.perform(effect);
   }
+}
+
+/**
+ * The guard must hold a service before its start. A slow disk must neither end a lease, nor let a
+ * fence agent go on against a node that is heard again.
+ */
+function isUrgent({type}: Effect): boolean {
+  return type === 'guard' || type === 'fence-word';
 }
 
 function isDurable(effect: Effect): effect is DurableEffect {

@@ -20,7 +20,7 @@ import {Reading} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
 import {onGuard, tendGuard} from './proof/guard.ts';
 import {noteSlotWritten, tendLongLease} from './proof/long-lease.ts';
-import {onFenceResult} from './proof/fencing.ts';
+import {onFenceNews} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
 import {recordJudged} from './proof/verdict-log.ts';
 import {continueLeave, endLeave} from './commands/leave.ts';
@@ -117,8 +117,9 @@ function handle(engine: Engine, input: Input): void {
       return onWatchdog(engine, input.report);
     case 'guard':
       return onGuard(engine, input.report);
+    case 'fence-ready':
     case 'fence-result':
-      return onFenceResult(engine, input);
+      return onFenceNews(engine, input);
     case 'power':
       return onPower(engine, input);
     case 'pinged':

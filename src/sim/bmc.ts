@@ -31,11 +31,17 @@ export type BmcAction = 'off' | 'on' | 'status';
  */
 export type BmcAnswer = 'done' | 'refused' | 'on' | 'off';
 
+export interface OffOrder {
+  readonly by: NodeName;
+  readonly sentMs: number;
+}
+
 export interface BmcPorts {
   readonly clock: VirtualClock;
   readonly chance: Chance;
   isPowered(): boolean;
-  powerOff(): void;
+  /** `order`: the request that has cut the power. */
+  powerOff(order: OffOrder): void;
   powerOn(): void;
   /**
    * True if the first network link works in both directions between the node `from` and the node
@@ -48,6 +54,8 @@ export interface BmcPorts {
 const travelMs = 20;
 /** In mode `slow`, a request takes up to this many ms to reach the device. */
 const slowMsMax = 8_000;
+/** The power supply needs this many ms to go off. */
+const supplyMs = 1_000;
 
 export class SimBmc {
   mode: BmcMode = 'ok';
@@ -62,11 +70,12 @@ export class SimBmc {
    * does not respond.
    */
   ask(from: NodeName, action: BmcAction, reply: (answer: BmcAnswer) => void): void {
-    const {chance} = this.#ports;
+    const {chance, clock} = this.#ports;
+    const order = {by: from, sentMs: clock.nowMs()};
     const wayMs = this.mode === 'slow' ? chance.between(travelMs, slowMsMax) : travelMs;
     this.#after(wayMs, () => {
       if (!this.#isReached(from)) return;
-      const answer = this.#obey(action);
+      const answer = this.#obey(action, order);
       this.#after(travelMs, () => {
         if (this.#isReached(from)) reply(answer);
       });
@@ -91,13 +100,13 @@ export class SimBmc {
     }
   }
 
-  #obey(action: BmcAction): BmcAnswer {
+  #obey(action: BmcAction, order: OffOrder): BmcAnswer {
     if (this.mode === 'refuse') return 'refused';
     if (this.mode === 'lie' || this.mode === 'stranger')
       return action === 'status' ? 'off' : 'done';
     if (action === 'status') return this.#ports.isPowered() ? 'on' : 'off';
-    if (action === 'off') this.#ports.powerOff();
-    else this.#ports.powerOn();
+    if (action === 'on') this.#ports.powerOn();
+    else if (this.#ports.isPowered()) this.#after(supplyMs, () => this.#ports.powerOff(order));
     return 'done';
   }
 }

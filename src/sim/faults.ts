@@ -385,7 +385,8 @@ const pingLost: FaultKind = (draw) => {
 
 /**
  * Cuts all links at about the same time as an operator gives a command. The nodes then race to
- * fence each other, and the surviving node may never have heard of the command.
+ * fence each other, and the surviving node may never have heard of the command. In half of the
+ * cases a switch reboots: the fence devices are behind it too, and it is back sooner.
  */
 const duel: FaultKind = (draw) => {
   const {chance} = draw;
@@ -393,9 +394,13 @@ const duel: FaultKind = (draw) => {
   const node = chance.pick(draw.nodes);
   const command = chance.pick([`stop ${name}`, `start ${name}`, `switch ${name}`]);
   const atMs = draw.atMs + chance.between(-700, 700);
+  const forMs = someTime(draw);
+  const isSwitch = chance.percent(50);
+  const behind = {atMs: draw.atMs, action: {verb: 'bmc', node: '*', mode: 'inband'}} as const;
   return [
     {atMs, action: {verb: 'ha', node, command}},
-    ...during(draw, 20_000 + someTime(draw), [
+    ...(isSwitch ? [behind] : []),
+    ...during(draw, (isSwitch ? 0 : 20_000) + forMs, [
       {verb: 'cut', link: '*', from: '*', to: '*'},
       {verb: 'heal', link: '*', from: '*', to: '*'},
     ]),

@@ -8,7 +8,7 @@
 import {SeenOn} from '../config/cluster/fence-seen.ts';
 import {powerPollMs} from '../base/common/fence-agent.ts';
 import type {FenceConfig} from '../config/types.ts';
-import type {Input} from '../engine/state/types.ts';
+import type {Effect, Input} from '../engine/state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {BmcAction, BmcAnswer, SimBmc} from './bmc.ts';
@@ -28,9 +28,34 @@ export interface FencerPorts {
 
 /** How many ms an agent needs to start and log in to the device. */
 const loginMs = 60;
+/** An agent repeats a request after this many ms without an answer, as ipmitool does. */
+const repeatMs = 1_000;
+
+type Order = Extract<Effect, {readonly type: 'fence'}>;
+
+/** One fencing. */
+interface Shot extends Order {
+  isRecalled: boolean;
+  /** The last device to which `off` was sent. */
+  sent: FenceConfig | null;
+  /** Ends the wait for the engine's word. */
+  wake: (isPermitted: boolean) => void;
+}
+
+interface Try {
+  readonly off: boolean;
+  readonly detail: string;
+}
+
+/** Until when a request is repeated, and what ends it before. */
+interface Span {
+  readonly untilMs: number;
+  readonly isEnded?: () => boolean;
+}
 
 export class SimFencer {
   readonly #ports: FencerPorts;
+  readonly #shots = new Map<NodeName, Shot>();
   readonly #seenOn = new SeenOn();
 
   constructor(ports: FencerPorts) {
@@ -39,25 +64,34 @@ export class SimFencer {
 
   /**
    * Starts fencing `node`. A fence device is trusted only after it has reported the node as "on" at
-   * least once. Without such a report, the device might be controlling the wrong machine. Set
-   * `known` to true if the node's first fence device reported "on" before this daemon started.
+   * least once. Without such a report, the device might be controlling the wrong machine.
    */
-  begin(node: NodeName, attempt: number, known = false): void {
+  begin(order: Order): void {
+    const {node, attempt, known = false} = order;
+    const shot: Shot = {...order, isRecalled: false, sent: null, wake: () => {}};
+    this.#shots.set(node, shot);
     const {life} = this.#ports;
     const [first] = this.#ports.fences(node);
     if (known && first !== undefined) this.#seenOn.note(first, 'on');
     const begunMs = life.nowMs();
-    drive(this.#ports.life, this.#run(node), ({off, level, detail}) => {
+    drive(this.#ports.life, this.#run(shot), ({off, level, detail}) => {
       const report = {off, level, detail, durationMs: life.nowMs() - begunMs};
       this.#ports.onReport(node, report);
       life.event(() => this.#ports.give({type: 'fence-result', node, attempt, report}));
       const isReboot = this.#ports.fences(node).find((one) => one.level === level);
       // With `action = reboot`, power the node on again once it is confirmed off. The agent reports
       // its result without waiting for the power-on.
-      if (off && isReboot?.action === 'reboot') {
+      if (off && (isReboot?.action === 'reboot' || shot.isRecalled)) {
         life.outside(loginMs, () => this.#ports.bmc(node).ask(this.#ports.node, 'on', () => {}));
       }
     });
+  }
+
+  hear({node, attempt, word}: Extract<Effect, {readonly type: 'fence-word'}>): void {
+    const shot = this.#shots.get(node);
+    if (shot?.attempt !== attempt) return;
+    shot.isRecalled ||= word === 'stop';
+    shot.wake(word === 'go');
   }
 
   look(node: NodeName, attempt: number, level: number): void {
@@ -73,41 +107,70 @@ export class SimFencer {
       life.event(() => give({type: 'power', node, attempt, state, ...said}));
     };
     if (fence === undefined) tell(null);
-    else drive(this.#ports.life, this.#ask(fence, 'status', life.nowMs() + fence.timeoutMs), tell);
+    else drive(life, this.#ask(fence, 'status', {untilMs: life.nowMs() + fence.timeoutMs}), tell);
   }
 
-  *#run(node: NodeName): Work<Omit<FenceReport, 'durationMs'>> {
+  *#run(shot: Shot): Work<Omit<FenceReport, 'durationMs'>> {
     let said = 'no fence device is configured';
-    for (const fence of this.#ports.fences(node)) {
-      for (let count = 0; count <= fence.retries; count += 1) {
-        const outcome = yield* this.#try(fence);
+    for (const fence of this.#ports.fences(shot.node)) {
+      for (let count = 0; count <= fence.retries && !shot.isRecalled; count += 1) {
+        const outcome = yield* this.#try(fence, shot);
         said = `level ${fence.level}: ${outcome.detail}`;
         if (outcome.off) return {off: true, level: fence.level, detail: said};
       }
     }
-    return {off: false, level: null, detail: said};
+    if (!shot.isRecalled || shot.sent === null) return {off: false, level: null, detail: said};
+    const {level, timeoutMs} = shot.sent;
+    const untilMs = this.#ports.life.nowMs() + timeoutMs;
+    const isEnded = (): boolean => this.#shots.get(shot.node) !== shot;
+    const {off, detail} = yield* this.#awaitOff(shot.sent, {untilMs, isEnded});
+    return {off, level: off ? level : null, detail: `level ${level}: ${detail}`};
   }
 
-  *#try(fence: FenceConfig): Work<{readonly off: boolean; readonly detail: string}> {
+  *#try(fence: FenceConfig, shot: Shot): Work<Try> {
     const untilMs = this.#ports.life.nowMs() + fence.timeoutMs;
-    if (!this.#seenOn.knows(fence)) {
-      const before = powerOf(yield* this.#ask(fence, 'status', untilMs));
+    const span = {untilMs, isEnded: () => shot.isRecalled};
+    if (shot.looksAgain === true || !this.#seenOn.knows(fence)) {
+      const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
-      if (!this.#seenOn.knows(fence))
-        return {
-          off: false,
-          detail:
-            `status: ${before}; the device has never reported the node as "on", ` +
-            'so the device is not trusted',
-        };
+      const detail = `status: ${before}`;
+      if (!this.#seenOn.knows(fence)) {
+        const doubt =
+          'the device has never reported the node as "on", so the device is not trusted';
+        return {off: false, detail: `${detail}; ${doubt}`};
+      }
+      if (before !== 'on') return {off: before === 'off', detail};
     }
-    const ordered = yield* this.#ask(fence, 'off', untilMs);
+    if (shot.looksAgain === true && !(yield* this.#isPermitted(fence, shot, untilMs))) {
+      return {off: false, detail: 'no off was sent'};
+    }
+    shot.sent = fence;
+    const ordered = yield* this.#ask(fence, 'off', span);
     if (ordered !== 'done') return {off: false, detail: `off: ${ordered ?? 'no answer'}`};
+    return yield* this.#awaitOff(fence, span);
+  }
+
+  *#isPermitted({level}: FenceConfig, shot: Shot, untilMs: number): Work<boolean> {
+    const {life, give} = this.#ports;
+    if (shot.isRecalled) return false;
+    return yield* wait<boolean>((resume) => {
+      let isOpen = true;
+      const settle = (isPermitted: boolean): void => {
+        if (isOpen) life.outside(0, () => resume(isPermitted));
+        isOpen = false;
+      };
+      shot.wake = settle;
+      life.outside(Math.max(0, untilMs - life.nowMs()), () => settle(false));
+      life.event(() => give({type: 'fence-ready', node: shot.node, attempt: shot.attempt, level}));
+    });
+  }
+
+  *#awaitOff(fence: FenceConfig, span: Span): Work<Try> {
     for (;;) {
-      const state = yield* this.#ask(fence, 'status', untilMs);
+      const state = yield* this.#ask(fence, 'status', span);
       if (state === 'off') return {off: true, detail: 'status: off'};
       if (state !== 'on') return {off: false, detail: `status: ${state ?? 'no answer'}`};
-      if (this.#ports.life.nowMs() + 2 * powerPollMs >= untilMs) {
+      if (this.#ports.life.nowMs() + 2 * powerPollMs >= span.untilMs) {
         return {off: false, detail: 'status: it is still on'};
       }
       yield* this.#rest(powerPollMs);
@@ -115,7 +178,8 @@ export class SimFencer {
   }
 
   /** Sends a request to the fence device. Returns its response, or null on a timeout. */
-  *#ask(fence: FenceConfig, action: BmcAction, untilMs: number): Work<BmcAnswer | null> {
+  *#ask(fence: FenceConfig, action: BmcAction, span: Span): Work<BmcAnswer | null> {
+    const {untilMs, isEnded} = span;
     const {life, node} = this.#ports;
     yield* this.#rest(loginMs);
     return yield* wait<BmcAnswer | null>((resume) => {
@@ -126,7 +190,15 @@ export class SimFencer {
         life.outside(0, () => resume(answer));
       };
       life.outside(Math.max(0, untilMs - life.nowMs()), () => settle(null));
-      this.#ports.bmc(fence.node).ask(node, action, settle);
+      const send = (): void => {
+        if (isEnded?.() === true) settle(null);
+        if (!isOpen) return;
+        const bmc = this.#ports.bmc(fence.node);
+        bmc.ask(node, action, settle);
+        // A slow device has got the request, and ignores its copies.
+        if (bmc.mode !== 'slow') life.outside(repeatMs, send);
+      };
+      send();
     });
   }
 

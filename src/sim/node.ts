@@ -391,7 +391,10 @@ export class SimNode {
       clock,
       chance: chance.fork(),
       isPowered: () => machine.powered,
-      powerOff: () => this.crash(),
+      powerOff: (order) => {
+        if (machine.powered) this.#ports.observer().onSwitchOff(name, order, clock.nowMs());
+        this.crash();
+      },
       powerOn: () => this.boot(),
       hasLink: (from) =>
         link === undefined || (!isCut(link, from, name) && !isCut(link, name, from)),

@@ -6,6 +6,7 @@ import type {ActionPlan, FenceReport} from '../failover/types.ts';
 import type {GuardNews} from '../guard/types.ts';
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Action} from './actions.ts';
+import type {OffOrder} from './bmc.ts';
 import type {Sender} from './network.ts';
 import type {DurableEffect} from './storage.ts';
 
@@ -74,6 +75,8 @@ export interface Observer {
    */
   onFenceBegin?(node: NodeName, over: NodeName, attempt: number, atMs: number): void;
   onFenceEnd?(node: NodeName, over: NodeName, report: FenceReport, atMs: number): void;
+  /** The fence device of `node` is about to cut its power. */
+  onSwitchOff?(node: NodeName, order: OffOrder, atMs: number): void;
   /** Called for each action of the run: a fault, a repair or a command. */
   onAction?(atMs: number, action: Action): void;
   onAsked?(node: NodeName, id: number, command: Command, atMs: number): void;

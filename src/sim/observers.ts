@@ -45,6 +45,9 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     onFenceBegin: (...news) => {
       for (const one of observers) one.onFenceBegin?.(...news);
     },
+    onSwitchOff: (...news) => {
+      for (const one of observers) one.onSwitchOff?.(...news);
+    },
     onFenceEnd: (...news) => {
       for (const one of observers) one.onFenceEnd?.(...news);
     },

@@ -13,6 +13,7 @@ import type {Chance} from '../base/common/chance.ts';
 const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
   'plan-result',
   'probe-result',
+  'fence-ready',
   'fence-result',
   'power',
   'arbiter-answer',

@@ -98,9 +98,10 @@ export class SimShell {
       case 'fence': {
         const {observer, machine, clock} = this.#ports;
         observer.onFenceBegin(machine.node, effect.node, effect.attempt, clock.nowMs());
-        this.#fencer.begin(effect.node, effect.attempt, effect.known === true);
-        return;
+        return this.#fencer.begin(effect);
       }
+      case 'fence-word':
+        return this.#fencer.hear(effect);
       case 'look-power':
         return this.#fencer.look(effect.node, effect.attempt, effect.level);
       case 'ask-arbiter':
@@ -202,6 +203,7 @@ export class SimShell {
       case 'feed-watchdog':
       case 'guard':
       case 'release-watchdog':
+      case 'fence-word':
       case 'look-power':
       case 'ask-arbiter':
       case 'probe':

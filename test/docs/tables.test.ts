@@ -18,6 +18,7 @@ import {
 import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
+import {fenceExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
@@ -46,6 +47,12 @@ test('docs/safety.md has each rule of time', () => {
 test('docs/safety.md has each excuse of the simulator', () => {
   const rows = excuses.map(({when, remedy}) => [when, remedy]);
   expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
+});
+
+test('docs/safety.md has each case in which a node that is heard may be switched off', () => {
+  const rows = fenceExcuses.map(({when, remedy}) => [when, remedy]);
+  const head = '| a node that is heard may be switched off if | to avoid it |';
+  expectTable('docs/safety.md', head, rows);
 });
 
 test.each(groups)('docs/commands.md has each command of the group %s', (group) => {

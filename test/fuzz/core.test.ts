@@ -116,7 +116,11 @@ function answerOf(effect: Effect, draw: number): Input | null {
       const check = {about: 'script', word: pick(readyWords, draw), detail: 'as told'};
       return {type: 'ready-result', service: effect.service, checks: draw % 9 === 0 ? [] : [check]};
     }
-    case 'fence': {
+    case 'fence':
+    case 'fence-word': {
+      if (effect.type === 'fence' && effect.looksAgain === true && draw % 3 > 0) {
+        return {type: 'fence-ready', node: effect.node, attempt: effect.attempt, level: 1};
+      }
       const report = {off: draw % 2 === 0, level: null, detail: 'as told', durationMs: 1};
       return {type: 'fence-result', node: effect.node, attempt: effect.attempt, report};
     }

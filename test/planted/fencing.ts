@@ -20,6 +20,13 @@ export const fencing: readonly Defect[] = [
     fast: true,
   },
   {
+    name: 'a fencing goes on although the node is heard again',
+    file: 'engine/proof/fencing.ts',
+    find: "const looksAgain = fence.automatic && peer.state === 'silent';",
+    replace: 'const looksAgain = fence.attempt < 0;',
+    by: {scenario: 'fence-switch-reboots'},
+  },
+  {
     name: 'of two that both wait, both wait for one turn',
     file: 'engine/service/automatic-fencing.ts',
     find: 'isEarlier || isIdle ? onceMs : onceMs + biasMs(config, node)',

@@ -46,7 +46,8 @@ export interface EffectPorts {
      * Fences a node, trying its fence devices in order. The engine gets the result as the input
      * `fence-result`.
      */
-    begin(node: NodeName, attempt: number, known?: boolean): void;
+    begin(order: Extract<Effect, {readonly type: 'fence'}>): void;
+    hear(word: Extract<Effect, {readonly type: 'fence-word'}>): void;
     /** Queries the power state of a node. The engine gets the result as the input `power`. */
     look(node: NodeName, attempt: number, level: number): void;
   };
@@ -128,7 +129,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'guard':
       return ports.guard.order(effect.order);
     case 'fence':
-      return ports.fencer.begin(effect.node, effect.attempt, effect.known === true);
+      return ports.fencer.begin(effect);
+    case 'fence-word':
+      return ports.fencer.hear(effect);
     case 'look-power':
       return ports.fencer.look(effect.node, effect.attempt, effect.level);
     case 'ask-arbiter':
@@ -197,6 +200,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'feed-watchdog':
     case 'release-watchdog':
     case 'guard':
+    case 'fence-word':
     case 'look-power':
     case 'ask-arbiter':
     case 'probe':
@@ -270,6 +274,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'release-watchdog':
       setTimeout(() => performEffect(effect, ports), releaseAgainMs);
       return;
+    case 'fence-word':
     case 'send':
     case 'send-beside':
     case 'open-beside':

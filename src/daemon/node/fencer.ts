@@ -5,7 +5,7 @@ import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Fenced, FencePorts} from '../../drivers/fence/fence.ts';
 import {apart, settled} from '../../base/host/faults.ts';
-import type {Input} from '../../engine/state/types.ts';
+import type {Effect, Input} from '../../engine/state/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {fenceCode} from '../process/optional-code.ts';
@@ -16,11 +16,24 @@ export interface FencerPorts {
   readonly give: (input: Input) => void;
 }
 
+type Order = Omit<Extract<Effect, {readonly type: 'fence'}>, 'type'>;
+type Word = Omit<Extract<Effect, {readonly type: 'fence-word'}>, 'type'>;
+
+interface Shot {
+  readonly attempt: number;
+  readonly recall: AbortController;
+  /** Fires when the next fencing of the node begins, if this one was recalled. */
+  readonly replaced: AbortController;
+  go: () => void;
+}
+
 export class Fencer {
   readonly #ports: FencerPorts;
   readonly #closing = new AbortController();
   /** The last power query of each node, so that it can be cancelled. */
   readonly #looks = new Map<NodeName, AbortController>();
+  /** The last fencing of each node. */
+  readonly #shots = new Map<NodeName, Shot>();
   readonly #seenOn = new SeenOn();
 
   constructor(ports: FencerPorts) {
@@ -31,17 +44,19 @@ export class Fencer {
    * Fences the node. The result is reported as soon as the node is off, without waiting for it to
    * be powered on again. A running power query is cancelled first, because some devices accept only
    * one connection.
-   *
-   * The answer "off" is believed only from a device that has reported "on" before. Set `known` to
-   * true if the first of the node's fence devices has ever reported "on", even before this daemon
-   * was started.
    */
-  begin(node: NodeName, attempt: number, known = false): void {
+  begin(order: Order): void {
+    const {node, attempt} = order;
     this.#looks.get(node)?.abort();
+    const last = this.#shots.get(node);
+    if (last?.recall.signal.aborted === true) last.replaced.abort();
+    const [recall, replaced] = [new AbortController(), new AbortController()];
+    const shot = {attempt, recall, replaced, go: () => {}};
+    this.#shots.set(node, shot);
     const sinceMs = performance.now();
     const fencing = settled<Fenced>(
       `fencing ${node}`,
-      () => this.#fence(node, known),
+      () => this.#fence(order, shot),
       (detail) => {
         const durationMs = performance.now() - sinceMs;
         return {report: {off: false, level: null, detail, durationMs}, after: async () => {}};
@@ -51,6 +66,13 @@ export class Fencer {
       this.#ports.give({type: 'fence-result', node, attempt, report});
       apart(`switching ${node} on again`, after);
     });
+  }
+
+  hear({node, attempt, word}: Word): void {
+    const shot = this.#shots.get(node);
+    if (shot?.attempt !== attempt) return;
+    if (word === 'go') shot.go();
+    else shot.recall.abort();
   }
 
   /** Asks one device whether the node has power. An earlier query about that node is cancelled. */
@@ -75,12 +97,20 @@ export class Fencer {
     this.#closing.abort();
   }
 
-  async #fence(node: NodeName, known: boolean): Promise<Fenced> {
+  async #fence({node, attempt, known, looksAgain}: Order, shot: Shot): Promise<Fenced> {
     const config = this.#ports.config();
-    const device = known ? powerDeviceOf(config, node) : null;
+    const device = known === true ? powerDeviceOf(config, node) : null;
     if (device !== null) this.#seenOn.note(device, 'on');
     const levels = config.fences.filter((fence) => fence.node === node);
-    return fenceCode.get().fenceNode(levels, this.#portsUntil(this.#closing.signal));
+    const permit = (level: number): Promise<void> =>
+      new Promise((resolve) => {
+        shot.go = resolve;
+        this.#ports.give({type: 'fence-ready', node, attempt, level});
+      });
+    return fenceCode.get().fenceNode(levels, {
+      ...this.#portsUntil(AbortSignal.any([this.#closing.signal, shot.replaced.signal])),
+      ...(looksAgain && {secondLook: {permit, recall: shot.recall.signal}}),
+    });
   }
 
   async #look(node: NodeName, level: number, signal: AbortSignal): Promise<PowerReport> {

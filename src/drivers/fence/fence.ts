@@ -5,10 +5,13 @@
  * An attempt succeeds only if the device afterwards reports the node as "off". The exception is a
  * fence command that is configured to work without a status check. A device that has never reported
  * the node as "on" is not trusted, because it may be wired to a different machine.
+ *
+ * An agent that can not reach its device keeps trying for a long time, and the network may be back
+ * before it gives up. So a silent node is first asked for its `status`, which harms nobody.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {SeenOn} from '../../config/cluster/fence-seen.ts';
+import {isBlind, type SeenOn} from '../../config/cluster/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
 import type {FenceReport, PowerReport} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
@@ -27,13 +30,23 @@ export interface FencePorts {
   readonly signal: AbortSignal;
   /** Remembers which fence devices have ever reported their node as "on". */
   readonly seenOn: SeenOn;
+  /** Set if the fencing ends when the node is heard again. */
+  readonly secondLook?: SecondLook;
+}
+
+export interface SecondLook {
+  /** Resolves when the engine has looked again, and `off` may be sent. */
+  readonly permit: (level: number) => Promise<void>;
+  /** Fires when the node is heard again. */
+  readonly recall: AbortSignal;
 }
 
 const sentencesMax = 4;
 
 /**
  * The result of `fenceNode`. The caller first handles `report`, and then calls the function
- * `after`. If the fence device has `action = reboot`, that function switches the node on again.
+ * `after`. That function switches the node on again if the device has `action = reboot`, or if
+ * the `off` has hit a node that was heard again.
  */
 export interface Fenced {
   readonly report: FenceReport;
@@ -56,11 +69,17 @@ export async function fenceNode(
     const detail = said.slice(-sentencesMax).join('; ') || 'no fence device is configured';
     return {off, level, detail, durationMs: performance.now() - startedMs};
   };
+  const recall = ports.secondLook?.recall ?? new AbortController().signal;
+  const hit = (fence: FenceConfig): Fenced => ({
+    report: end(true, fence.level),
+    after: fence.action === 'reboot' || recall.aborted ? () => turnOn(fence, ports) : nothing,
+  });
+  const trying: TryPorts = {...ports, signal: AbortSignal.any([ports.signal, recall]), sent: null};
   for (const fence of fences) {
-    for (let count = 0; count <= fence.retries && !ports.signal.aborted; count += 1) {
+    for (let count = 0; count <= fence.retries && !trying.signal.aborted; count += 1) {
       const outcome = await settled<Try>(
         `the fence device of ${fence.node}`,
-        () => tryOnce(fence, ports),
+        () => tryOnce(fence, trying),
         (detail) => ({off: false, detail}),
       );
       const text = `level ${fence.level}: ${outcome.detail}`;
@@ -68,8 +87,13 @@ export async function fenceNode(
       said.push(text);
       if (!outcome.off) continue;
       said.splice(0, said.length - 1);
-      return {report: end(true, fence.level), after: () => turnOn(fence, ports)};
+      return hit(fence);
     }
+  }
+  if (recall.aborted && trying.sent !== null) {
+    const {off, detail} = await awaitStrayOff(trying.sent, ports);
+    said.splice(0, said.length, `level ${trying.sent.level}: ${detail}`);
+    if (off) return hit(trying.sent);
   }
   if (ports.signal.aborted) said.push('cancelled');
   return {report: end(false, null), after: nothing};
@@ -80,13 +104,22 @@ interface Try {
   readonly detail: string;
 }
 
-async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
+interface TryPorts extends FencePorts {
+  /** The last device to which `off` was sent. */
+  sent: FenceConfig | null;
+}
+
+async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
   if (!device.ok) return {off: false, detail: device.fault};
   const {method} = fence;
-  const doubt = await whyDoubted(fence, device, ports);
-  if (doubt !== null) return {off: false, detail: doubt};
+  const early = await lookFirst(fence, device, ports);
+  if (early !== null) return early;
+  if (!(await isPermitted(fence, untilMs, ports))) {
+    return {off: false, detail: 'no off was sent, because the node was not found silent again'};
+  }
+  ports.sent = fence;
   const ordered = await device.call('off');
   if (ordered.result.code !== 0) return {off: false, detail: ordered.text};
   if (method.kind === 'command' && method.status === null) {
@@ -116,39 +149,74 @@ async function tryOnce(fence: FenceConfig, ports: FencePorts): Promise<Try> {
 }
 
 /**
- * Guards against a fence device that is wired to the wrong machine. The device is trusted only if
- * it has reported the node as "on", either earlier or in a status query made now. Returns null if
- * the device is trusted, otherwise an error message.
+ * Asks for the power state before `off`, if the fencing looks again or the device has never
+ * reported "on". Returns the end of the try, or null if it goes on.
  */
-async function whyDoubted(
+async function lookFirst(
   fence: FenceConfig,
   device: Device & {readonly ok: true},
-  {seenOn}: FencePorts,
-): Promise<string | null> {
-  if (seenOn.knows(fence)) return null;
+  {seenOn, secondLook}: FencePorts,
+): Promise<Try | null> {
+  if (isBlind(fence) || (seenOn.knows(fence) && secondLook === undefined)) return null;
   const {node} = fence;
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
   seenOn.note(fence, state);
-  if (seenOn.knows(fence)) return null;
-  if (state === 'unknown')
-    return (
-      `${text}: the fence device does not report whether ${node} is on or off, ` +
-      `so it might not control ${node}`
-    );
+  if (state === 'on') return null;
+  if (state === 'unknown') {
+    const so = seenOn.knows(fence) ? '' : `, so it might not control ${node}`;
+    const detail = `${text}: the fence device does not report whether ${node} is on or off${so}`;
+    return {off: false, detail};
+  }
+  if (seenOn.knows(fence)) return {off: true, detail: `${text}: off`};
   const doubt =
     `the fence device has never reported ${node} as on, ` +
     'so the device might control a different machine';
-  const confirm = `ha confirm-dead ${node} --i-have-checked`;
-  return `${text}: off. But ${doubt}. Make sure that ${node} is off, then type: ${confirm}`;
+  const way = `Make sure that ${node} is off, then type: ha confirm-dead ${node} --i-have-checked`;
+  return {off: false, detail: `${text}: off. But ${doubt}. ${way}`};
+}
+
+/** Waits until `off` may be sent. False if the try or the fencing has ended before. */
+async function isPermitted(
+  {level}: FenceConfig,
+  untilMs: number,
+  {secondLook, signal}: FencePorts,
+): Promise<boolean> {
+  if (secondLook === undefined) return true;
+  const answered = new AbortController();
+  const options = {signal: AbortSignal.any([signal, answered.signal])};
+  const isGiven = await Promise.race([
+    secondLook.permit(level).then(() => true),
+    sleep(Math.max(0, untilMs - performance.now()), false, options).catch(() => false),
+  ]);
+  answered.abort();
+  return isGiven && !signal.aborted;
 }
 
 /**
- * Switches the node on again, as the second half of a reboot. The result is only logged, because
- * the node was already proven to be off.
+ * The agent was ended, but its `off` may have arrived, and a power supply takes its time. So the
+ * device is watched for the time of one try.
+ */
+async function awaitStrayOff(fence: FenceConfig, ports: FencePorts): Promise<Try> {
+  if (isBlind(fence)) return {off: false, detail: 'it has no status'};
+  const untilMs = performance.now() + fence.timeoutMs;
+  const device = await reach(fence, ports);
+  if (!device.ok) return {off: false, detail: device.fault};
+  for (;;) {
+    const {result, text} = await device.call('status');
+    const state = powerStateOf(result);
+    const isOver = ports.signal.aborted || performance.now() + 2 * powerPollMs >= untilMs;
+    if (state === 'off' || isOver) return {off: state === 'off', detail: `${text}: ${state}`};
+    await sleep(powerPollMs);
+  }
+}
+
+/**
+ * Switches the node on again, which only an agent can do. The result is only logged, because the
+ * node was already proven to be off.
  */
 async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
-  if (fence.action !== 'reboot' || ports.signal.aborted) return;
+  if (fence.method.kind === 'command' || ports.signal.aborted) return;
   const device = await reach(fence, ports);
   if (!device.ok) return ports.log(`fence ${fence.node}, on: ${device.fault}`);
   const {text} = await device.call('on');
@@ -156,8 +224,8 @@ async function turnOn(fence: FenceConfig, ports: FencePorts): Promise<void> {
 }
 
 /**
- * Asks the fence device once for the node's power state. An "off" from this query is only a hint,
- * and is not enough for a takeover. The answers "off" and "unknown" are logged. Never rejects.
+ * Asks the fence device once for the node's power state. The answers "off" and "unknown" are
+ * logged. Never rejects.
  */
 export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<PowerReport> {
   const sinceMs = performance.now();

@@ -1,6 +1,7 @@
 /**
  * Fences other nodes, and decides what the result proves (docs/safety.md). For each node there is
- * only one attempt at a time. Only a verified `off` is a proof.
+ * only one attempt at a time. An attempt against a silent node looks again before each `off`, and
+ * a sign of life ends it. Only a verified `off` is a proof.
  * If the node is heard after that, there are two cases:
  * - A new daemon sends the heartbeat. The node has started again, so the proof is not valid any
  * more.
@@ -21,9 +22,11 @@ import {createPowerLook, hasSaidOn, isTrusted} from './power-check.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {FenceFact} from '../state/saved-state.ts';
-import type {Asked} from '../state/types.ts';
+import type {Asked, Input} from '../state/types.ts';
 import type {FenceView} from '../state/view.ts';
 import {fencesOf} from '../state/fences.ts';
+import {peerEvidence} from '../../ownership/evidence.ts';
+import {signOfLife} from '../../ownership/signs-of-life.ts';
 import {remember} from '../../ownership/title.ts';
 
 /**
@@ -42,6 +45,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
     lied,
     automatic: false,
+    secondLook: null,
     dueMs: Infinity,
     failures: 0,
     autoAtMs: known?.spent === true ? nowMs : null,
@@ -115,6 +119,8 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.look.testing = null;
   fence.state = 'pending';
   fence.attempt += 1;
+  const looksAgain = fence.automatic && peer.state === 'silent';
+  fence.secondLook = looksAgain ? {goMs: Infinity, isSent: false, isRecalled: false} : null;
   fence.incarnation = peer.incarnation;
   fence.latestLife = peer.latestLife;
   fence.sinceMs = engine.nowMs;
@@ -126,19 +132,98 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, 'warning', null, why);
   const known = hasSaidOn(engine, peer) ? {known: true as const} : {};
-  engine.out.push({type: 'fence', node: peer.name, attempt, ...known});
+  engine.out.push({
+    type: 'fence',
+    node: peer.name,
+    attempt,
+    ...known,
+    ...(looksAgain && {looksAgain}),
+  });
   markAllDirty(engine);
 }
 
-export function onFenceResult(
+export function onFenceNews(
+  engine: Engine,
+  news: Input & {readonly type: 'fence-ready' | 'fence-result'},
+): void {
+  if (news.type === 'fence-ready') onFenceReady(engine, news);
+  else onFenceResult(engine, news);
+}
+
+/** A device that answers later than this has probably lost a packet, ms. */
+const promptMs = 1_000;
+
+/**
+ * If the device was hard to reach, the network may have come back just now. The heartbeats then get
+ * the time to arrive, but at most a third of the try.
+ */
+function onFenceReady(engine: Engine, ready: Input & {readonly type: 'fence-ready'}): void {
+  const {node, attempt, level} = ready;
+  const fence = engine.peers.get(node)?.fence;
+  if (fence?.state !== 'pending' || fence.attempt !== attempt || fence.secondLook === null) {
+    engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
+    return;
+  }
+  const {beatMs, delayMs} = engine.config.timing;
+  const tryMs = fencesOf(engine, node).find((one) => one.level === level)?.timeoutMs ?? 0;
+  const isLate = engine.nowMs - fence.sinceMs > promptMs;
+  fence.secondLook.goMs = engine.nowMs + (isLate ? Math.min(2 * beatMs + delayMs, tryMs / 3) : 0);
+}
+
+/** Called once per turn. Ends an attempt at a sign of life, or lets its agent send `off`. */
+export function lookAgain(engine: Engine, peer: PeerRuntime): void {
+  const {name: node, fence} = peer;
+  const {secondLook, attempt} = fence;
+  if (fence.state !== 'pending' || secondLook === null) return;
+  const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
+  if (sign !== null) return recall(engine, peer, sign);
+  // After a stall the heartbeats of the peer may still be missing.
+  secondLook.goMs = Math.max(secondLook.goMs, engine.unfitUntilMs);
+  if (engine.nowMs < secondLook.goMs) return;
+  secondLook.goMs = Infinity;
+  secondLook.isSent = true;
+  engine.out.push({type: 'fence-word', node, attempt, word: 'go'});
+}
+
+/** The sign of life of a node that was silent, or null. */
+export function whyNotSilent(engine: Engine, peer: PeerRuntime): string | null {
+  if (peer.left) return `${peer.name} has shut down cleanly`;
+  return signOfLife(peerEvidence(engine, peer))?.detail ?? null;
+}
+
+function recall(engine: Engine, {name: node, fence}: PeerRuntime, sign: string): void {
+  const {attempt} = fence;
+  const secondLook = Object.assign(fence.secondLook!, {isRecalled: true, goMs: Infinity});
+  const {isSent} = secondLook;
+  fence.state = 'none';
+  fence.failures = 0;
+  engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
+  const rest = isSent
+    ? 'an off may already be on its way, so this node waits for the answer of the device'
+    : 'no off was sent';
+  const why = cause('peer-alive', `the fencing of ${node} is called off: ${sign}; ${rest}`);
+  const data = {over: node, attempt, recalled: true, sent: isSent};
+  record(engine, {kind: 'fence', service: null, cause: why, data});
+  notice(engine, isSent ? 'warning' : 'info', null, why);
+  markAllDirty(engine);
+}
+
+function onFenceResult(
   engine: Engine,
   result: {readonly node: NodeName; readonly attempt: number; readonly report: FenceReport},
 ): void {
   const peer = engine.peers.get(result.node);
   if (peer === undefined) return;
   const {fence} = peer;
-  if (fence.state !== 'pending' || fence.attempt !== result.attempt) return;
+  const {isRecalled = false, isSent = false} = fence.secondLook ?? {};
+  if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
+  fence.secondLook = null;
   const {off, detail, level, durationMs} = result.report;
+  if (isRecalled && !off) {
+    const why = cause('peer-alive', `${peer.name} was not seen to go off: ${detail}`);
+    if (isSent) notice(engine, 'info', null, why);
+    return;
+  }
   const newLife =
     off && (fence.incarnation !== peer.incarnation || fence.latestLife < peer.latestLife);
   fence.state = newLife ? 'none' : off ? 'confirmed' : 'failed';

@@ -20,7 +20,7 @@ import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {beginFence, rememberFences} from '../proof/fencing.ts';
+import {beginFence, lookAgain, rememberFences, whyNotSilent} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing, offFromMs} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
@@ -56,6 +56,7 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
   const mayFire = isFit(engine);
   for (const peer of engine.peers.values()) {
     if (peer.fence.autoAtMs !== null && !isSpent(engine, peer)) peer.fence.autoAtMs = null;
+    lookAgain(engine, peer);
     const why = mayFire ? whyFence(engine, peer, reading) : null;
     if (why === null) peer.fence.dueMs = Infinity;
     else if (peer.fence.dueMs === Infinity) aim(engine, peer, why);
@@ -70,7 +71,9 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
 export function fencingDueMs(engine: Engine): number {
   if (engine.config.fences.length === 0) return Infinity;
   let dueMs = Infinity;
-  for (const {fence} of engine.peers.values()) dueMs = Math.min(dueMs, fence.dueMs);
+  for (const {fence} of engine.peers.values()) {
+    dueMs = Math.min(dueMs, fence.dueMs, fence.secondLook?.goMs ?? Infinity);
+  }
   return dueMs;
 }
 
@@ -97,7 +100,11 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
   const isOpen = fence.state === 'none' || (fence.state === 'failed' && hasRounds(fence));
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   if (!isOpen || !isKnown || fence.lied || isSpent(engine, peer)) return null;
-  if (peer.state !== 'silent' && !mayFenceAlive(engine, peer)) return null;
+  if (
+    peer.state === 'silent' ? whyNotSilent(engine, peer) !== null : !mayFenceAlive(engine, peer)
+  ) {
+    return null;
+  }
   for (const service of engine.services) {
     const isUnasked = service.ordered === null && isAcross(service.config, engine.node, peer.name);
     const isShared = service.config.nodes.includes(peer.name) && !isUnasked;

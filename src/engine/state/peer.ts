@@ -222,6 +222,8 @@ export interface FenceRuntime {
   /** True if the node was reported as off, but was heard after that. */
   lied: boolean;
   automatic: boolean;
+  /** Set if the last attempt was begun because the node was silent. A sign of life ends it. */
+  secondLook: SecondLook | null;
   /** When the node will be fenced automatically. Infinity if it will not. */
   dueMs: number;
   /** The number of failed attempts since the node became silent. */
@@ -231,6 +233,15 @@ export interface FenceRuntime {
   readonly look: PowerLook;
   /** The ids of the commands that are waiting for the result of the attempt. */
   readonly asked: number[];
+}
+
+export interface SecondLook {
+  /** When the waiting agent may send `off`. Infinity if none waits. */
+  goMs: number;
+  /** True if an `off` may have been sent. */
+  isSent: boolean;
+  /** True if a sign of life has ended the attempt, and its result is still to come. */
+  isRecalled: boolean;
 }
 
 /** The scheduled test of one fence device (proof/fence-test.ts). */

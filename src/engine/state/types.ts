@@ -212,6 +212,13 @@ type News =
       readonly attempt: number;
       readonly report: FenceReport;
     }
+  /** The device of this level reports "on", and the fencing waits for a `fence-word`. */
+  | {
+      readonly type: 'fence-ready';
+      readonly node: NodeName;
+      readonly attempt: number;
+      readonly level: number;
+    }
   /** The response to `look-power`. Every request gets one, even if the device did not answer. */
   | ({readonly type: 'power'; readonly node: NodeName; readonly attempt: number} & PowerReport)
   /**
@@ -429,6 +436,18 @@ export type Effect =
        * proves nothing.
        */
       readonly known?: true;
+      /** Each try first asks for the power state, and sends `off` only after the word `go`. */
+      readonly looksAgain?: true;
+    }
+  /**
+   * `go` answers `fence-ready`. `stop` ends the fencing at any time. Like `guard`, this waits for
+   * no disk.
+   */
+  | {
+      readonly type: 'fence-word';
+      readonly node: NodeName;
+      readonly attempt: number;
+      readonly word: 'go' | 'stop';
     }
   /** Asks one fence device for its `status`. The result is the input `power`. */
   | {

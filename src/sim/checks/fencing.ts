@@ -39,8 +39,9 @@ export class FenceFirst implements Observer {
 
   onDurable(node: NodeName, effect: DurableEffect): void {
     if (effect.type !== 'record' || effect.entry.kind !== 'fence') return;
-    const {over, attempt, off} = effect.entry.data;
-    if (off === undefined) this.#ordered.add(`${node}/${String(over)}/${String(attempt)}`);
+    if (effect.entry.cause.reason !== 'fencing') return;
+    const {over, attempt} = effect.entry.data;
+    this.#ordered.add(`${node}/${String(over)}/${String(attempt)}`);
   }
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {

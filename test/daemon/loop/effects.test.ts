@@ -74,7 +74,8 @@ beforeEach(() => {
     useConfig: () => undefined,
     guard: {order: () => undefined},
     fencer: {
-      begin: (target, attempt) => void done.push(`fence ${target} ${attempt}`),
+      begin: (order) => void done.push(`fence ${order.node} ${order.attempt}`),
+      hear: ({word}) => void done.push(word),
       look: (target, attempt, level) => void done.push(`look ${target} ${attempt} ${level}`),
     },
     selfFence: (method) => void done.push(`fence ${method}`),
@@ -102,6 +103,7 @@ describe('an effect', () => {
     [{type: 'notice', level: 'alarm', service: web, cause}, ['log error']],
     [{type: 'self-fence', cause, method: 'sysrq'}, ['log error', 'fence sysrq']],
     [{type: 'fence', node: nodeName('node2'), attempt: 3}, ['fence node2 3']],
+    [{type: 'fence-word', node: nodeName('node2'), attempt: 3, word: 'stop'}, ['stop']],
     [{type: 'look-power', node: nodeName('node2'), attempt: 3, level: 2}, ['look node2 3 2']],
     [{type: 'feed-watchdog', untilMs: 7}, ['feed 7']],
     [{type: 'release-watchdog'}, ['release']],

@@ -1,6 +1,6 @@
 /** The daemon's calls of real programs that switch a node off, or say whether it has power. */
 
-import {afterAll, beforeAll, expect, test} from 'vitest';
+import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import type {FenceConfig} from '../../../src/config/types.ts';
 import {Fencer} from '../../../src/daemon/node/fencer.ts';
 import type {Input} from '../../../src/engine/index.ts';
@@ -63,7 +63,7 @@ test('a look that hangs does not hold up the shot', async () => {
   await eventually(() => expect(given).toMatchObject([{type: 'power', state: 'on'}]));
   own.look(node, 1, 1);
   await eventually(async () => expect(await folder.read('first')).toBe('asked\n'));
-  own.begin(node, 3);
+  own.begin({node, attempt: 3});
   await eventually(() => expect(given).toHaveLength(3));
   expect(given).toContainEqual(
     expect.objectContaining({type: 'power', attempt: 1, state: 'unknown'}),
@@ -81,7 +81,7 @@ test('a look at a further level makes its "off" count later', async () => {
   own.look(node, 1, 2);
   await eventually(() => expect(given).toMatchObject([{type: 'power', state: 'on'}]));
   await folder.file('cut', '', 0o600);
-  own.begin(node, 2);
+  own.begin({node, attempt: 2});
   await eventually(() =>
     expect(given[1]).toMatchObject({type: 'fence-result', report: {off: true, level: 2}}),
   );
@@ -89,11 +89,11 @@ test('a look at a further level makes its "off" count later', async () => {
 
 test('"off" counts where the device said "on" in an earlier life of the daemon', async () => {
   const {given, fencer: own} = await fencer('exit 2');
-  own.begin(node, 1);
+  own.begin({node, attempt: 1});
   await eventually(() =>
     expect(given).toMatchObject([{type: 'fence-result', report: {off: false}}]),
   );
-  own.begin(node, 2, true);
+  own.begin({node, attempt: 2, known: true});
   await eventually(() => expect(given[1]).toMatchObject({report: {off: true}}));
 });
 
@@ -103,7 +103,7 @@ test('a shot that throws has an end, and it proves nothing', async () => {
     throw new Error('it is broken');
   };
   const own = new Fencer({config, log: () => {}, give: (input) => void given.push(input)});
-  own.begin(node, 4);
+  own.begin({node, attempt: 4});
   own.look(node, 5, 1);
   await eventually(() => expect(given).toHaveLength(2));
   expect(given).toEqual([
@@ -136,8 +136,61 @@ test('a level that throws leaves the node to the next one', async () => {
   });
   fences.unshift(broken);
   fences[1] = {...fences[1]!, level: 2};
-  own.begin(node, 1);
+  own.begin({node, attempt: 1});
   await eventually(() =>
     expect(given).toMatchObject([{type: 'fence-result', report: {off: true, level: 2}}]),
   );
+});
+
+describe('a fencing that looks again', () => {
+  /** An agent whose `off` does what `off` says. The node is off while the file `dark` exists. */
+  async function begun(name: string, off: string) {
+    const made = await fencer('');
+    const actions = ['on', 'off', 'reboot', 'status']
+      .map((one) => `<action name="${one}"/>`)
+      .join('');
+    const agent = await folder.script(
+      name,
+      `cd ${folder.path}; dark=${name}.dark
+[ "$(sed -n 's/^action=//p')" = metadata ] &&
+  exec echo '<resource-agent><actions>${actions}</actions></resource-agent>'
+echo $HA_ACTION >>${name}.calls
+case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
+    );
+    const method = {kind: 'agent', agent, parameters: new Map(), passwordFile: null} as const;
+    made.fences[0] = {...made.fences[0]!, method, retries: 2};
+    made.fencer.begin({node, attempt: 1, looksAgain: true});
+    await eventually(() => expect(made.given).toMatchObject([{type: 'fence-ready', level: 1}]));
+    const say = (word: 'go' | 'stop'): void => made.fencer.hear({node, attempt: 1, word});
+    const calls = async () => (await folder.read(`${name}.calls`)).trim().split('\n');
+    const ends = (isOff: boolean) =>
+      eventually(() => expect(made.given.slice(1)).toMatchObject([{report: {off: isOff}}]));
+    return {say, calls, ends};
+  }
+
+  test('sends off only after the word of the engine', async () => {
+    const {say, calls, ends} = await begun('permitted', ': >$dark');
+    expect(await calls()).toEqual(['status']);
+    say('go');
+    await ends(true);
+    expect(await calls()).toEqual(['status', 'off', 'status']);
+  });
+
+  test('sends none once it is called off, and does not try again', async () => {
+    const {say, calls, ends} = await begun('recalled', ': >$dark');
+    say('stop');
+    await ends(false);
+    expect(await calls()).toEqual(['status']);
+  });
+
+  test('ends a running agent, and switches on a node that goes off all the same', async () => {
+    const {say, calls, ends} = await begun('stray', 'exec sleep 50');
+    say('go');
+    await eventually(async () => expect(await calls()).toContain('off'));
+    say('stop');
+    await eventually(async () => expect((await calls()).length).toBeGreaterThan(3));
+    await folder.file('stray.dark', '', 0o600);
+    await ends(true);
+    await eventually(async () => expect((await calls()).at(-1)).toBe('on'));
+  });
 });

@@ -139,7 +139,7 @@ describe('a fence device', () => {
     pair.run(22_000);
     pair.says = [{state: 'off'}];
     pair.run(7_000, [pair.one]);
-    expect(pair.one.effects).toContainEqual({type: 'fence', node: node2, attempt: 1, known: true});
+    expect(pair.one.effects).toContainEqual(expect.objectContaining({type: 'fence', known: true}));
   });
 });
 

@@ -282,6 +282,74 @@ describe('a silent node', () => {
   });
 });
 
+describe('the second look', () => {
+  const words = ({effects}: Desk): readonly string[] =>
+    effects.flatMap((effect) => (effect.type === 'fence-word' ? [effect.word] : []));
+  const ready = (desk: Desk): void =>
+    desk.give({type: 'fence-ready', node: node2, attempt: 1, level: 1});
+
+  /** node1 has just begun to fence the silent node2. */
+  function begun(): ReturnType<typeof met> {
+    const {one, two} = lost();
+    while (fenceOf(one)?.state !== 'pending') one.runUntil(one.nowMs + 100);
+    two.runUntil(one.nowMs);
+    return {one, two};
+  }
+
+  function hear({one, two}: ReturnType<typeof met>): void {
+    two.effects.length = 0;
+    talk(one, two, one.nowMs + 1_200);
+  }
+
+  test('lets a device that answers promptly send off at once', () => {
+    const {one} = begun();
+    ready(one);
+    expect(words(one)).toEqual(['go']);
+  });
+
+  test('waits for two beats if the device was hard to reach', () => {
+    const {one} = begun();
+    one.runUntil(one.nowMs + 5_000);
+    ready(one);
+    one.runUntil(one.nowMs + 2_000);
+    expect(words(one)).toEqual([]);
+    one.runUntil(one.nowMs + 100);
+    expect(words(one)).toEqual(['go']);
+  });
+
+  test('ends the fencing at a heartbeat, without an alarm', () => {
+    const desks = begun();
+    const {one} = desks;
+    hear(desks);
+    one.effects.length = 0;
+    ready(one);
+    answer(one, false);
+    expect(fenceOf(one)?.state).toBe('none');
+    expect(words(one)).toEqual(['stop']);
+  });
+
+  test('takes the proof of an off that was on its way', () => {
+    const desks = begun();
+    const {one} = desks;
+    ready(one);
+    hear(desks);
+    expect(fenceOf(one)?.state).toBe('none');
+    answer(one, true);
+    expect(fenceOf(one)?.state).toBe('confirmed');
+  });
+
+  test('does not end a fencing that an operator has ordered meanwhile', () => {
+    const desks = begun();
+    const {one} = desks;
+    one.command({verb: 'fence', node: node2});
+    hear(desks);
+    expect(fenceOf(one)?.state).toBe('pending');
+    ready(one);
+    one.runUntil(one.nowMs + 3_000);
+    expect(words(one)).toEqual(['go']);
+  });
+});
+
 describe('a device that lied', () => {
   const facts = [{node: node2, lied: true, spent: false}];
 

@@ -137,6 +137,7 @@ function tellCommand(record: EventRecord): Told {
 function tellFence({node, cause, data}: EventRecord): Told {
   const over = word(data['over']);
   if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} switches ${over} off`};
+  if (data['recalled'] === true) return {tone: 'plain', title: `${node} stops fencing ${over}`};
   return data['off'] === true
     ? {tone: 'plain', title: `the fence device reports that ${over} is off`, because: ''}
     : {tone: 'bad', title: `${node} could not switch ${over} off`};
