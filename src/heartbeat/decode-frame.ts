@@ -21,9 +21,11 @@ import type {
   Heard,
   LookNumber,
   ServiceClaim,
+  OffWord,
   ProposalWord,
 } from './types.ts';
 import {proposalSteps} from './types.ts';
+import {readOff} from './off-words.ts';
 import {readOrders} from './orders-word.ts';
 import {readBids} from './bids.ts';
 
@@ -298,7 +300,7 @@ function readReach(view: DataView, start: number, index: number): Reach {
 function readExtensions(
   view: DataView,
   {start, end, claimsCount}: {start: number; end: number; claimsCount: number},
-): (Extensions & {ofNode: Pick<Frame, 'load' | 'proposal'>}) | DropReason {
+): (Extensions & {ofNode: Pick<Frame, 'load' | 'proposal' | 'off'>}) | DropReason {
   let position = start;
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
@@ -306,7 +308,9 @@ function readExtensions(
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
   let looksAt: readonly number[] = noRows;
-  const ofNode: {load: NodeLoad | null; proposal?: ProposalWord} = {load: null};
+  const ofNode: {load: NodeLoad | null; proposal?: ProposalWord; off?: readonly OffWord[]} = {
+    load: null,
+  };
   let mandatory = false;
   while (position < end) {
     if (position + layout.extensionHeadBytes > end) return 'malformed';
@@ -321,6 +325,7 @@ function readExtensions(
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
+    else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;
     } else if (type === layout.extensionLooks && claimsCount > 0) {

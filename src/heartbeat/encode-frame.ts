@@ -15,6 +15,7 @@ import {takePiece} from './arena.ts';
 import * as layout from './layout.ts';
 import type {Authenticator, Frame, FrameFlags, Heard, ServiceClaim, ProposalWord} from './types.ts';
 import {proposalSteps} from './types.ts';
+import {bytesOfOff, writeOff} from './off-words.ts';
 import {bytesOfOrders, writeOrders} from './orders-word.ts';
 import {bytesOfBids, writeBids} from './bids.ts';
 
@@ -92,6 +93,7 @@ function writeFrame(
 ): Omit<EncodedFrame, 'bytes'> & {readonly frameBytes: number} {
   const {budgetBytes, auth, claimsFrom = 0} = options;
   const bytesOfNode =
+    bytesOfOff(frame) +
     (frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes) +
     (frame.proposal === undefined ? 0 : layout.extensionHeadBytes + layout.proposalBytes);
   assert(
@@ -127,6 +129,7 @@ function writeFrame(
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
   if (frame.proposal !== undefined) position = writeProposal(position, frame.proposal);
+  position = writeOff(view, position, frame);
   const orders = writeOrders(view, frame.orders, {
     start: position,
     end: budgetBytes - layout.tagBytes,

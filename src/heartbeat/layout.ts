@@ -96,6 +96,11 @@ export const extensionBids = 0x800a;
 export const bidBytes = 10;
 export const bidBit = {barred: 1, final: 2} as const;
 
+/** Extension `off`: for each `OffWord` the node (4 bytes), its incarnation (6) and the age (4). */
+export const extensionOff = 0x800b;
+export const offWordBytes = 14;
+export const offWordsMax = 8;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

@@ -188,12 +188,23 @@ export interface Frame {
   readonly guard?: 'whole' | 'partial';
   /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
   readonly orders?: OrdersWord;
+  /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
+  readonly off?: readonly OffWord[];
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */
   readonly load: NodeLoad | null;
   readonly heard: readonly Heard[];
   readonly claims: readonly ServiceClaim[];
+}
+
+export interface OffWord {
+  /** hashName of the node's name. */
+  readonly node: number;
+  /** Its last incarnation that the sender knows. */
+  readonly incarnation: number;
+  /** It was seen to be off at some moment within this many ms. */
+  readonly ageMs: number;
 }
 
 /**

@@ -116,7 +116,9 @@ export function noteArbiterRows(engine: Engine, gapMs: number): void {
 
 /** Call this when a third node reports a new heartbeat of the peer. */
 export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
-  if (peer.confirmedDead !== null && hearsayOf(engine, peer) !== null) unconfirm(engine, peer);
+  if (!isOff(peer) || hearsayOf(engine, peer) === null) return;
+  if (peer.fence.toldBy !== null && peer.fence.state === 'confirmed') cancelEnding(engine, peer);
+  else unconfirm(engine, peer);
 }
 
 /**

@@ -23,6 +23,8 @@ export interface FencerPorts {
   bmc(node: NodeName): SimBmc;
   /** Called with the result of the agent, before the daemon receives it. */
   onReport(node: NodeName, report: FenceReport): void;
+  /** The same for a reading of the power that says "off". */
+  onReadOff(node: NodeName): void;
   readonly give: (input: Input) => void;
 }
 
@@ -100,6 +102,7 @@ export class SimFencer {
     const tell = (answer: BmcAnswer | null): void => {
       const state = powerOf(answer);
       if (fence !== undefined) this.#seenOn.note(fence, state);
+      if (state === 'off') this.#ports.onReadOff(node);
       const said = {
         detail: `status: ${answer ?? 'no answer'}`,
         ...(answer === null && {isLate: true as const}),
@@ -130,7 +133,7 @@ export class SimFencer {
   *#try(fence: FenceConfig, shot: Shot): Work<Try> {
     const untilMs = this.#ports.life.nowMs() + fence.timeoutMs;
     const span = {untilMs, isEnded: () => shot.isRecalled};
-    if (shot.looksAgain === true || !this.#seenOn.knows(fence)) {
+    if (shot.looksAgain !== undefined || !this.#seenOn.knows(fence)) {
       const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
       const detail = `status: ${before}`;
@@ -139,9 +142,10 @@ export class SimFencer {
           'the device has never reported the node as "on", so the device is not trusted';
         return {off: false, detail: `${detail}; ${doubt}`};
       }
-      if (before !== 'on') return {off: before === 'off', detail};
+      const off = before === 'off' && shot.looksAgain?.trusted.includes(fence.level) === true;
+      if (off || before === 'unknown') return {off, detail};
     }
-    if (shot.looksAgain === true && !(yield* this.#isPermitted(fence, shot, untilMs))) {
+    if (shot.looksAgain !== undefined && !(yield* this.#isPermitted(fence, shot, untilMs))) {
       return {off: false, detail: 'no off was sent'};
     }
     shot.sent = fence;

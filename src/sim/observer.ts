@@ -75,6 +75,8 @@ export interface Observer {
    */
   onFenceBegin?(node: NodeName, over: NodeName, attempt: number, atMs: number): void;
   onFenceEnd?(node: NodeName, over: NodeName, report: FenceReport, atMs: number): void;
+  /** `node` has asked for the power state of `over`, and the device says "off". */
+  onReadOff?(node: NodeName, over: NodeName, atMs: number): void;
   /** The fence device of `node` is about to cut its power. */
   onSwitchOff?(node: NodeName, order: OffOrder, atMs: number): void;
   /** Called for each action of the run: a fault, a repair or a command. */

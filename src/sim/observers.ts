@@ -42,15 +42,7 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     onStorage: (...news) => {
       for (const one of observers) one.onStorage?.(...news);
     },
-    onFenceBegin: (...news) => {
-      for (const one of observers) one.onFenceBegin?.(...news);
-    },
-    onSwitchOff: (...news) => {
-      for (const one of observers) one.onSwitchOff?.(...news);
-    },
-    onFenceEnd: (...news) => {
-      for (const one of observers) one.onFenceEnd?.(...news);
-    },
+    ...ofFencing(observers),
     onAction: (...news) => {
       for (const one of observers) one.onAction?.(...news);
     },
@@ -68,6 +60,25 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     },
     onReply: (...news) => {
       for (const one of observers) one.onReply?.(...news);
+    },
+  };
+}
+
+function ofFencing(
+  observers: readonly Observer[],
+): Pick<Required<Observer>, 'onFenceBegin' | 'onReadOff' | 'onSwitchOff' | 'onFenceEnd'> {
+  return {
+    onFenceBegin: (...news) => {
+      for (const one of observers) one.onFenceBegin?.(...news);
+    },
+    onReadOff: (...news) => {
+      for (const one of observers) one.onReadOff?.(...news);
+    },
+    onSwitchOff: (...news) => {
+      for (const one of observers) one.onSwitchOff?.(...news);
+    },
+    onFenceEnd: (...news) => {
+      for (const one of observers) one.onFenceEnd?.(...news);
     },
   };
 }

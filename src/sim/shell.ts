@@ -266,6 +266,7 @@ export class SimShell {
       fences: (node) => config.fences.filter((fence) => fence.node === node),
       bmc,
       onReport: (node, report) => observer.onFenceEnd(machine.node, node, report, clock.nowMs()),
+      onReadOff: (node) => observer.onReadOff(machine.node, node, clock.nowMs()),
       give: (input) => this.#process.give(input),
     });
   }

@@ -173,6 +173,17 @@ describe('a frame', () => {
     expect(Buffer.from(extension).toString('hex')).toBe('80020003010357');
   });
 
+  test('tells which nodes are off, and never makes a proof younger', () => {
+    const word = {node: 0xfedcba98, incarnation: 2 ** 40 + 7, ageMs: 1_234};
+    const bytes = given.bytesOf({
+      off: [
+        {...word, ageMs: 1_233.1},
+        {...word, ageMs: 2 ** 33},
+      ],
+    });
+    expect((decoded(bytes) as Frame).off).toEqual([word, {...word, ageMs: Infinity}]);
+  });
+
   test.each([
     ['leaves a byte behind it', 2, 'malformed'],
     ['ends behind the frame', 4, 'malformed'],

@@ -41,17 +41,17 @@ export const fencing: readonly Defect[] = [
     by: {scenario: 'fence-mutual-unheard-start'},
   },
   {
-    name: 'who has power is not let fire first',
+    name: 'a node that has power is taken for off',
     file: 'engine/proof/power-check.ts',
-    find: "answer.state !== 'off' || ",
-    replace: '',
+    find: "if (answer.state !== 'off') return;",
+    replace: "if (answer.state === 'unknown') return;",
     by: {scenario: 'fence-bias'},
   },
   {
-    name: 'a device that says off of a living node ends a wait',
-    file: 'engine/proof/fence-test.ts',
-    find: "if (report.state !== 'on') return;",
-    replace: "if (report.state === 'unknown') return;",
+    name: 'a device that says off of a living node is believed',
+    file: 'engine/proof/power-check.ts',
+    find: 'test.hasSaidOn || ',
+    replace: 'test.last !== null || ',
     by: {scenario: 'fence-wrong-outlet'},
   },
   {
@@ -85,9 +85,16 @@ export const fencing: readonly Defect[] = [
   {
     name: 'a machine that still boots is switched off',
     file: 'engine/proof/missing-node.ts',
-    find: 'return startedMs + powerOnMs;',
-    replace: 'return startedMs;',
+    find: 'startedMs + config.timing.startupFencingMs - nowMs',
+    replace: 'startedMs - nowMs',
     by: {scenario: 'fence-missing-late'},
+  },
+  {
+    name: 'a proof from before the start of this daemon is learned',
+    file: 'engine/proof/told-off.ts',
+    find: 'begunMs < engine.startedMs || ',
+    replace: '',
+    by: {scenario: 'fence-told-too-old'},
   },
   {
     name: 'what a device said before the daemon ended is forgotten',

@@ -255,8 +255,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
       return;
     }
     case 'drain':
-      ports.give({type: 'drained'});
-      return;
+      return ports.give({type: 'drained'});
     case 'reply':
       ports.orders.end(effect.id, {exit: exitCodes.failed, text: why, askNode: null});
       return;

@@ -109,7 +109,7 @@ export class Fencer {
       });
     return fenceCode.get().fenceNode(levels, {
       ...this.#portsUntil(AbortSignal.any([this.#closing.signal, shot.replaced.signal])),
-      ...(looksAgain && {secondLook: {permit, recall: shot.recall.signal}}),
+      ...(looksAgain && {secondLook: {...looksAgain, permit, recall: shot.recall.signal}}),
     });
   }
 

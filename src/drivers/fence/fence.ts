@@ -11,7 +11,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {isBlind, type SeenOn} from '../../config/cluster/fence-seen.ts';
+import type {SeenOn} from '../../config/cluster/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
 import type {FenceReport, PowerReport} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
@@ -35,6 +35,8 @@ export interface FencePorts {
 }
 
 export interface SecondLook {
+  /** The levels at which the state "off" needs no order. */
+  readonly trusted: readonly number[];
   /** Resolves when the engine has looked again, and `off` may be sent. */
   readonly permit: (level: number) => Promise<void>;
   /** Fires when the node is heard again. */
@@ -104,6 +106,10 @@ interface Try {
   readonly detail: string;
 }
 
+function hasStatus({method}: FenceConfig): boolean {
+  return method.kind === 'agent' || method.status !== null;
+}
+
 interface TryPorts extends FencePorts {
   /** The last device to which `off` was sent. */
   sent: FenceConfig | null;
@@ -113,7 +119,6 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
   if (!device.ok) return {off: false, detail: device.fault};
-  const {method} = fence;
   const early = await lookFirst(fence, device, ports);
   if (early !== null) return early;
   if (!(await isPermitted(fence, untilMs, ports))) {
@@ -122,7 +127,7 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
   ports.sent = fence;
   const ordered = await device.call('off');
   if (ordered.result.code !== 0) return {off: false, detail: ordered.text};
-  if (method.kind === 'command' && method.status === null) {
+  if (!hasStatus(fence)) {
     return {off: true, detail: `${ordered.text}, accepted without a status check`};
   }
   if (performance.now() + powerPollMs >= untilMs) {
@@ -157,7 +162,7 @@ async function lookFirst(
   device: Device & {readonly ok: true},
   {seenOn, secondLook}: FencePorts,
 ): Promise<Try | null> {
-  if (isBlind(fence) || (seenOn.knows(fence) && secondLook === undefined)) return null;
+  if (!hasStatus(fence) || (seenOn.knows(fence) && secondLook === undefined)) return null;
   const {node} = fence;
   const {result, text} = await device.call('status');
   const state = powerStateOf(result);
@@ -168,7 +173,9 @@ async function lookFirst(
     const detail = `${text}: the fence device does not report whether ${node} is on or off${so}`;
     return {off: false, detail};
   }
-  if (seenOn.knows(fence)) return {off: true, detail: `${text}: off`};
+  if (secondLook?.trusted.includes(fence.level) === true)
+    return {off: true, detail: `${text}: off`};
+  if (seenOn.knows(fence)) return null;
   const doubt =
     `the fence device has never reported ${node} as on, ` +
     'so the device might control a different machine';
@@ -198,7 +205,7 @@ async function isPermitted(
  * device is watched for the time of one try.
  */
 async function awaitStrayOff(fence: FenceConfig, ports: FencePorts): Promise<Try> {
-  if (isBlind(fence)) return {off: false, detail: 'it has no status'};
+  if (!hasStatus(fence)) return {off: false, detail: 'it has no status'};
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
   if (!device.ok) return {off: false, detail: device.fault};

@@ -1,7 +1,7 @@
 /**
  * Tests the fence devices of each living peer, by asking them for its power state: when the daemon
- * starts, and then on a schedule. A failed test changes what the status says, and nothing else. It
- * takes back no trust, and a test that is running gives way to a real fencing.
+ * starts, and then on a schedule. A failed test changes what the status says. Only "off" for a node
+ * that lives takes back the trust. A test that is running gives way to a real fencing.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -69,10 +69,13 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   const check = checkOf(test.device, report);
   test.failures = report.state === 'on' ? 0 : test.failures + 1;
   test.dueMs = engine.nowMs + pauseMs(test);
-  test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs};
+  const saidOff = report.state === 'off';
+  test.doubted = report.state === 'on' ? null : {check, atMs: engine.nowMs, saidOff};
   if (report.state !== 'on') return;
   test.last = answered(test.last, check, engine.nowMs);
   test.hasSaidOn = true;
+  // The node lives and its device answers, so a fencing that has failed is over.
+  if (peer.fence.state === 'failed' && !peer.fence.lied) peer.fence.state = 'none';
   if (test.device === powerDeviceOf(engine.config, peer.name)) look.known = deviceMark(test.device);
 }
 
@@ -82,10 +85,14 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
  */
 function confirm(engine: Engine, peer: PeerRuntime, test: FenceTest): void {
   if (test.doubted === null) return;
-  const {check, atMs} = test.doubted;
+  const {check, atMs, saidOff} = test.doubted;
   const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   const isHeard = heardMs > atMs + engine.config.timing.delayMs;
   if (isHeard && isAlive(peer)) test.last = answered(test.last, check, atMs);
+  if (isHeard && saidOff) {
+    test.hasSaidOn = false;
+    if (test === peer.fence.look.tests[0]) peer.fence.look.known = null;
+  }
   if (isHeard || !isAlive(peer)) test.doubted = null;
 }
 

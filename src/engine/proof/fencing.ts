@@ -18,7 +18,7 @@ import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import type {FenceRuntime, PeerRuntime} from '../state/peer.ts';
 import {planTests} from './fence-test.ts';
-import {createPowerLook, hasSaidOn, isTrusted} from './power-check.ts';
+import {createPowerLook, hasSaidOn, trustedDevices} from './power-check.ts';
 import {markAllDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {FenceFact} from '../state/saved-state.ts';
@@ -42,6 +42,8 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     incarnation: 0,
     latestLife: 0,
     sinceMs: nowMs,
+    begunMs: nowMs,
+    toldBy: null,
     detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
     lied,
     automatic: false,
@@ -124,6 +126,8 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.incarnation = peer.incarnation;
   fence.latestLife = peer.latestLife;
   fence.sinceMs = engine.nowMs;
+  fence.begunMs = engine.nowMs;
+  fence.toldBy = null;
   fence.detail = why.detail;
   const {attempt} = fence;
   const levels = fencesOf(engine, peer.name).length;
@@ -132,13 +136,9 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, 'warning', null, why);
   const known = hasSaidOn(engine, peer) ? {known: true as const} : {};
-  engine.out.push({
-    type: 'fence',
-    node: peer.name,
-    attempt,
-    ...known,
-    ...(looksAgain && {looksAgain}),
-  });
+  const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
+  const second = looksAgain ? {looksAgain: {trusted}} : {};
+  engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...second});
   markAllDirty(engine);
 }
 
@@ -266,6 +266,8 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   const {fence} = peer;
   // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
+  // Whether the device has lied is for the node that asked it to say.
+  if (fence.state === 'confirmed' && fence.toldBy !== null) forgetFence(peer);
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
@@ -273,6 +275,7 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
   // more report "on" while the node is alive.
   fence.look.tests = [];
+  fence.look.known = null;
   planTests(engine, peer);
   fence.sinceMs = engine.nowMs;
   fence.detail =
@@ -289,7 +292,7 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const {state, sinceMs, detail, lied} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTrusted(peer);
+  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : hasSaidOn(engine, peer);
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
   return {state, levels, detail, lied, seenOn, ageMs};
 }

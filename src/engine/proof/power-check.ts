@@ -1,27 +1,28 @@
 /**
- * Shortens the fencing delay if the silent node has no power. When two nodes lose contact, one of
- * them delays its fencing so that they do not fence each other. During the delay, the waiting node
- * asks the fence device whether the silent node has power. A node without power can not fence
- * anyone, so the delay can end early. The silent node is still fenced, because a status query alone
- * is no proof.
+ * Reads the power state of each silent node. That harms nobody, so it needs no delay, no majority
+ * and no damping, and it goes on for as long as the node is silent. The answer "off" is a proof.
  *
- * The answer "off" counts only if the same device reported "on" while that node was alive. Without
- * this check, a device that controls a different machine could end the delay. fence-test.ts asks
- * the devices of living nodes.
+ * Only a device that has reported "on" while the node was alive is asked, because another one might
+ * control a different machine. fence-test.ts asks the devices of living nodes.
+ *
+ * A node that is switched on right afterwards gets no such proof against this one, whose power has
+ * been on since before its own start.
  */
 
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import {deviceMark} from '../../config/cluster/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {PowerLook, PeerRuntime} from '../state/peer.ts';
+import {isCountedOut} from '../../ownership/quorum.ts';
+import {cause, notice, record} from '../state/emit.ts';
+import type {FenceTest, PowerLook, PeerRuntime} from '../state/peer.ts';
 import {onTested} from './fence-test.ts';
-import {bootLookMs, isMissing} from './missing-node.ts';
-import type {Engine} from '../state/state.ts';
+import {markAllDirty, type Engine} from '../state/state.ts';
 
-/** How often the power state of a silent node is polled, ms. */
-const waitingMs = 3_000;
-const vainMax = 10;
+/** The pause between two readings, ms: short for the first `eagerMax` of them. */
+const eagerMs = 3_000;
+const eagerMax = 10;
+const patientMs = 15_000;
 
 export function createPowerLook(known: string | null): PowerLook {
   return {
@@ -32,41 +33,27 @@ export function createPowerLook(known: string | null): PowerLook {
     attempt: 0,
     dueMs: 0,
     vain: 0,
-    freeMs: Infinity,
-    off: false,
+    isDark: false,
   };
 }
 
-/**
- * Restarts the polling of a node's power state when a fencing delay begins. If a poll shows that
- * the node has no power, the delay is cut short, but it never ends before the time `freeMs`.
- */
-export function beginWait(look: PowerLook, nowMs: number, freeMs: number): void {
-  look.attempt += 1;
-  look.vain = 0;
-  look.dueMs = nowMs;
-  look.freeMs = freeMs;
-  look.off = false;
-}
-
-/**
- * Called once per turn. During a fencing delay, which the answer "off" can shorten, it asks the
- * first fence device whether the peer has power. That ends a test which is still running.
- */
+/** Called once per turn. Asks the trusted devices in turn. That ends a test which still runs. */
 export function lookAtPower(engine: Engine, peer: PeerRuntime): void {
   const {look} = peer.fence;
-  if (look.asked !== null || engine.nowMs < look.dueMs || !isWaiting(peer)) return;
-  const device = powerDeviceOf(engine.config, peer.name);
-  const isDue = isMissing(engine, peer) || (isTrusted(peer) && look.vain < vainMax);
-  if (device === null || !isDue) return;
+  if (!lacksProof(engine, peer)) {
+    look.vain = look.dueMs = 0;
+    look.isDark = false;
+    return;
+  }
+  if (look.asked !== null || engine.nowMs < look.dueMs) return;
+  const trusted = trustedDevices(engine, peer);
+  const test = trusted[look.vain % trusted.length];
+  if (test === undefined) return;
   look.testing = null;
-  look.asked = look.attempt;
-  engine.out.push({
-    type: 'look-power',
-    node: peer.name,
-    attempt: look.attempt,
-    level: device.level,
-  });
+  look.attempt += 1;
+  const {attempt} = look;
+  look.asked = {attempt, test, atMs: engine.nowMs, latestLife: peer.latestLife};
+  engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
 }
 
 export function onPower(
@@ -77,36 +64,64 @@ export function onPower(
   if (peer === undefined) return;
   const {fence} = peer;
   const {look} = fence;
+  const {asked} = look;
   if (answer.attempt === look.testing?.attempt) return onTested(engine, peer, answer);
-  if (answer.attempt !== look.asked) return;
+  if (answer.attempt !== asked?.attempt) return;
   look.asked = null;
-  if (answer.attempt !== look.attempt) return;
-  const isUnheard = isMissing(engine, peer);
+  const changedMs = Math.max(peer.stateSinceMs, engine.stallLastMs ?? -Infinity);
+  const isSame = changedMs <= asked.atMs && peer.latestLife === asked.latestLife;
+  if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
   look.vain += 1;
-  look.dueMs = engine.nowMs + (isUnheard ? bootLookMs : waitingMs);
-  if (answer.state !== 'off' || !isWaiting(peer) || !(isUnheard || isTrusted(peer))) return;
-  look.off = true;
-  fence.dueMs = Math.max(engine.nowMs, look.freeMs);
+  look.dueMs = engine.nowMs + (look.vain < eagerMax ? eagerMs : patientMs);
+  if (answer.state !== 'off') return;
+  const {level, action} = asked.test.device;
+  const isAwaited = fence.state === 'none' && fence.dueMs !== Infinity && peer.heardThisLife;
+  // A fencing would also switch the node on again. It need not wait for a node without power.
+  if (action === 'reboot' && isAwaited) {
+    fence.dueMs = engine.nowMs;
+    look.isDark = true;
+    return;
+  }
+  const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
+  noteOff(engine, peer, {begunMs: asked.atMs, detail, toldBy: null});
+  const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
+  const data = {over: peer.name, off: true, level, found: true};
+  record(engine, {kind: 'fence', service: null, cause: why, data});
+  notice(engine, 'warning', null, why);
 }
 
-/** True if the first fence device has told this daemon "on" while the peer was alive. */
-export function isTrusted({fence}: PeerRuntime): boolean {
-  return fence.look.tests[0]?.hasSaidOn === true;
+/** Keeps a proof that needed no fencing by this node. */
+export function noteOff(
+  engine: Engine,
+  {fence, incarnation, latestLife}: PeerRuntime,
+  proof: Pick<PeerRuntime['fence'], 'begunMs' | 'detail' | 'toldBy'>,
+): void {
+  Object.assign(fence, proof, {incarnation, latestLife, secondLook: null, failures: 0});
+  fence.state = 'confirmed';
+  fence.sinceMs = proof.toldBy === null ? engine.nowMs : proof.begunMs;
+  engine.peerDueMs = engine.nowMs;
+  markAllDirty(engine);
+}
+
+/** An operator's confirmation from before a reboot may be outdated, so it is not enough. */
+export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
+  const {state, fence} = peer;
+  const isAway = state === 'silent' || (state === 'dead' && !isCountedOut(engine, peer));
+  return isAway && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
+}
+
+/** The devices whose "off" is a proof by itself. */
+export function trustedDevices(engine: Engine, peer: PeerRuntime): readonly FenceTest[] {
+  return peer.fence.look.tests.filter(
+    (test, index) => test.hasSaidOn || (index === 0 && hasSaidOn(engine, peer)),
+  );
 }
 
 /**
- * True if the peer's fence device has reported "on" while the peer was alive. A report from before
- * the device's configuration changed does not count.
+ * True if the peer's first fence device has reported "on" while the peer was alive, also to an
+ * earlier daemon. A report from before the device's configuration changed does not count.
  */
 export function hasSaidOn({config}: Engine, {name, fence}: PeerRuntime): boolean {
   const device = powerDeviceOf(config, name);
   return device !== null && fence.look.known === deviceMark(device);
-}
-
-/**
- * True if the peer is silent and this node is waiting for the fence delay to pass. The delay keeps
- * two nodes from fencing each other at the same time.
- */
-function isWaiting({state, fence}: PeerRuntime): boolean {
-  return state === 'silent' && fence.dueMs !== Infinity && fence.look.freeMs < fence.dueMs;
 }

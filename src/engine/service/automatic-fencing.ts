@@ -4,11 +4,10 @@
  * shares a service.
  *
  * Two nodes that have lost contact must not fence each other. So the node that runs more services
- * fences at once, and the other one waits. The wait ends early if the fence device reports that the
- * silent node has no power.
+ * fences at once, and the other one waits. A node without power is not waited for (power-check.ts).
  *
- * A failed attempt is retried a few times. After that, an operator must act. A node that was fenced
- * is not fenced automatically again for some time.
+ * A failed attempt is repeated, with growing pauses. A node that was fenced is not fenced
+ * automatically again for some time.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -22,10 +21,10 @@ import {cause, notice} from '../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {beginFence, lookAgain, rememberFences, whyNotSilent} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
-import {bootLeftMs, isMissing, offFromMs} from '../proof/missing-node.ts';
+import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {claimOf} from '../state/state.ts';
-import {beginWait, lookAtPower} from '../proof/power-check.ts';
+import {lookAtPower} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
@@ -45,8 +44,8 @@ const weights: Readonly<Record<ServiceClass, number>> = {
   address: 1,
   none: 1,
 };
-const roundsMax = 3;
 const retryMs = 30_000;
+const retryMsMax = 300_000;
 
 /**
  * Begins the wait before a node is fenced, and fences the node when the wait has ended. Called once
@@ -97,7 +96,7 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return null;
-  const isOpen = fence.state === 'none' || (fence.state === 'failed' && hasRounds(fence));
+  const isOpen = fence.state === 'none' || fence.state === 'failed';
   const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
   if (!isOpen || !isKnown || fence.lied || isSpent(engine, peer)) return null;
   if (
@@ -176,10 +175,6 @@ function mayFenceAlive({config}: Engine, {proven}: PeerRuntime): boolean {
   return config.stopFailed === 'fence' && config.takeover !== 'manual' && proven;
 }
 
-function hasRounds({failures}: PeerRuntime['fence']): boolean {
-  return failures < roundsMax;
-}
-
 function holds({state}: ServiceRuntime): boolean {
   return state === 'STARTED' || state === 'STARTING';
 }
@@ -197,13 +192,9 @@ function isWaitingFor(
 
 function aim(engine: Engine, peer: PeerRuntime, why: string): void {
   const {fence} = peer;
-  const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, Infinity) : 0;
-  const isUnheard = isMissing(engine, peer);
-  const bootMs = isUnheard ? offFromMs(engine) : 0;
-  const freeMs = Math.max(engine.nowMs, fence.sinceMs + rest, bootMs);
-  const turn = isUnheard ? bootLeftMs(engine) : turnMs(engine, peer);
-  fence.dueMs = Math.max(freeMs, engine.nowMs + turn);
-  beginWait(fence.look, engine.nowMs, freeMs);
+  const rest = fence.state === 'failed' ? backoff(retryMs, fence.failures - 1, retryMsMax) : 0;
+  const turn = isMissing(engine, peer) ? bootLeftMs(engine) : turnMs(engine, peer);
+  fence.dueMs = Math.max(fence.sinceMs + rest, engine.nowMs + turn);
   const waitMs = fence.dueMs - engine.nowMs;
   if (waitMs <= 0) return;
   const seconds = Math.ceil(waitMs / 1_000);
@@ -215,15 +206,8 @@ function aim(engine: Engine, peer: PeerRuntime, why: string): void {
 function fire(engine: Engine, peer: PeerRuntime, why: string): void {
   peer.fence.dueMs = Infinity;
   peer.fence.automatic = true;
-  const early = peer.fence.look.off
-    ? `${peer.name} already has no power, so the fencing delay is skipped: `
-    : '';
-  const now = early === '' ? '' : ' now';
-  beginFence(
-    engine,
-    peer,
-    cause('fencing', `${peer.name} ${why}; ${early}fencing ${peer.name}${now}`),
-  );
+  const early = peer.fence.look.isDark ? `${peer.name} already has no power, so no delay; ` : '';
+  beginFence(engine, peer, cause('fencing', `${peer.name} ${why}; ${early}fencing ${peer.name}`));
 }
 
 /**

@@ -218,6 +218,10 @@ export interface FenceRuntime {
   /** The same for the incarnation that other sources have shown. */
   latestLife: number;
   sinceMs: number;
+  /** When the last attempt or reading began. If it gave a proof, the node was off after that. */
+  begunMs: number;
+  /** The node from which the proof was learned (proof/told-off.ts). Null for an own one. */
+  toldBy: NodeName | null;
   detail: string;
   /** True if the node was reported as off, but was heard after that. */
   lied: boolean;
@@ -251,7 +255,7 @@ export interface FenceTest {
   hasSaidOn: boolean;
   last: Answered | null;
   /** A failure that does not count yet, because the node has not been heard since. */
-  doubted: Omit<Answered, 'faults'> | null;
+  doubted: (Omit<Answered, 'faults'> & {readonly saidOff: boolean}) | null;
   /** How many tests in a row have failed. */
   failures: number;
   dueMs: number;
@@ -268,21 +272,21 @@ export interface PowerLook {
    * was alive. Unlike the tests, this is saved across restarts of the daemon.
    */
   known: string | null;
-  /** The `attempt` of the request that is pending in a fencing delay. There is only one. */
-  asked: number | null;
-  /**
-   * Counts the tests, and the waits before this peer is fenced. Each power query
-   * carries the current count, so that a late response from an earlier delay can be ignored.
-   */
+  /** The reading of a silent node's power that is under way. There is only one. */
+  asked: {
+    readonly attempt: number;
+    readonly test: FenceTest;
+    readonly atMs: number;
+    readonly latestLife: number;
+  } | null;
+  /** Counts the tests and the readings, so that each answer finds its question. */
   attempt: number;
-  /** The earliest time of the next request. */
+  /** The earliest time of the next reading. */
   dueMs: number;
-  /** Counts the power queries of a fencing delay. Polling stops when it reaches a limit. */
+  /** Counts the readings since the node fell silent. */
   vain: number;
-  /** If the device reports "off", the fencing delay ends early, but never before this time. */
-  freeMs: number;
-  /** True if the device has reported "off" since the wait began. */
-  off: boolean;
+  /** True if the reading "off" has ended the delay of a fencing. */
+  isDark: boolean;
 }
 
 /**

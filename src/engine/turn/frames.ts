@@ -15,6 +15,7 @@ import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../state/state.ts';
 import {guardWord} from '../proof/guard.ts';
 import {announcedLeaseMs} from '../proof/long-lease.ts';
+import {offWords} from '../proof/told-off.ts';
 import {attestedMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
@@ -133,7 +134,7 @@ function sendOnLinks(engine: Engine, all: boolean): void {
       if (medium.kind !== 'link') continue;
       const frame = frameOf(engine, medium, claims);
       const {bytes, claimsWritten, pieceWritten} = encodeFrame(
-        {...frame, orders},
+        {...frame, orders, ...offWords(engine)},
         {
           budgetBytes: frameBytesMax,
           auth: engine.auth,

@@ -13,6 +13,7 @@ import {forgetClaims, isSameSaid, keepClaim} from '../state/claims.ts';
 import {noteCopy} from '../../ownership/copies.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
+import {hearOff} from '../proof/told-off.ts';
 import {noteHolder} from '../service/former-nodes.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
@@ -128,6 +129,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isNow(word)});
   hearOrders(engine, peer, {frame, isCurrent: isNow(word)});
+  if (frame.off !== undefined && isNow(word)) hearOff(engine, peer, frame);
   applyFlags(engine, peer, word);
   applyClaims(engine, peer, word);
 }

@@ -1,9 +1,9 @@
 /**
- * Checks safety rule S7, which covers takeovers after fencing. Three things must happen in
- * sequence:
- * 1. The node saves its decision to fence the peer.
- * 2. It calls the fence agent, and the agent reports that the peer is off.
- * 3. It takes over, but only if it has seen no heartbeat that the peer sent after that report.
+ * Checks safety rule S7, which covers takeovers after fencing:
+ * 1. A node saves its decision to fence the peer before it calls the fence agent.
+ * 2. It takes over only if a device has reported the peer as off, to whichever node, while this
+ *    node's daemon was running.
+ * 3. It has seen no heartbeat that the peer sent after that report.
  * A fence device that falsely reports "off" does not violate S7, because the engine can not detect
  * it.
  */
@@ -11,24 +11,17 @@
 import type {RecordEntry} from '../../engine/state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {Observer, Turn} from '../observer.ts';
+import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
-interface Shot {
-  readonly off: boolean;
-  readonly atMs: number;
-}
-
 export class FenceFirst implements Observer {
   readonly #ledger: Ledger;
   readonly #report: Report;
-  /**
-   * The latest result of each fence agent. The key is `caller/target`: the node that ran the agent,
-   * and the node to be powered off.
-   */
-  readonly #shots = new Map<string, Shot>();
+  /** When a device last reported each node as off. */
+  readonly #offMs = new Map<NodeName, number>();
+  readonly #upMs = new Map<NodeName, number>();
   /** The saved decisions to fence a peer. The key is `caller/target/attempt`. */
   readonly #ordered = new Set<string>();
 
@@ -45,7 +38,6 @@ export class FenceFirst implements Observer {
   }
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
-    this.#shots.delete(`${node}/${over}`);
     // Each call of the fence agent needs its own saved decision to fence, and uses it up. A
     // restarted daemon reuses attempt numbers, so a decision left in `#ordered` by the previous
     // daemon could let it pass this check.
@@ -56,8 +48,16 @@ export class FenceFirst implements Observer {
     );
   }
 
-  onFenceEnd(node: NodeName, over: NodeName, {off}: FenceReport, atMs: number): void {
-    this.#shots.set(`${node}/${over}`, {off, atMs});
+  onFenceEnd(_node: NodeName, over: NodeName, {off}: FenceReport, atMs: number): void {
+    if (off) this.#offMs.set(over, atMs);
+  }
+
+  onReadOff(_node: NodeName, over: NodeName, atMs: number): void {
+    this.#offMs.set(over, atMs);
+  }
+
+  onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
+    if (event === 'up') this.#upMs.set(node, atMs);
   }
 
   onEffects({node, effects}: Turn): void {
@@ -69,8 +69,8 @@ export class FenceFirst implements Observer {
   #checkVerdict(node: NodeName, {kind, cause, data}: RecordEntry): void {
     if (kind !== 'verdict' || cause.reason !== 'fenced') return;
     const over = String(data['over']) as NodeName;
-    const shot = this.#shots.get(`${node}/${over}`);
-    if (shot?.off !== true) {
+    const offMs = this.#offMs.get(over) ?? -Infinity;
+    if (offMs < (this.#upMs.get(node) ?? 0)) {
       this.#fail(
         node,
         `this node treated ${over} as fenced and took over, but no fence agent reported ` +
@@ -81,8 +81,8 @@ export class FenceFirst implements Observer {
     // The takeover is wrong if the peer sent a heartbeat after the fence agent had reported the
     // peer as off. Compare the time at which the heartbeat was created, because a heartbeat sent
     // before the power-off can arrive after the report.
-    const spoke = this.#ledger.heardMade(node, over).atMs > shot.atMs;
-    if (spoke && this.#ledger.heardMs(node, over) > shot.atMs)
+    const spoke = this.#ledger.heardMade(node, over).atMs > offMs;
+    if (spoke && this.#ledger.heardMs(node, over) > offMs)
       this.#fail(node, `this node took over although ${over} sent a heartbeat after being fenced`);
   }
 

@@ -259,9 +259,13 @@ export class Ledger implements Observer {
     return this.#liedAbout.has(node);
   }
 
-  onFenceEnd(_node: NodeName, over: NodeName, {off}: FenceReport): void {
+  onFenceEnd(node: NodeName, over: NodeName, {off}: FenceReport): void {
+    if (off) this.onReadOff(node, over);
+  }
+
+  onReadOff(_node: NodeName, over: NodeName): void {
     const isStranger = this.world.bmc(over).mode === 'stranger';
-    if (off && !isStranger && this.world.machine(over).powered) this.#liedAbout.add(over);
+    if (!isStranger && this.world.machine(over).powered) this.#liedAbout.add(over);
   }
 
   /** True while a clone runs, and for as long after its end as the nodes may remember it. */

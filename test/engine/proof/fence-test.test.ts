@@ -133,13 +133,13 @@ describe('a fence device', () => {
   it.each([
     ['has failed', refused],
     ['is still running', null],
-  ])('ends the fencing delay early although its last test %s', (_, says) => {
+  ])('is believed that the power is off, although its last test %s', (_, says) => {
     const pair = new Pair([on], often);
     pair.says = [says];
     pair.run(22_000);
     pair.says = [{state: 'off'}];
     pair.run(7_000, [pair.one]);
-    expect(pair.one.effects).toContainEqual(expect.objectContaining({type: 'fence', known: true}));
+    expect(pair.one.engine.peers.get(node2)?.fence.state).toBe('confirmed');
   });
 });
 

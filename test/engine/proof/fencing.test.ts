@@ -182,20 +182,19 @@ describe('a silent node', () => {
     expect([shots(one), shots(two)]).toEqual([0, 0]);
   });
 
-  test('is tried again after 30 s and 60 s, and then left to a person', () => {
+  test('is tried again after 30 s, and then with twice the pause, up to five minutes', () => {
     const {one} = lost();
     const seen: number[] = [];
     const beginMs = one.nowMs;
-    for (let turn = 0; turn < 600; turn += 1) {
+    for (let turn = 0; turn < 1_100; turn += 1) {
       one.runUntil(one.nowMs + 1_000);
       if (shots(one) === 0) continue;
       seen.push(Math.round((one.nowMs - beginMs) / 1_000));
       answer(one, false, seen.length);
       one.take();
     }
-    expect(seen).toHaveLength(3);
-    expect(seen[1]! - seen[0]!).toBeGreaterThanOrEqual(30);
-    expect(seen[2]! - seen[1]!).toBeGreaterThanOrEqual(60);
+    const pauses = seen.slice(1).map((at, index) => at - seen[index]!);
+    expect(pauses).toEqual([30, 60, 120, 240, 300, 300]);
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'fence-failed']);
   });
 

@@ -1,4 +1,4 @@
-/** A silent node without power need not be let fire first; who says so is asked beforehand. */
+/** The power of a silent node is read. "Off" is a proof if the device has said "on" before. */
 
 import {describe, expect, test} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
@@ -29,6 +29,8 @@ const shots = (desk: Desk): number => desk.effects.filter(({type}) => type === '
 const words = (desk: Desk): readonly string[] =>
   desk.effects.flatMap((effect) => (effect.type === 'notice' ? [effect.cause.detail] : []));
 
+const proof = (desk: Desk): string => desk.engine.peers.get(node2)!.fence.state;
+
 /** Both live, and the device of node2 is asked for the first time; then node2 is silent. */
 function silent(said: PowerState = 'on'): {readonly one: Desk; readonly two: Desk} {
   const {one, two} = lost();
@@ -38,15 +40,20 @@ function silent(said: PowerState = 'on'): {readonly one: Desk; readonly two: Des
 }
 
 describe('a silent node that is let fire first', () => {
-  test('is fenced at once when it is seen to have no power, and that is no proof', () => {
+  test('needs no fencing once it is seen to have no power', () => {
     const {one} = silent();
-    expect(shots(one)).toBe(0);
     say(one, 'off');
-    expect(shots(one)).toBe(1);
-    expect(words(one).at(-1)).toMatchSnapshot();
+    expect(words(one)).toContainEqual(naming('node2', 'no power'));
     one.runUntil(one.nowMs + 10_000);
-    expect(one.waiting()).toBe('fencing');
-    expect(looks(one)).toEqual([]);
+    expect([one.state(), shots(one), looks(one)]).toEqual(['STARTING', 0, []]);
+  });
+
+  test('is then fenced at once if that switches it on again', () => {
+    const {one} = lost({fences: bothFences.map((fence) => ({...fence, action: 'reboot'}))});
+    say(one, 'on');
+    one.runUntil(one.nowMs + 7_000);
+    say(one, 'off');
+    expect([proof(one), shots(one)]).toEqual(['pending', 1]);
   });
 
   test.each(['on', 'unknown'] as const)('is let do so while its power is %s', (state) => {
@@ -55,8 +62,9 @@ describe('a silent node that is let fire first', () => {
     expect(looks(one)).toEqual([]);
     one.runUntil(one.nowMs + 4_000);
     expect(shots(one)).toBe(0);
+    expect(proof(one)).toBe('none');
     say(one, 'off');
-    expect(shots(one)).toBe(1);
+    expect(proof(one)).toBe('confirmed');
   });
 
   test('is not judged by an answer from before it was heard again', () => {
@@ -64,21 +72,27 @@ describe('a silent node that is let fire first', () => {
     const [old] = looks(one);
     two.runUntil(one.nowMs);
     talk(one, two, one.nowMs + 4_000);
-    one.give({type: 'power', node: node2, attempt: old!.attempt, state: 'off'});
     one.runUntil(one.nowMs + 7_000);
     one.give({type: 'power', node: node2, attempt: old!.attempt, state: 'off'});
-    expect(shots(one)).toBe(0);
+    expect(proof(one)).toBe('none');
   });
 
-  test('is not fenced before its turn after a shot that failed', () => {
+  test('is not judged by an answer from before a stall', () => {
     const {one} = silent();
+    one.nowMs += 60_000;
     say(one, 'off');
-    const report = {off: false, level: null, detail: 'busy', durationMs: 5};
-    one.give({type: 'fence-result', node: node2, attempt: 1, report});
-    one.runUntil(one.nowMs + 25_000);
-    expect(shots(one)).toBe(1);
-    one.runUntil(one.nowMs + 6_000);
-    expect(shots(one)).toBe(2);
+    expect(proof(one)).toBe('none');
+  });
+
+  test('is still asked about while damping forbids to fence it, however long', () => {
+    const {one} = silent();
+    one.engine.peers.get(node2)!.fence.autoAtMs = one.nowMs;
+    for (let turn = 0; turn < 15; turn += 1) {
+      say(one, 'on');
+      one.runUntil(one.nowMs + 16_000);
+    }
+    say(one, 'off');
+    expect([proof(one), shots(one)]).toEqual(['confirmed', 0]);
   });
 });
 
@@ -95,6 +109,16 @@ describe('a device', () => {
       one.runUntil(one.nowMs + 4_000);
       expect(looks(one)).toEqual([]);
     }
+  });
+
+  test('that has said "off" of the living node since is not asked either', () => {
+    const {one, two} = lost();
+    say(one, 'on');
+    talk(one, two, one.nowMs + 302_000);
+    say(one, 'off');
+    talk(one, two, one.nowMs + 2_000);
+    one.runUntil(one.nowMs + 8_000);
+    expect(looks(one)).toEqual([]);
   });
 
   test('that never says it of a living node is told of, once', () => {

@@ -15,7 +15,9 @@ export function sentenceOf(episode: Episode): string {
   const add = (who: string, deed: string): void => {
     deeds.set(who, [...(deeds.get(who) ?? []), deed]);
   };
-  const fence = episode.records.findLast(({kind, data}) => kind === 'fence' && 'off' in data);
+  const fence = episode.records.findLast(
+    ({kind, data}) => kind === 'fence' && 'off' in data && data['found'] !== true,
+  );
   if (fence !== undefined) {
     const whom = episode.isMutual ? word(fence.data['over']) : 'it';
     add(fence.node, `${fence.data['off'] === true ? 'switched' : 'could not switch'} ${whom} off`);
@@ -42,7 +44,7 @@ export function sentenceOf(episode: Episode): string {
   return rest === '' ? `${cause}.` : `${cause}. ${rest}.`;
 }
 
-/** True if the fence device has reported the node as off before it was told to switch it off. */
+/** True if the fence device has reported the node as off without an order to switch it off. */
 export function hasLostPower({records, node}: Episode): boolean {
   return records.some(
     ({kind, cause}) => kind === 'fence' && cause.detail.includes(`${node} already has no power`),
