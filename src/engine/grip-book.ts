@@ -154,5 +154,9 @@ export function reportOf(service: ServiceName, grips: Grips): GuardReport {
 
 function mayChange(resource: ResourceConfig, grip: Grip | undefined): boolean {
   const reach = reachOf(resource);
-  return reach === 'measured' || (reach === 'always' && grip?.isWhole !== true);
+  // Processes that were not seen in a cgroup may be the next time, and can then be frozen.
+  const isRough = grip?.suspend === undefined && grip?.processes?.some((set) => 'marks' in set);
+  return (
+    reach === 'measured' || (reach === 'always' && (grip?.isWhole !== true || isRough === true))
+  );
 }

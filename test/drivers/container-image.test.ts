@@ -76,8 +76,20 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     const conf = section(20, 'command = sleep 1000\n');
     const [, , seized] = await host.drive(conf, {}, ...steps(20, 'start', 'probe', 'seize'));
     expect(seized?.kind).toBe('done');
-    expect(seized?.grip).toEqual({processes: [{group: naming('libpod-')}], isWhole: true});
+    expect(seized?.grip).toEqual({
+      processes: [{group: naming('libpod-')}],
+      isWhole: true,
+      suspend: 'freeze',
+    });
     await expect.poll(() => host.driven(conf, 'probe container#20'), slowly).toEqual(['down']);
+  });
+
+  it('is killed by its start or its stop if the guard has left it frozen', async () => {
+    const conf = section(23, 'command = sleep 1000\n');
+    const story = steps(23, 'start', 'probe', 'suspend', 'probe', 'start', 'probe', 'suspend');
+    const answers = await host.drive(conf, {}, ...story, ...steps(23, 'stop', 'probe'));
+    const words = answers.map(({kind, state}) => kind ?? state).join(' ');
+    expect(words).toBe('done up done unknown done up done done down');
   });
 
   it('is ended by the guard for good although it has a restart policy', async () => {

@@ -63,6 +63,14 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
     });
   });
 
+  it('is killed by its start or its stop if the guard has left it frozen', async () => {
+    await make();
+    const story = 'start probe suspend probe start probe suspend stop probe'.split(' ');
+    const answers = await host.drive(container, {}, ...story.map((one) => `${one} container#0`));
+    const words = answers.map(({kind, state}) => kind ?? state).join(' ');
+    expect(words).toBe('done up done unknown done up done done down');
+  });
+
   it('is down where it is on no disk of this node, and up where it runs without it', async () => {
     const [asked, missing, refused] = await host.drive(
       container,

@@ -4,7 +4,7 @@ import {execFileSync, spawn} from 'node:child_process';
 import {existsSync, readFileSync, rmSync} from 'node:fs';
 import {writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {afterEach, beforeEach, describe, expect, onTestFinished, test} from 'vitest';
 import {leasedResources} from '../../src/config/check/guard.ts';
 import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TaskResource} from '../../src/drivers/task/type.ts';
@@ -18,6 +18,7 @@ import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
 import type {Grip} from '../../src/base/common/grip.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
+import {freeze} from '../../src/guard/io/last-steps.ts';
 import {naming} from '../naming.ts';
 import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
 import type {Folder} from './scripts.ts';
@@ -223,6 +224,49 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     await until('the grip is not whole', async () => (await gripOf(one))?.isWhole === false);
     expect(await living()).toBe(1);
     await act(one, 'stop');
+  });
+
+  test.each(['start', 'stop'] as const)('that was left frozen is killed by a %s', async (verb) => {
+    const one = await app(`sh -c 'trap "touch ran" TERM; sleep 1000' >&- 2>&- & echo $! >>pids`);
+    await act(one, 'start');
+    const grip = (await gripOf(one))!;
+    const [pid] = await pids();
+    const unfrozen = freeze(grip);
+    await until('it is frozen', () => unfrozen() === null);
+    rmSync(`${folder.path}/probed`);
+    const driver = registry().driverFor(one);
+    const seen = await driver.probe(one, contextFor(one));
+    expect([grip.suspend, seen.state, unfrozen()]).toEqual(['freeze', 'unknown', null]);
+    expect((await driver[verb](one, contextFor(one))).kind).toBe('done');
+    expect(await isRunning(pid!)).toBe(false);
+    expect(['probed', 'ran'].filter((name) => existsSync(`${folder.path}/${name}`))).toEqual([]);
+    await act(one, 'stop');
+  });
+
+  test.each([
+    ['is found again', 1, true],
+    ['is not told from its twin', 2, false],
+  ])('that somebody else has restarted %s', async (_, count, isFound) => {
+    const server = `${await folder.script('server', 'sleep 60 & wait')} >&- 2>&- & echo $! >>pids`;
+    const one = await app(server);
+    const driver = registry().driverFor(one);
+    const gripAfterProbe = async (): Promise<Grip> => {
+      await driver.probe(one, contextFor(one));
+      return driver.grip!(one, contextFor(one));
+    };
+    await driver.start(one, contextFor(one));
+    await until('it has a child', async () => members(await gripAfterProbe()).length === 2);
+    for (let round = 0; round < 3; round += 1) await gripAfterProbe();
+    const set = {group: groupOf(await gripAfterProbe())};
+    killAll(set);
+    await until('it has ended', () => membersOf(set).length === 0);
+    const byHand = `${server}; `.repeat(count);
+    execFileSync('sh', ['-c', byHand], {cwd: folder.path, stdio: 'ignore'});
+    onTestFinished(() => killAll(set));
+    if (isFound) await until('it is whole', async () => (await gripAfterProbe()).isWhole);
+    else for (let round = 0; round < 20; round += 1) await gripAfterProbe();
+    await until('the group is as expected', () => membersOf(set).length === (isFound ? 2 : 0));
+    expect((await gripAfterProbe()).suspend).toBe(isFound ? 'freeze' : undefined);
   });
 
   test('goes to the service that adopts it, whose stop then empties it', async () => {

@@ -39,6 +39,8 @@ const rest = {
   UpheldBy: '',
   ConsistsOf: '',
   BusName: '',
+  WatchdogUSec: 'infinity',
+  RuntimeMaxUSec: 'infinity',
 };
 
 function shown(change: Partial<typeof rest>): string {
@@ -159,6 +161,7 @@ case $1 in show) printf '${shown({}).replaceAll('\n', String.raw`\n`)}';; esac`)
     expect((await folder.read('said')).trim().split('\n')).toEqual([
       `show --no-pager --property=${properties} -- web.service []`,
       '--no-ask-password start -- web.service []',
+      `show --no-pager --property=${properties} -- web.service []`,
       '--no-ask-password stop -- web.service []',
     ]);
     expect(own.label(one)).toBe('web.service');

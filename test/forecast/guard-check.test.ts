@@ -21,15 +21,21 @@ const mount = `${head}class = exclusive\n[fs#1]\ntype = ext4\ndev = /dev/sdc\nmn
 interface Given extends Partial<Machine> {
   readonly stopMs?: number;
   readonly older?: string;
+  readonly loose?: readonly string[];
 }
 
 function check(cluster: string, web: string, given: Given = {}): ReturnType<typeof checkGuard> {
-  const {stopMs, older, ...machine} = given;
+  const {stopMs, older, loose = [], ...machine} = given;
   return checkGuard({
     config: accept({'cluster.conf': cluster, 'web.conf': web}),
     node: nodeName('node1'),
     machine: {noReset: null, noCgroups: null, ...machine},
-    reported: {running: [], unable: [], guardless: older === undefined ? [] : [nodeName(older)]},
+    reported: {
+      running: [],
+      loose: new Map([['web', loose]]),
+      unable: [],
+      guardless: older === undefined ? [] : [nodeName(older)],
+    },
     weak: new Set(),
     stops: new Map(stopMs === undefined ? [] : [['web', stopMs]]),
   });
@@ -42,6 +48,14 @@ const rows: readonly (readonly [string, string, string, Given, string | null, st
   ['a stop within its reserve', withDisk, webService, {stopMs: 4_000}, 'resets', ''],
   ['a slow stop', withDisk, webService, {stopMs: 25_000}, 'resets', 'SLOW_STOP'],
   ['a mount', withDisk, mount, {}, 'resets', 'RESETS'],
+  [
+    'a script whose processes are unknown',
+    withDisk,
+    webService,
+    {loose: ['app#1']},
+    'resets',
+    'RESETS',
+  ],
   ['a program, no reset', noReset, program, {}, 'ends', 'NO_RESET'],
   ['a script, no reset', noReset, webService, {}, 'measured', 'NO_RESET UNGUARDED'],
   [

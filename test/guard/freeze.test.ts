@@ -12,6 +12,8 @@ import {removeGroups} from '../suite/own-cgroup.ts';
 
 const own = (name: string): string => readFileSync(`/proc/self/${name}`, 'utf8');
 const homes = process.getuid?.() === 0 ? ownGroups(own('mountinfo'), own('cgroup')) : [];
+const unified = homes.find(({way}) => way === 'cgroup2')?.group;
+const freezer = homes.find(({group}) => group.includes('freezer'))?.group;
 
 /** A group, and below it a process that appends to a file without a pause. */
 async function writerIn(home: string) {
@@ -43,9 +45,7 @@ async function frozen(grip: Grip): Promise<() => string | null> {
 }
 
 describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
-  const home = homes.find(
-    (one) => one.way === way && (way === 'cgroup2' || one.group.includes('freezer')),
-  )?.group;
+  const home = way === 'cgroup2' ? unified : freezer;
   const test_ = test.skipIf(home === undefined);
 
   test_('goes on with the same processes when it is thawed', async () => {
@@ -80,6 +80,30 @@ describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
     expect(check()).toContain(`${membersOf(set)[0]}`);
   });
 });
+
+// The freezer of version 1 puts a process to sleep as a device does that does not answer.
+test.skipIf(!unified || !freezer)(
+  'a process is not frozen while it sleeps in the kernel',
+  async () => {
+    const {set, grip, written} = await writerIn(unified!);
+    const device = {group: mkdtempSync(`${freezer}/ha-freeze-`)};
+    const [pid] = membersOf(set);
+    writeFileSync(`${device.group}/cgroup.procs`, `${pid}`);
+    try {
+      await frozen({processes: [device], isWhole: true});
+      const size = written();
+      expect(freeze(grip)()).toContain(`${pid}`);
+      const left = strike(grip);
+      expect(left()).toContain(`${pid}`);
+      setFrozen(device.group, false);
+      await until('nothing is left', () => left() === null);
+      expect(written()).toBe(size);
+    } finally {
+      killAll(device);
+      await expect.poll(() => removeGroups(device.group)).toBeUndefined();
+    }
+  },
+);
 
 test('what can not be checked is not frozen', () => {
   expect(freeze({processes: [{group: '/proc/none/ha'}], isWhole: true})()).toContain('/proc/none');

@@ -56,19 +56,26 @@ export class Cgroups {
 
   /** Moves all processes, also those that are forked meanwhile. Rejects if some stay. */
   async move(source: string, target: string): Promise<void> {
-    const roundsMax = 20;
     if (pidsInGroup(source).length === 0) return;
-    await this.within(target, async (fault) => {
+    await this.gather(target, async () => pidsInGroup(source));
+    await this.prune(source);
+  }
+
+  /** Moves the processes that `outside` lists, until it lists none. Rejects if some stay. */
+  gather(target: string, outside: () => Promise<readonly number[]>): Promise<void> {
+    const roundsMax = 20;
+    return this.within(target, async (fault) => {
       if (fault !== null) throw new Error(fault);
-      for (let round = 0; round < roundsMax; round += 1) {
+      for (let round = 0; ; round += 1) {
+        const pids = await outside();
+        if (pids.length === 0) return;
+        if (round === roundsMax) throw new Error(`processes stay outside of ${target}`);
         // A write fails if the process has ended, and then the next round does not list it.
-        for (const pid of pidsInGroup(source).filter((one) => one > 0)) {
+        for (const pid of pids.filter((one) => one > 0)) {
           await writeFile(`${target}/cgroup.procs`, `${pid}`).catch(() => undefined);
         }
       }
     });
-    if (pidsInGroup(source).length > 0) throw new Error(`processes stay in ${source}`);
-    await this.prune(source);
   }
 
   /** Removes the group, that of its service and that of the node, as far as they are empty. */

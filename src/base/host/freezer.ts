@@ -1,9 +1,10 @@
 /**
  * The kernel's freezer, for a cgroup and those below it (cgroups(7)). With version 1 only the
- * hierarchy `freezer` has one. Everything is synchronous, and waits for no process.
+ * hierarchy `freezer` has one. Nothing here waits for a process.
  */
 
 import {existsSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises';
 import type {Grip, ProcessSet} from '../common/grip.ts';
 
 /** The file that orders it, and its words. Version 2 comes first. */
@@ -54,6 +55,23 @@ export function isFrozen(group: string): boolean {
   return (
     /^frozen 1$/m.test(read(group, 'cgroup.events')) || read(group, 'freezer.state') === 'FROZEN'
   );
+}
+
+/** With version 1 a frozen process can not be killed, so its manager would wait for it. */
+export function canShelter(group: string): boolean {
+  return read(group, 'cgroup.freeze') === '1' && isFrozen(group);
+}
+
+/** Keeps the processes frozen also if the group is thawed: in frozen groups below it. */
+export async function shelter(group: string): Promise<void> {
+  await mkdir(`${group}/ha-frozen`, {recursive: true});
+  for (const one of await readdir(group, {withFileTypes: true})) {
+    if (one.isDirectory()) await writeFile(`${group}/${one.name}/cgroup.freeze`, '1');
+  }
+  const pids = (await readFile(`${group}/cgroup.procs`, 'latin1')).split('\n').filter(Boolean);
+  // 0 is a process of another pid namespace, but to write it would move this process.
+  if (pids.includes('0')) throw new Error(`${group} has processes that can not be moved`);
+  for (const pid of pids) await writeFile(`${group}/ha-frozen/cgroup.procs`, pid);
 }
 
 function read(group: string, file: string): string {

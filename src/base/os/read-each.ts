@@ -2,9 +2,9 @@
 
 const parallelMax = 8;
 
-export async function readEach<Value>(
-  pids: readonly number[],
-  read: (pid: number) => Promise<Value | null>,
+export async function readEach<Value, Process = number>(
+  pids: readonly Process[],
+  read: (pid: Process) => Promise<Value | null>,
 ): Promise<readonly Value[]> {
   const values: Value[] = [];
   const queue = pids.values();

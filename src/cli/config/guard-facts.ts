@@ -42,9 +42,14 @@ function reportedIn(view: DaemonView): Reported {
         loose: unguarded === true ? (local?.hold?.loose ?? []) : null,
       })),
   );
+  const loose = view.services.flatMap(({name, instances}) => {
+    const hold = instances.find(({state, local}) => state === 'STARTED' && local)?.local?.hold;
+    return hold === undefined ? [] : [[name, hold.loose] as const];
+  });
   const unable = view.nodes.filter(({local, guard}) => !local && guard === 'partial');
   return {
     running,
+    loose: new Map(loose),
     unable: unable.map(({name}) => name),
     guardless: guardlessNodes(view).map(({name}) => name),
   };

@@ -32,6 +32,8 @@ interface StorageTraits<Config> {
 interface ProgramTraits<Config> {
   /** The action whose processes the daemon tracks, in a cgroup if it can. */
   readonly tracked?: 'start' | 'run';
+  /** The one command of its start. It may only hand the work to systemd. */
+  startCommand?(resource: Config): readonly string[] | null;
   /** Set if messages call its command a script. */
   readonly isScript?: true;
   /** Set if its commands get the name of the service, and may depend on it. */

@@ -132,7 +132,8 @@ export function createCopier<Config extends CopyConfig>(
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
     probe: async () => neutral('replication has no up or down state'),
     ready: async () => unmeasured('a start does not run it'),
-    grip: async (resource, context) => callsGrip(host, resource, context),
+    // The next transfer makes up for one that was ended.
+    grip: async (resource, context) => ({...callsGrip(host, resource, context), suspend: 'end'}),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
     stop: async (resource, context) =>
       confirmEnd({host, resource, context}, await runs.end(keyOf(resource, context), context)),

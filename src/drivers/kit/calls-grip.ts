@@ -18,3 +18,15 @@ export function callsGrip(
   if (action !== undefined) marks.push(`HA_ACTION=${action}`);
   return {processes: [{marks, leader: null}], isWhole: true};
 }
+
+/**
+ * For a resource that only acts when its service starts or stops. In between it has no process, so
+ * nothing is frozen, and its start is not repeated. A transfer is ended by the grip on its `copy`.
+ */
+export function originGrip(
+  host: DriverHost,
+  copy: Pick<ResourceConfig, 'rid'>,
+  context: DriverContext,
+): Grip {
+  return {...callsGrip(host, copy, context), suspend: 'freeze'};
+}

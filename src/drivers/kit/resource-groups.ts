@@ -9,6 +9,9 @@ import type {DriverContext} from '../../failover/types.ts';
 import type {ProcessSet} from '../../base/common/grip.ts';
 import {Cgroups} from '../../base/host/cgroups.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
+import {exists} from '../../base/host/process-facts.ts';
+import {system} from '../../base/os/system.ts';
+import {treeOf} from './strays.ts';
 import {kindOf} from '../types.ts';
 
 const roles = ['main', 'trigger', 'stop'] as const;
@@ -105,6 +108,18 @@ export class ResourceGroups {
       const [source, target] = [this.#pathOf(from, role), this.#pathOf(to, role)];
       if (source !== null && target !== null) await this.#cgroups.move(source, target);
     }
+  }
+
+  /** Moves these processes, and all that descend from them, to the group of the start. */
+  async adopt(subject: Subject, roots: readonly number[]): Promise<void> {
+    const group = this.#pathOf(subject, 'main');
+    if (group === null) return;
+    await this.#cgroups.gather(group, async () => {
+      const table = (await system.processes.list('none')).filter(exists);
+      const inside = new Set(pidsInGroup(group));
+      const living = new Set(table.map(({pid}) => pid));
+      return treeOf(roots, table).filter((pid) => living.has(pid) && !inside.has(pid));
+    });
   }
 
   /** Removes the empty groups of a resource that has stopped. */

@@ -4,8 +4,8 @@
  */
 
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {Grip, ProcessSet} from '../../base/common/grip.ts';
+import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
+import {joinGrips, noGrip, type Grip, type ProcessSet} from '../../base/common/grip.ts';
 import type {DriverHost} from '../kit/call.ts';
 import {endProcesses, processesText} from '../kit/end-processes.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
@@ -20,6 +20,9 @@ import {
   type ResourceGroups,
   type Subject,
 } from '../kit/resource-groups.ts';
+import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
+import {Strays} from '../kit/strays.ts';
+import {HandedUnits} from '../app/systemd/handed.ts';
 import {answer} from '../kit/verdict.ts';
 import {kindOf} from '../types.ts';
 import {instanceOf} from '../../base/common/roles.ts';
@@ -29,13 +32,20 @@ interface Order {
   readonly context: DriverContext;
 }
 
+function ofInstance({resource, context}: Order): Order {
+  return {resource: instanceOf(context.service, resource) ?? resource, context};
+}
+
 export class TrackedDrivers {
   readonly #host: DriverHost;
   readonly #groups: ResourceGroups;
   readonly #trees: ProcessTrees;
+  readonly #units: HandedUnits;
+  readonly #strays = new Strays();
   /** The resources that were started, and not yet seen up. */
   readonly #uncounted = new Set<string>();
   readonly #starting = new Set<string>();
+  readonly #followed = new Set<string>();
   /** Whether the group had all processes when a stop began, until it is up again. */
   readonly #stoppedWhole = new Map<string, Promise<boolean>>();
   /** The resources whose processes the last stop could not end. */
@@ -44,6 +54,7 @@ export class TrackedDrivers {
   constructor(host: DriverHost, groups: ResourceGroups) {
     this.#host = host;
     this.#groups = groups;
+    this.#units = new HandedUnits(host);
     this.#trees = new ProcessTrees(new BootFolder(host.environment?.['HA_STATE'], 'trees'));
   }
 
@@ -66,17 +77,24 @@ export class TrackedDrivers {
         this.#starting.add(key);
         this.#uncounted.add(key);
         this.#stoppedWhole.delete(key);
-        return driver.start(resource, context).finally(() => this.#starting.delete(key));
+        this.#strays.forget(key);
+        return this.#act(driver, 'start', {resource, context}).finally(() =>
+          this.#starting.delete(key),
+        );
       },
       stop: (resource, context) => {
         const order = {resource, context};
         // The stop must not wait for the state directory, in which the count may have to be read.
         this.#stoppedWhole.set(keyOf(order), this.#isOrWasHeld(order));
-        return driver.stop(resource, context);
+        this.#strays.forget(keyOf(order));
+        return this.#act(driver, 'stop', order);
       },
       probe: async (resource, context) => {
-        const seen = await driver.probe(resource, context);
+        const seen = await this.#probe(driver, {resource, context});
         if (seen.state === 'up') this.#seenUp({resource, context});
+        // A driver with a grip of its own knows its processes.
+        if (seen.state === 'up' && driver.grip === undefined)
+          void this.#follow({resource, context});
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
       },
@@ -85,19 +103,58 @@ export class TrackedDrivers {
 
   /** A primary has no processes of its own. The guard ends it by ending its instance. */
   #trackPrimary(driver: Driver): Driver {
-    const ofInstance = (resource: ResourceConfig, context: DriverContext): Order => ({
-      resource: instanceOf(context.service, resource) ?? resource,
-      context,
-    });
     return {
-      grip: (resource, context) => this.#grip(ofInstance(resource, context)),
+      grip: (resource, context) => this.#grip(ofInstance({resource, context})),
       ...driver,
       start: async (resource, context) => {
-        const key = keyOf(ofInstance(resource, context));
+        const key = keyOf(ofInstance({resource, context}));
         this.#starting.add(key);
-        return driver.start(resource, context).finally(() => this.#starting.delete(key));
+        return this.#act(driver, 'start', {resource, context}).finally(() =>
+          this.#starting.delete(key),
+        );
       },
+      stop: (resource, context) => this.#act(driver, 'stop', {resource, context}),
+      probe: (resource, context) => this.#probe(driver, {resource, context}),
     };
+  }
+
+  async #act(driver: Driver, action: 'start' | 'stop', order: Order): Promise<StepOutcome> {
+    const {resource, context} = order;
+    await endFrozen(await this.#lastHeld(ofInstance(order)), context);
+    return driver[action](resource, context).finally(() => this.#units.expire(order));
+  }
+
+  /** A check that was under way when the processes were frozen says nothing either. */
+  async #probe(driver: Driver, order: Order): Promise<ProbeOutcome> {
+    const held = await this.#lastHeld(ofInstance(order));
+    const seen = frozenVerdict(held) ?? (await driver.probe(order.resource, order.context));
+    this.#units.expire(order);
+    return frozenVerdict(held) ?? seen;
+  }
+
+  /** Where the guard may have frozen processes. It does not wait for the state directory. */
+  async #lastHeld(order: Order): Promise<Grip> {
+    const unit = this.#pidsOf(order).length > 0 ? null : await this.#units.lastGrip(order);
+    return joinGrips([{processes: this.#groups.setsOf(order), isWhole: false}, unit ?? noGrip]);
+  }
+
+  /** Takes a server back into its cgroup that somebody else has restarted. */
+  async #follow(order: Order): Promise<void> {
+    const key = keyOf(order);
+    if (this.#starting.has(key) || this.#followed.has(key)) return;
+    this.#followed.add(key);
+    try {
+      const pids = this.#pidsOf(order);
+      if (await this.#trees.hasAll(key, pids)) return await this.#strays.learn(key, pids);
+      const roots = await this.#strays.find(key);
+      if (roots.length === 0) return;
+      await this.#groups.adopt(order, roots);
+      order.context.log(`it was restarted outside of ha, and is now process ${roots.join(', ')}`);
+    } catch {
+      // The grip says that processes are missing.
+    } finally {
+      this.#followed.delete(key);
+    }
   }
 
   /**
@@ -107,16 +164,21 @@ export class TrackedDrivers {
    */
   async #grip(order: Order): Promise<Grip> {
     const groups = this.#groups.setsOf(order);
-    // A run may begin at any time.
+    // A run may begin at any time. It is ended and not frozen, because its time limit runs on.
     if (kindOf(order.resource).tracked === 'run') {
-      return {processes: [...groups, ...this.#outside(order)], isWhole: true};
+      return {processes: [...groups, ...this.#outside(order)], isWhole: true, suspend: 'end'};
     }
     const key = keyOf(order);
     const wasStarting = this.#starting.has(key);
     const isHeld = await this.#isOrWasHeld(order);
-    const isWhole = isHeld && !wasStarting && !this.#starting.has(key);
-    if (isWhole) return {processes: groups, isWhole, ...byFreezing(groups[0])};
-    return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole};
+    const isEmpty = !isHeld && !wasStarting && this.#pidsOf(order).length === 0;
+    const unit = isEmpty ? await this.#units.grip(order) : null;
+    const isSettled = !wasStarting && !this.#starting.has(key);
+    if (isSettled && isHeld) return {processes: groups, isWhole: true, ...byFreezing(groups[0])};
+    if (isSettled && unit !== null) {
+      return {...unit, processes: [...(unit.processes ?? []), ...groups]};
+    }
+    return {processes: isHeld ? groups : [...groups, ...this.#outside(order)], isWhole: false};
   }
 
   #seenUp(order: Order): void {

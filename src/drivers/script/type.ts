@@ -38,6 +38,7 @@ export const scriptKind: ResourceKind<ScriptResource> = defineType({
   },
   guardReach: 'cgroup',
   tracked: 'start',
+  startCommand: ({script}) => [script, 'start'],
   isScript: true,
   isToldName: true,
 });

@@ -5,44 +5,16 @@
 import {appendFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
-import {killAll, membersOf} from '../../base/host/process-set.ts';
-import {hasAddress, removeAddress} from '../../base/host/remove-address.ts';
-import {launch, resetMachine} from '../../base/host/reset.ts';
+import {membersOf} from '../../base/host/process-set.ts';
+import {resetMachine} from '../../base/host/reset.ts';
+import {firstLeft, type Check} from '../../base/host/strike.ts';
 import {noteMs} from '../../base/common/ending.ts';
 import type {Grip, ProcessSet} from '../../base/common/grip.ts';
 import type {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';
 
-type Check = () => string | null;
-
-/** See `GuardPorts.strike`. What can not be checked counts as left. */
-export function strike({addresses = [], commands = [], processes = []}: Grip): Check {
-  const steps = [
-    ...addresses.map((one) => (): Check => {
-      removeAddress(one);
-      return () => (hasAddress(one) ? `the address ${one.address} is still up` : null);
-    }),
-    ...commands.map((argv) => (): Check => {
-      let left: string | null = `${argv.join(' ')} has not ended`;
-      launch(argv, (fault) => (left = fault));
-      return () => left;
-    }),
-    ...processes.map((set) => (): Check => {
-      killAll(set);
-      return () => survivors(set);
-    }),
-  ];
-  const checks = steps.map((step) =>
-    orFault(
-      step,
-      (fault): Check =>
-        () =>
-          fault,
-    ),
-  );
-  return () => checks.map((check) => orFault(check, String)).find((left) => left !== null) ?? null;
-}
+export {strike} from '../../base/host/strike.ts';
 
 /**
  * Freezes the processes of a grip, and does not wait. The check says what is not frozen at that
@@ -50,34 +22,21 @@ export function strike({addresses = [], commands = [], processes = []}: Grip): C
  */
 export function freeze({processes = []}: Grip): Check {
   for (const set of processes) if ('group' in set) setFrozen(set.group, true);
-  return () =>
-    processes.map((set) => orFault(() => unfrozen(set), String)).find((one) => one !== null) ??
-    null;
+  return firstLeft(processes.map(stillness));
 }
 
 export function thaw({processes = []}: Grip): void {
   for (const set of processes) if ('group' in set) setFrozen(set.group, false);
 }
 
-function unfrozen(set: ProcessSet): string | null {
-  const pids = 'group' in set && isFrozen(set.group) ? [] : membersOf(set);
-  return pids.length === 0 ? null : `process ${pids.slice(0, 5).join(', ')} is not frozen`;
-}
-
-/** Kills again, because a process may have forked since the last time. */
-function survivors(set: ProcessSet): string | null {
-  const pids = membersOf(set);
-  if (pids.length === 0) return null;
-  killAll(set);
-  return `process ${pids.slice(0, 5).join(', ')} has survived SIGKILL`;
-}
-
-function orFault<Value>(work: () => Value, otherwise: (fault: string) => Value): Value {
-  try {
-    return work();
-  } catch (error) {
-    return otherwise(String(error));
-  }
+/** Processes without a cgroup can not be frozen. Once none is left, none can fork. */
+function stillness(set: ProcessSet): Check {
+  let isGone = false;
+  return () => {
+    const pids = isGone || ('group' in set && isFrozen(set.group)) ? [] : membersOf(set);
+    isGone = pids.length === 0 && !('group' in set);
+    return pids.length === 0 ? null : `process ${pids.slice(0, 5).join(', ')} is not frozen`;
+  };
 }
 
 /** Leaves a note for the next daemon. It is lost if the disk does not take it. */

@@ -145,6 +145,14 @@ function whyNoReset({config, node, machine}: GuardQuestion, of: NodeName): strin
   return resetBarrier(config, of) ?? (of === node ? machine.noReset : null);
 }
 
+function unknownRemedy(service: ServiceName): string {
+  return (
+    `If the server was restarted by hand, type: ha restart ${service}. If a script hands it to ` +
+    'systemd or to an engine of containers, write [systemd#N] or [container#N] instead. To ' +
+    'forbid the reset, write guard_reset = no.'
+  );
+}
+
 /** Warns of services that the guard can not end. Class `data` relies on the watchdog instead. */
 function checkReach(question: GuardQuestion, leased: readonly Leased[], report: Report): void {
   for (const {one, service} of leased) {
@@ -152,6 +160,14 @@ function checkReach(question: GuardQuestion, leased: readonly Leased[], report: 
     if (service.serviceClass === 'data') continue;
     const {name, place} = service;
     const why = whyNoReset(question, node);
+    const unknown = measured.filter((rid) => question.reported?.loose?.get(name)?.includes(rid));
+    if (unknown.length > 0 && whyNoReset(question, question.node) === null) {
+      const message =
+        `${question.node} does not know all processes of ${unknown.join(', ')} of ${name}, so ` +
+        'the guard can not suspend the service, and resets the node if the stop has not ended ' +
+        'with the lease';
+      report('HA_CONF_GUARD_RESETS', place, message, unknownRemedy(name));
+    }
     if (way === 'resets' && never.length > 0) {
       const message =
         `the guard can not end ${never.join(', ')} of ${name}, so it resets the node if the ` +

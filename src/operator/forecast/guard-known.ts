@@ -23,6 +23,8 @@ export interface Reported {
   readonly running: readonly (Omit<Outliving, 'loose'> & {
     readonly loose: readonly string[] | null;
   })[];
+  /** For each service that runs on this node, the resources that its guard can not end now. */
+  readonly loose?: ReadonlyMap<string, readonly string[]>;
   /** The other nodes that can not reset themselves. */
   readonly unable: readonly NodeName[];
   /** The nodes of an older release. */

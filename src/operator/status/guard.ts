@@ -65,7 +65,8 @@ export function holdText(held: Held, serviceClass: string): string {
   const ends = `The guard ends the service ${when} the lease is renewed.`;
   if (loose.length === 0) return ends;
   const instead = noReset === null ? 'it resets the node' : 'the service may run on';
-  return `${ends} It can not end ${loose.join(', ')}: if the stop fails or is late, ${instead}.`;
+  const risk = `It can not end ${loose.join(', ')}: if the stop fails or is late, ${instead}.`;
+  return `${ends} ${risk}${serviceClass === 'data' ? '' : ' For a remedy type: ha check'}`;
 }
 
 /** What the status says of a service that is suspended on this node. */

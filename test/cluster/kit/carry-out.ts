@@ -16,7 +16,7 @@ import type {LastRun} from '../../../src/base/common/copy-readiness.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {trialSteps, type TrialOrder} from '../../../src/base/common/trial.ts';
 import type {Answer} from './drive.ts';
-import {seize} from './seize.ts';
+import {seize, suspend} from './seize.ts';
 
 export interface DriveOrder extends Grounds {
   readonly node: string;
@@ -27,7 +27,7 @@ export interface DriveOrder extends Grounds {
    * `note RID` and `copy RID NODES` as the daemon does it;
    * `lose RID` is a copy whose daemon dies before it cleans up; `cancel RID` is a copy with a
    * stop at SIGUSR2; `plan RID` is its dry run;
-   * `grip RID` tells the guard's grip, and `seize RID` applies it;
+   * `grip RID` tells the guard's grip, `seize RID` applies it, and `suspend RID` freezes it;
    * `begin|move|end RID [AT]` of a trial.
    */
   readonly steps: readonly string[];
@@ -98,9 +98,9 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
       continue;
     }
     const driver = driverFor(resource);
-    if (action === 'grip' || action === 'seize') {
+    if (['grip', 'seize', 'suspend'].includes(action)) {
       const grip = (await driver.grip?.(resource, context)) ?? noGrip;
-      const kind = action === 'grip' ? 'done' : await seize(grip);
+      const kind = action === 'grip' ? 'done' : await (action === 'seize' ? seize : suspend)(grip);
       answers.push({kind, grip, detail: JSON.stringify(grip), lines});
       continue;
     }

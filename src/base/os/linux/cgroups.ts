@@ -6,7 +6,7 @@ import type {OwnCgroups, Tracking} from '../parts/cgroups.ts';
 import {readOr} from './file-text.ts';
 
 /** Hierarchies of cgroup v1 in which a new group limits nothing, the best first. */
-const hierarchies = ['name=systemd', 'pids', 'freezer', 'cpuacct'];
+const hierarchies = ['name=systemd', 'freezer', 'pids', 'cpuacct'];
 
 export const cgroups: OwnCgroups = {
   tracking,

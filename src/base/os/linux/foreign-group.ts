@@ -1,6 +1,6 @@
 /** Finds the cgroup in which another manager, such as systemd or podman, keeps a program. */
 
-import {readFile} from 'node:fs/promises';
+import {readFile, readlink} from 'node:fs/promises';
 
 /**
  * The directory of the cgroup that contains the process and whose name passes `isIt`. That may be
@@ -25,17 +25,42 @@ export async function groupAround(
   return null;
 }
 
+/** The processes directly in a group. `path` is as in /proc/PID/cgroup. */
+export async function pidsAt(path: string): Promise<readonly number[]> {
+  for (const {root, point} of await groupMounts()) {
+    if (!path.startsWith(`${root}/`)) continue;
+    const members = await textOf(`${point}${path.slice(root.length)}/cgroup.procs`);
+    const pids = members.split('\n').map(Number).filter(Boolean);
+    if (pids.length > 0) return pids;
+  }
+  return [];
+}
+
+/** The kernel makes these in each network namespace. */
+const idleDevice = /^(?:lo|(?:tunl|sit|gre|gretap|erspan|ip6tnl|ip6gre|ip6?_vti)0)$/;
+
+/**
+ * False if the process shares our network, or has none. Otherwise the kernel answers for its
+ * addresses also while it is frozen.
+ */
+export async function hasOwnNetwork(pid: number): Promise<boolean> {
+  const spaceOf = (of: number | 'self') => readlink(`/proc/${of}/ns/net`).catch(() => of);
+  if ((await spaceOf(pid)) === (await spaceOf('self'))) return false;
+  const devices = [...(await textOf(`/proc/${pid}/net/dev`)).matchAll(/^ *([^\s:]+):/gm)];
+  return devices.length === 0 || devices.some(([, name = '']) => !idleDevice.test(name));
+}
+
 /** The cgroups of a process, that of version 2 first (cgroups(7)). */
 async function pathsOf(pid: number | 'self'): Promise<readonly string[]> {
   const lines = (await textOf(`/proc/${pid}/cgroup`)).split('\n').toReversed();
   return [...new Set(lines.flatMap((line) => /^\d+:[^:]*:(\/.*)$/.exec(line)?.[1] ?? []))];
 }
 
-/** Where cgroups are mounted, version 2 first. `root` is the group at the top of the mount. */
+/** Where cgroups are mounted, those with a freezer first. `root` is the group at a mount's top. */
 async function groupMounts(): Promise<readonly {root: string; point: string}[]> {
   const lines = (await textOf('/proc/self/mountinfo')).split('\n');
-  return [' - cgroup2 ', ' - cgroup ']
-    .flatMap((type) => lines.filter((line) => line.includes(type)))
+  return [/ - cgroup2 /, / - cgroup .*\bfreezer\b/, / - cgroup (?!.*\bfreezer\b)/]
+    .flatMap((type) => lines.filter((line) => type.test(line)))
     .map((line) => {
       const [, , , root = '', point = ''] = line.split(' ');
       return {root: root === '/' ? '' : root, point};

@@ -136,6 +136,7 @@ function appType(overrides: Partial<ResourceBase>): ResourceKind<AppResource> {
     }),
     guardReach: 'cgroup',
     tracked: 'start',
+    startCommand: ({start}) => start,
     isScript: true,
     isToldName: true,
     keepsCopy: ({keepsCopy}) => keepsCopy === true,

@@ -23,6 +23,7 @@ import {endProcesses, processesText} from '../../kit/end-processes.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
 import {familyOf, findProcesses, firstOf, leaderOf} from '../../../base/host/find-processes.ts';
 import {fixedPath} from '../../../base/host/fixed-path.ts';
+import {byFreezing} from '../../../base/host/freezer.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {LeaderRecords} from '../../../base/host/leader-records.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
@@ -89,7 +90,12 @@ async function grip(order: Order): Promise<Grip> {
   const known = await order.leaders.read(keyOf(order));
   const own = await setsOf(order, known.ok ? known.value : null);
   const commands = order.host.groups?.setsOf(order, ['trigger', 'stop']) ?? [];
-  return {processes: [...own, ...commands], isWhole: known.ok};
+  const isContained = known.ok && own.every((set) => 'group' in set);
+  return {
+    processes: [...own, ...commands],
+    isWhole: known.ok,
+    ...(isContained && byFreezing(own[0])),
+  };
 }
 
 /** Returns the pid of the main process, or without one the state of the resource. */

@@ -10,6 +10,7 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {noGrip, type Grip} from '../../../base/common/grip.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {unitGrip} from './grip.ts';
 import {holdUnit, letGoOfUnit} from './order.ts';
 import type {RunResult} from '../../../base/host/run.ts';
@@ -52,6 +53,8 @@ export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
 async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const shown = await show(order);
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
+  const frozen = frozenVerdict(await grip(order));
+  if (frozen !== null) return frozen;
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
 }
@@ -87,6 +90,7 @@ async function start(order: Order): Promise<StepOutcome> {
   if (shown.unit === null || fault !== null) {
     return ended({kind: 'failed', detail: fault ?? '', durationMs: 0, untouched: true});
   }
+  await endFrozen(await grip(order), order.context);
   await makeReady(rest(), shown.unit);
   if (!isHeld(shown.unit)) await hold(rest());
   const outcome = await act(rest(), 'start');
@@ -128,6 +132,7 @@ async function hold(order: Order): Promise<void> {
 async function stop(order: Order): Promise<StepOutcome> {
   const sinceMs = performance.now();
   const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
+  await endFrozen(await grip(order), order.context);
   const options = ownUnit === undefined ? [] : await letGo(rest);
   const outcome = await act(rest(), 'stop', options);
   return {...outcome, durationMs: performance.now() - sinceMs};

@@ -43,6 +43,8 @@ export interface Unit {
   readonly remains: boolean;
   /** True if no socket, timer or other unit starts it again, and no other unit is a part of it. */
   readonly isAlone: boolean;
+  /** True if systemd kills it when it stands still (`WatchdogSec=`, `RuntimeMaxSec=`). */
+  readonly isTimed: boolean;
 }
 
 export const shownProperties = [
@@ -63,9 +65,12 @@ export const shownProperties = [
   'UpheldBy',
   'ConsistsOf',
   'BusName',
+  'WatchdogUSec',
+  'RuntimeMaxUSec',
 ] as const;
 
 const ties = ['TriggeredBy', 'UpheldBy', 'ConsistsOf', 'BusName'] as const;
+const timers = ['WatchdogUSec', 'RuntimeMaxUSec'] as const;
 
 /** Parses the output of `systemctl show`. Null if the output can not be parsed. */
 export function readUnit(name: string, output: string): Unit | null {
@@ -94,6 +99,7 @@ export function readUnit(name: string, output: string): Unit | null {
     type: text('Type'),
     remains: text('RemainAfterExit') === 'yes',
     isAlone: ties.every((key) => text(key) === ''),
+    isTimed: timers.some((key) => !['', '0', 'infinity'].includes(text(key))),
   };
 }
 

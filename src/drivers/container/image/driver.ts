@@ -6,6 +6,7 @@
 
 import type {ImageContainer} from './type.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {Grip} from '../../../base/common/grip.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
@@ -15,6 +16,7 @@ import {RestartLoops} from '../../kit/restart-loop.ts';
 import {variableOf} from '../../../base/common/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
 import {answer, neutral} from '../../kit/verdict.ts';
+import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {engineOf} from '../engine.ts';
 import {runningGrip, startingGrip, type Running} from './grip.ts';
 import {leftOf, unseenEnd} from '../../../base/os/linux/left-behind.ts';
@@ -66,7 +68,7 @@ export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
     },
     async grip(resource, context) {
       const seen = running.get(keyOf(resource, context));
-      if (seen !== undefined) return runningGrip(host, seen);
+      if (seen !== undefined) return runningGrip(host, resource, seen);
       return startingGrip(host, (await order(resource, context)).resource, context);
     },
     start: (resource, context) => timed(async () => start(await order(resource, context))),
@@ -201,6 +203,28 @@ async function lookBehind(order: Order, id: string): Promise<string | null> {
   return fullId.test(id) ? leftOf(id) : `${engine} does not tell the container's id`;
 }
 
+/** The engine does not know that the guard has frozen a container, and says that it runs. */
+async function gripIfUp(
+  {host, resource, context, running}: Order,
+  seen: Seen,
+): Promise<Grip | null> {
+  const isUp = seen !== 'absent' && 'state' in seen && seen.state === 'up';
+  const known = isUp ? running.get(keyOf(resource, context)) : undefined;
+  return known === undefined ? null : runningGrip(host, resource, known);
+}
+
+/** Looks at a container that is to start or stop. If it is frozen, it is killed first. */
+async function lookToAct(order: Order): Promise<Seen> {
+  const seen = await look(order);
+  const grip = await gripIfUp(order, seen);
+  if (grip === null || frozenVerdict(grip) === null) return seen;
+  await endFrozen(grip, order.context);
+  const {engine, name} = order.resource;
+  // The engine learns of the end a moment later.
+  await engineCall(order, 'status', [engine, 'wait', name]);
+  return look(order);
+}
+
 async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const {engine, name, detach} = order.resource;
   if (!detach)
@@ -208,6 +232,8 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const seen = await look(order);
   if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
   if ('fault' in seen) return answer('unknown', seen.fault);
+  const frozen = frozenVerdict((await gripIfUp(order, seen)) ?? {});
+  if (frozen !== null) return frozen;
   const said = `${name} is ${seen.word}`;
   if (seen.state === 'odd') return answer('unknown', said);
   if (seen.state === 'down' || seen.isOurs) {
@@ -250,7 +276,7 @@ function remedy({resource: {engine, name}}: Order): string {
 
 async function start(order: Order): Promise<Untimed> {
   const {engine, name, remove, detach} = order.resource;
-  const seen = await look(order);
+  const seen = await lookToAct(order);
   if (seen !== 'absent' && 'fault' in seen) return refused(seen.fault);
   if (seen === 'absent') return run(order);
   if (seen.state === 'up' && detach) return {kind: 'done', detail: `${name} is already running`};
@@ -307,7 +333,7 @@ async function act(
 async function stop(order: Order): Promise<Untimed> {
   const {resource, context} = order;
   const {engine, name, remove} = resource;
-  const seen = await look(order);
+  const seen = await lookToAct(order);
   if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
   if ('fault' in seen) return {kind: 'failed', detail: seen.fault};
   if (seen.state !== 'down') {

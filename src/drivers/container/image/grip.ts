@@ -5,7 +5,8 @@ import type {DriverContext} from '../../../failover/types.ts';
 import {joinGrips, type Grip} from '../../../base/common/grip.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {callsGrip} from '../../kit/calls-grip.ts';
-import {groupAround} from '../../../base/os/linux/foreign-group.ts';
+import {byFreezing} from '../../../base/host/freezer.ts';
+import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
 
 /** What the engine has said of a running container. */
 export interface Running {
@@ -16,15 +17,33 @@ export interface Running {
   readonly policy: string;
 }
 
+/** With this option the engine ends or restarts a container whose health check fails. */
+const healing = /--health-on-failure[= ](?!none)/;
+
+/** True for the networks behind the node's own addresses. Any other may be a part of the LAN. */
+function isHidden(options: string): boolean {
+  const networks = [...options.matchAll(/--net(?:work)?[= ]([^\s:]+)/g)].map(([, name]) => name);
+  const hidden = /^(?:bridge|default|podman|private|slirp4netns|pasta|container)$/;
+  return networks.every((name = '') => hidden.test(name));
+}
+
 /**
  * Its cgroup is killed, which is fastest and needs no engine. But an engine would answer that with
  * a restart if the container has a restart policy. Then the engine must do it.
  */
-export async function runningGrip(host: DriverHost, running: Running): Promise<Grip> {
+export async function runningGrip(
+  host: DriverHost,
+  {options}: ImageContainer,
+  running: Running,
+): Promise<Grip> {
   const {engine, id, pid, policy} = running;
   const staysDown = ['', 'no'].includes(policy);
   const group = staysDown ? await groupAround(pid, (name) => name.includes(id)) : null;
-  if (group !== null) return {processes: [{group}], isWhole: true};
+  if (group !== null) {
+    const said = options.join(' ');
+    const mayWait = !healing.test(said) && (isHidden(said) || !(await hasOwnNetwork(pid)));
+    return {processes: [{group}], isWhole: true, ...(mayWait && byFreezing({group}))};
+  }
   return {commands: [[host.programs?.[engine] ?? engine, 'stop', '-t', '0', id]], isWhole: true};
 }
 

@@ -7,7 +7,9 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.
 import type {Grip} from '../../../base/common/grip.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import {groupAround} from '../../../base/os/linux/foreign-group.ts';
+import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
+import {byFreezing} from '../../../base/host/freezer.ts';
+import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
 import {printable} from '../../../base/host/output.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
@@ -82,7 +84,7 @@ const between: Readonly<Record<string, string>> = {
   STOPPING: 'it is stopping',
   ABORTING: 'the start of the container was aborted',
   FREEZING: 'the container is being frozen',
-  FROZEN: 'the container is frozen; resume it with lxc-unfreeze',
+  FROZEN: 'the container is frozen; if the guard has not done that, resume it with lxc-unfreeze',
   THAWED: 'the container is being unfrozen',
 };
 
@@ -93,10 +95,9 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const isTold = result.kind === 'exited' && result.code === 0;
   const [state = '', pid] = isTold ? valuesOf(result.stdout) : [];
   const said = `${resource.name} is ${state}`;
-  if (state === 'RUNNING') {
-    await firsts.learn(keyOf(resource), Number(pid));
-    return answer('up', said);
-  }
+  if (/^(?:RUNNING|FROZEN)$/.test(state)) await firsts.learn(keyOf(resource), Number(pid));
+  // With both versions of cgroups, LXC may ask another freezer than the guard has used.
+  if (state === 'RUNNING') return frozenVerdict(await grip(order)) ?? answer('up', said);
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
   // Treat "doesn't exist" like STOPPED, because the container's folder may be on a shared disk that
   // is not mounted here. This can not hide a running container: LXC finds one even without its
@@ -153,12 +154,22 @@ async function grip({host, resource, firsts}: Order): Promise<Grip> {
   const pid = await firsts.left(keyOf(resource));
   const isPayload = (name: string): boolean => name.startsWith(`lxc.payload.${resource.name}`);
   const group = pid === null ? null : await groupAround(pid, isPayload);
-  return {commands, processes: group === null ? [] : [{group}], isWhole: true};
+  if (pid === null || group === null) return {commands, processes: [], isWhole: true};
+  const mayWait = !(await hasOwnNetwork(pid));
+  return {commands, processes: [{group}], isWhole: true, ...(mayWait && byFreezing({group}))};
+}
+
+/** Probes a container that is to start or stop. If it is frozen, it is killed first. */
+async function probeToAct(order: Order): Promise<ProbeOutcome> {
+  const seen = await probe(order);
+  if (seen.state !== 'unknown') return seen;
+  await endFrozen(await grip(order), order.context);
+  return probe(order);
 }
 
 async function start(order: Order): Promise<Untimed> {
   const {host, resource, context} = order;
-  const seen = await probe(order);
+  const seen = await probeToAct(order);
   if (seen.state === 'up') return {kind: 'done', detail: seen.detail};
   if (seen.state !== 'down') return refused(seen.detail);
   const log = logFile(host, resource);
@@ -226,6 +237,7 @@ async function awaitCall(
 async function stop(order: Order): Promise<Untimed> {
   const {resource, context} = order;
   const {deadlineMs} = context;
+  await probeToAct({...order, context: {...context, deadlineMs: deadlineMs / 4}});
   const argv = stopCommand(resource, deadlineMs);
   const result = await call({...within(order), action: 'stop', argv});
   const outcome = outcomeOf({program: 'lxc-stop', result, deadlineMs});

@@ -52,7 +52,11 @@ export function createKernelCarp(host: DriverHost): CarpWays {
     },
     async grip(resource) {
       const [program = '', ...words] = argvFor(resource, 'stop');
-      return {commands: [[host.programs?.[program] ?? program, ...words]], isWhole: true};
+      return {
+        commands: [[host.programs?.[program] ?? program, ...words]],
+        isWhole: true,
+        suspend: 'end',
+      };
     },
     start: (resource, context) => timed(() => turn(order(resource, context), 'start')),
     stop: (resource, context) => timed(() => turn(order(resource, context), 'stop')),

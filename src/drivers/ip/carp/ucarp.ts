@@ -122,10 +122,12 @@ class Ucarp {
   }
 
   async grip(resource: CarpResource, context: DriverContext): Promise<Grip> {
-    return joinGrips([
+    const both = joinGrips([
       (await this.#addresses.grip?.(addressOf(resource), context)) ?? noGrip,
       (await this.#program.grip?.(programOf(resource, ''), context)) ?? noGrip,
     ]);
+    // A ucarp that was thawed would still take itself for the master, and not add the address.
+    return both.isWhole ? {...both, suspend: 'end'} : both;
   }
 
   async start(resource: CarpResource, context: DriverContext): Promise<Untimed> {
