@@ -229,7 +229,12 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
  */
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
-  const broken = asked.filter((one) => one.broken === true);
+  // The guard removes only the addresses of this class, also while there is no daemon to tell.
+  const isUnplugged =
+    service.config.serviceClass === 'address' && probe.partial && ranHere(engine, service);
+  const broken = asked.filter(
+    (one) => one.broken === true || (isUnplugged && one.state === 'down'),
+  );
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
   if (broken.length === 0 || !isClear || !probe.verifiable) return false;
