@@ -96,6 +96,8 @@ export type Action =
       readonly service: string;
       readonly mode: ProbeMode;
     }
+  /** `hang`: the processes of the service wait in the kernel for their storage, and can not end. */
+  | {readonly verb: 'io'; readonly node: string; readonly service: string; readonly mode: IoMode}
   /** `die`: the resources of the service fail. `appear`: somebody starts the resources by hand. */
   | {readonly verb: 'die' | 'appear'; readonly node: string; readonly service: string}
   | {readonly verb: 'inject'; readonly kind: ForgeryKind; readonly node: string}
@@ -127,6 +129,9 @@ export type Maintenance =
    * ends by a clean shutdown or by a loss of power.
    */
   | {readonly verb: 'clone' | 'clone-leaves' | 'clone-crashes'; readonly node: string};
+
+export const ioModes = ['ok', 'hang'] as const;
+export type IoMode = (typeof ioModes)[number];
 
 export const pingModes = ['ok', 'none'] as const;
 export type PingMode = (typeof pingModes)[number];
@@ -194,8 +199,9 @@ export function formatAction(action: Action): string {
       return `storage ${action.node} ${action.mode}`;
     case 'script':
       return `script ${action.node} ${action.service} ${action.action} ${action.mode}`;
+    case 'io':
     case 'probe-answers':
-      return `probe-answers ${action.node} ${action.service} ${action.mode}`;
+      return `${action.verb} ${action.node} ${action.service} ${action.mode}`;
     case 'die':
     case 'appear':
       return `${action.verb} ${action.node} ${action.service}`;

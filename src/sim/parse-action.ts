@@ -1,6 +1,6 @@
 /** Reads the lines of a scenario that `formatAction` writes. */
 
-import {clientsModes, etcdStates, forgeryKinds, pingModes} from './actions.ts';
+import {clientsModes, etcdStates, forgeryKinds, ioModes, pingModes} from './actions.ts';
 import type {Action} from './actions.ts';
 import {arbiterModes} from './arbiter.ts';
 import {bmcModes} from './bmc.ts';
@@ -73,6 +73,10 @@ export function parseAction(line: string): Action | null {
     case 'guard': {
       const fault = guardFaults.find((one) => one === second);
       return fault === undefined ? null : {verb, node: first, fault};
+    }
+    case 'io': {
+      const mode = ioModes.find((one) => one === third);
+      return mode === undefined ? null : {verb, node: first, service: second, mode};
     }
     case 'repair-all':
       return {verb};

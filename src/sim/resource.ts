@@ -87,6 +87,8 @@ export class Resource {
   #primary: Resource | null = null;
   #up = false;
   #isFrozen = false;
+  /** What happens when the storage is back. Null unless the processes wait for it. */
+  #blocked: (() => void)[] | null = null;
   #foreignSinceMs: number | null = null;
   /** The scripts that the daemon has recorded as started, but not yet as finished. */
   #entered: Entered[] = [];
@@ -165,7 +167,7 @@ export class Resource {
 
   /** True if it is up, but none of its processes runs. What survives SIGKILL does not freeze. */
   get isFrozen(): boolean {
-    return this.#isFrozen && this.#up && this.behaviour.nature === 'program';
+    return this.#isFrozen && this.#up && this.behaviour.nature === 'program' && !this.isBlocked;
   }
 
   freeze(isFrozen: boolean): void {
@@ -198,10 +200,10 @@ export class Resource {
     const works = mode === 'ok' || mode === 'slow' || mode === 'half';
     // A hanging start script still starts the resource. A hanging stop script does not stop it.
     if (works || (action === 'start' && (mode === 'hang' || mode === 'stuck'))) {
-      this.#after(process, takesMs * effectShare, () => this.#set(action === 'start'));
+      this.#work(process, takesMs * effectShare, () => this.#set(action === 'start'));
     }
     if (mode !== 'hang' && mode !== 'stuck') {
-      this.#after(process, takesMs, () => this.#end(process, onExit, exitOf(mode)));
+      this.#work(process, takesMs, () => this.#end(process, onExit, exitOf(mode)));
     }
     this.#onChange();
     return process;
@@ -285,9 +287,20 @@ export class Resource {
     return ended.length > 0;
   }
 
+  get isBlocked(): boolean {
+    return this.#blocked !== null;
+  }
+
+  /** Lets the processes wait for their storage, or go on. An address waits for nothing. */
+  block(isBlocked: boolean): void {
+    const due = this.#blocked ?? [];
+    this.#blocked = isBlocked && this.behaviour.nature !== 'address' ? due : null;
+    if (!isBlocked) for (const run of due) run();
+  }
+
   get survivesKill(): boolean {
     const isStuck = [...this.#processes].some(({stuck}) => stuck);
-    return isStuck || (this.#up && this.behaviour.nature === 'unkillable');
+    return isStuck || (this.#up && (this.behaviour.nature === 'unkillable' || this.isBlocked));
   }
 
   /**
@@ -298,8 +311,10 @@ export class Resource {
     const {nature} = this.behaviour;
     this.#instance?.strike();
     for (const process of this.#processes) if (!process.stuck) process.release();
-    if (this.#up && (nature === 'program' || nature === 'address')) this.#set(false);
     this.#isFrozen = false;
+    if (this.#up && (nature === 'program' || nature === 'address')) {
+      this.#unblocked(() => this.#set(false));
+    }
     return !this.survivesKill;
   }
 
@@ -312,6 +327,7 @@ export class Resource {
   powerOff(): void {
     for (const process of this.#processes) for (const cancel of process.timers) cancel();
     this.#processes.clear();
+    this.#blocked?.splice(0);
     this.#entered = [];
     this.#up = this.#isFrozen = false;
     this.#afterStop = null;
@@ -325,6 +341,16 @@ export class Resource {
 
   #after(process: Running, ms: number, run: () => void): void {
     process.timers.push(this.#clock.at(this.#clock.nowMs() + ms, run));
+  }
+
+  /** A step of a script, which waits for the processes of the resource. */
+  #work(process: Running, ms: number, run: () => void): void {
+    this.#after(process, ms, () => this.#unblocked(() => this.#processes.has(process) && run()));
+  }
+
+  #unblocked(run: () => void): void {
+    if (this.#blocked === null) run();
+    else this.#blocked.push(run);
   }
 
   #kill(process: Running, mode: ScriptMode, onExit: (exit: Exit) => void): void {

@@ -9,7 +9,7 @@ import type {Machine} from './machine.ts';
 
 export type ServiceAction = Extract<
   Action,
-  {readonly verb: 'script' | 'probe-answers' | 'die' | 'appear'}
+  {readonly verb: 'script' | 'io' | 'probe-answers' | 'die' | 'appear'}
 >;
 
 export function applyToService(machine: Machine, action: ServiceAction): void {
@@ -17,6 +17,7 @@ export function applyToService(machine: Machine, action: ServiceAction): void {
     if (resource.behaviour.isSpared && action.verb !== 'appear') continue;
     if (action.verb === 'script') resource.behaviour[action.action] = action.mode;
     else if (action.verb === 'probe-answers') resource.setProbe(action.mode);
+    else if (action.verb === 'io') resource.block(action.mode === 'hang');
     else if (machine.powered) resource.set(action.verb === 'appear');
   }
 }

@@ -259,6 +259,7 @@ export class World {
       case 'clients':
         return this.#applyToNodes(action);
       case 'script':
+      case 'io':
       case 'probe-answers':
       case 'die':
       case 'appear':
@@ -357,6 +358,7 @@ export class World {
         for (const resource of node.machine.resourcesOf(service.name)) {
           Object.assign(resource.behaviour, {start: 'ok', stop: 'ok'});
           resource.unstick();
+          resource.block(false);
           resource.setProbe('ok');
         }
       }

@@ -19,6 +19,7 @@ import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
 import {fenceExcuses} from '../../src/sim/checks/needless-fence.ts';
+import {outageExcuses} from '../../src/sim/checks/outage-excuses.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
@@ -53,6 +54,11 @@ test('docs/safety.md has each case in which a node that is heard may be switched
   const rows = fenceExcuses.map(({when, remedy}) => [when, remedy]);
   const head = '| a node that is heard may be switched off if | to avoid it |';
   expectTable('docs/safety.md', head, rows);
+});
+
+test('docs/safety.md has each case in which a hiccup may cost more', () => {
+  const rows = outageExcuses.map(({when, costs}) => [when, `a ${costs}`]);
+  expectTable('docs/safety.md', '| a hiccup costs more if | at worst |', rows);
 });
 
 test.each(groups)('docs/commands.md has each command of the group %s', (group) => {

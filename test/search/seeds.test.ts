@@ -6,3 +6,5 @@ seedsTest(61, 200);
 seedsTest(1, 20, '--dense');
 // Clones, roles and parents.
 seedsTest(2_000_000, 2_000_039);
+// Hiccups.
+seedsTest(3_000_040, 3_000_299);

@@ -98,6 +98,32 @@ describe('an excuse', () => {
   });
 });
 
+describe('the rule about hiccups', () => {
+  const split = `cut * *>*; disk node1 * eio; disk node2 * eio; run 12s`;
+  const mend = 'heal * *>*; disk node1 * ok; disk node2 * ok; run 90s';
+  const text = (service: string): string =>
+    `cluster; service web ${service}; ${up}; run 10s; ${split}; ${mend}`;
+
+  it('notices a restart of a service that could have been suspended', () => {
+    const blunt: StepFunction = (engine, input, nowMs) => {
+      for (const service of engine.services) service.config = {...service.config, suspendMs: 0};
+      return engineStep(engine, input, nowMs);
+    };
+    expect(play(text(''))).toEqual({broken: null});
+    expect(play(text(''), blunt)).toEqual({broken: 'L6'});
+    expect(play(text('suspend=0'))).toEqual({broken: null});
+  });
+
+  it('notices a service that is resumed late', () => {
+    // The fault ends at 42 s, and the clock of a machine begins with its boot.
+    const slow: StepFunction = (engine, input, nowMs) =>
+      input.type === 'tick' || nowMs < 42_000 || nowMs > 45_000
+        ? engineStep(engine, input, nowMs)
+        : [];
+    expect(play(text(''), slow)).toEqual({broken: 'L6'});
+  });
+});
+
 describe('the rule against needless ends', () => {
   it('notices a guard that ends a service whose node could renew its lease', () => {
     const text = `cluster; service web; ${up}; run 60s`;

@@ -70,10 +70,10 @@ describe('the checkers notice', () => {
     expect(runSchedule(schedule, {step: forgetful})?.rule).toBe('L3');
   });
 
-  it('L6: a lease that is given up though all hear each other', () => {
+  it('S17: a lease that is given up though all hear each other', () => {
     const schedule = scheduleOf('disk-fails-link-healthy');
-    expect(runSchedule(schedule)?.rule).not.toBe('L6');
-    expect(runSchedule(schedule, {step: timid})?.rule).toBe('L6');
+    expect(runSchedule(schedule)?.rule).not.toBe('S17');
+    expect(runSchedule(schedule, {step: timid})?.rule).toBe('S17');
   });
 
   it('S11: a beat of a node that has decided to end itself', () => {

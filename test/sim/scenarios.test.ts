@@ -7,6 +7,7 @@
 import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/sim/actions.ts';
+import {drawHiccups} from '../../src/sim/hiccups.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
 import {scenarioOf} from '../../src/cli/verbs/simulate.ts';
 import {formatSchedule} from '../../src/sim/schedule.ts';
@@ -39,7 +40,9 @@ describe('the scenario', () => {
 
   it('reads every action that a schedule prints', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
-      const schedules = [drawSchedule, drawWorkday].map((draw) => draw(seed, {nodes: null}));
+      const schedules = [drawSchedule, drawWorkday, drawHiccups].map((draw) =>
+        draw(seed, {nodes: null}),
+      );
       for (const {action} of schedules.flatMap(({actions}) => actions)) {
         expect(parseAction(formatAction(action))).toEqual(action);
       }

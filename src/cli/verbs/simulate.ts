@@ -1,17 +1,18 @@
 /**
  * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
- * short faults, and a workday of an operator amid lasting faults. After every step it checks the
- * rules of docs/safety-evidence.md. If a run breaks a rule, it searches for the shortest list of
- * faults that still breaks this rule, and prints the list as a scenario. No real cluster is
- * touched.
+ * short faults, and a workday of an operator amid lasting faults. One range of seeds gives a run of
+ * hiccups instead. After every step it checks the rules of docs/safety-evidence.md. If a run breaks
+ * a rule, it searches for the shortest list of faults that still breaks this rule, and prints the
+ * list as a scenario. No real cluster is touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
+import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
-import {formatSchedule} from '../../sim/schedule.ts';
+import {formatSchedule, type Schedule} from '../../sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../sim/swarm.ts';
 import {drawWorkday} from '../../sim/workday.ts';
 import {hasFaults} from '../drill/fault-options.ts';
@@ -59,7 +60,7 @@ export async function simulate(invocation: Invocation): Promise<number> {
   let seed = plan.from;
   let virtualMs = 0;
   for (; seed < plan.from + plan.count && failure === null; seed += 1) {
-    for (const schedule of [drawSchedule(seed, plan), drawWorkday(seed, plan)]) {
+    for (const schedule of runsOf(seed, plan)) {
       const violation = runSchedule(schedule, optionsOf(schedule));
       virtualMs += schedule.endMs;
       if (violation === null) continue;
@@ -79,6 +80,11 @@ export async function simulate(invocation: Invocation): Promise<number> {
   if (flags['json'] === true) printJson(world, result);
   else printText(world, result);
   return failure === null ? exitCodes.done : exitCodes.failed;
+}
+
+function runsOf(seed: number, plan: Plan): readonly Schedule[] {
+  if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
+  return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }
 
 /** Returns the failure as a scenario, which `ha simulate FILE` can play. */

@@ -23,6 +23,7 @@ import {checkLiveness} from './liveness.ts';
 import {NeedlessFence} from './needless-fence.ts';
 import {NumberKept} from './number-kept.ts';
 import {Orders} from './orders.ts';
+import {Outage} from './outage.ts';
 import {Overdue} from './overdue.ts';
 import {Restless} from './restless.ts';
 import {Restraint} from './restraint.ts';
@@ -71,12 +72,13 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       new FrozenSilence(ledger, report),
       new FenceFirst(ledger, report),
       new NeedlessFence(ledger, report),
-      new NeedlessEnd(ledger, report),
+      new NeedlessEnd(ledger, contact, report),
+      new Outage(ledger, report),
       new StopOrder(ledger, report),
       new Overdue(ledger, report),
       new Authenticity(report),
       new Bounds(ledger, report),
-      new Restraint(ledger, contact, report),
+      new Restraint(ledger, report),
       new Idle(ledger, contact, report),
       new Clients(ledger, contact, report),
       new NumberKept(ledger, contact, report),

@@ -1,8 +1,9 @@
 /**
- * Checks that the guard does no needless harm.
- * - S17: it ends no service that may run. That is so if the node could renew its lease all along,
- *   apart from one short absence of its daemon, or if all others know of a freeze or `--keep`.
- * - S18: it resets a node only if something of the service is left, or was not seen to end.
+ * Checks that a lease does no needless harm.
+ * - S17: no service that may run is suspended or ended. That is so if all nodes hear each other
+ *   well, if the node could renew its lease all along, apart from one short absence of its daemon,
+ *   or if all others know of a freeze or `--keep`.
+ * - S18: the guard resets a node only if something of the service is left, or was not seen to end.
  */
 
 import {leasesOf} from '../../config/times/inequalities.ts';
@@ -10,7 +11,8 @@ import type {Command} from '../../engine/state/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
-import type {DaemonEvent, Observer} from '../observer.ts';
+import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -25,6 +27,7 @@ const learnMs = 3_000;
 
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
+  readonly #contact: Contact;
   readonly #report: Report;
   /** When the lease of each node was last in doubt. */
   readonly #troubledMs = new Map<NodeName, number>();
@@ -34,7 +37,8 @@ export class NeedlessEnd implements Observer {
   readonly #keeping = new Set<number>();
   readonly #kept = new Set<NodeName>();
 
-  constructor(ledger: Ledger, report: Report) {
+  constructor(ledger: Ledger, contact: Contact, report: Report) {
+    this.#contact = contact;
     this.#ledger = ledger;
     this.#report = report;
   }
@@ -73,6 +77,27 @@ export class NeedlessEnd implements Observer {
     const why = this.#whyMayRun(node, service, atMs);
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
+  }
+
+  onEffects({node, effects}: Turn): void {
+    for (const effect of effects) {
+      if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
+      const {service, cause} = effect.entry;
+      const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
+      if (isLost && service !== null) this.#checkContact(node, service);
+    }
+  }
+
+  #checkContact(node: NodeName, name: ServiceName): void {
+    const {config} = this.#ledger.world;
+    const service = config.services.find((one) => one.name === name);
+    const others = service?.nodes.filter((other) => other !== node) ?? [];
+    const contactMs = this.#contact.contactMs(node, others);
+    if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
+    // Nobody can tell whether an acknowledgement is meant for a node or for its clone.
+    if (this.#ledger.isCloneRemembered()) return;
+    const text = 'the service is given up for a lost lease, although all nodes hear each other';
+    this.#report({rule: 'S17', node, service: name, text});
   }
 
   #whyMayRun(node: NodeName, service: ServiceName, atMs: number): string | null {

@@ -1,17 +1,14 @@
 /**
- * Checks three things that a node must not do.
+ * Checks two things that a node must not do.
  * - S11: send anything after it has decided to reset itself.
  * - L3: take over the same service twice within a short time, if another node ran the service in
  *   between. An operator's command for the service lifts this restriction, and so does a
  *   failback.
- * - L6: stop a service because of a lost lease while all nodes of the service have good connections
- *   to each other.
  */
 
 import type {Effect, RecordEntry} from '../../engine/state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
-import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -26,7 +23,6 @@ interface Taken {
 
 export class Restraint implements Observer {
   readonly #ledger: Ledger;
-  readonly #contact: Contact;
   readonly #report: Report;
   readonly #fenced = new Set<NodeName>();
   /** The last successful takeover of each service by each node. The keys are `node/service`. */
@@ -36,9 +32,8 @@ export class Restraint implements Observer {
    */
   readonly #taking = new Set<string>();
 
-  constructor(ledger: Ledger, contact: Contact, report: Report) {
+  constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
-    this.#contact = contact;
     this.#report = report;
   }
 
@@ -82,7 +77,6 @@ export class Restraint implements Observer {
       this.#checkDamping(node, service, atMs);
     } else if (kind === 'transition') {
       if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
-      if (cause.reason === 'lease-lost') this.#checkLease(node, service);
       // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
       // for example, if a restarted daemon finds the service already running.
       const isFound = data['from'] !== 'STARTING' && data['to'] === 'STARTED';
@@ -133,18 +127,5 @@ export class Restraint implements Observer {
     if (!isMove || sinceMs >= dampingMs * 0.998) return;
     const text = `the service was taken over twice within ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});
-  }
-
-  #checkLease(node: NodeName, name: ServiceName): void {
-    const {config} = this.#ledger.world;
-    const service = config.services.find((one) => one.name === name);
-    const others = service?.nodes.filter((other) => other !== node) ?? [];
-    const contactMs = this.#contact.contactMs(node, others);
-    if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
-    // Nobody can tell whether an acknowledgement is meant for a node or for its clone.
-    if (this.#ledger.isCloneRemembered()) return;
-    const text =
-      'the service was stopped because of a lost lease, although all nodes hear each other';
-    this.#report({rule: 'L6', node, service: name, text});
   }
 }

@@ -1,0 +1,134 @@
+/**
+ * All cases in which a hiccup may cost more than its own length, although no other node has started
+ * the service. docs/safety.md prints this table.
+ */
+
+import {suspendMsDefault} from '../../config/service/deadlines.ts';
+import {
+  extraLeaseMs,
+  isLeasedByMajority,
+  leasesOf,
+  stopReserveMs,
+} from '../../config/times/inequalities.ts';
+import type {ServiceConfig} from '../../config/types.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Action} from '../actions.ts';
+import type {World} from '../world.ts';
+
+/** From the least to the worst. What excuses one also excuses those before it. */
+export const harms = ['delay', 'restart', 'reset'] as const;
+export type Harm = (typeof harms)[number];
+
+export interface Hiccup {
+  readonly world: World;
+  readonly service: ServiceConfig;
+  /** The node that ran the service when the fault began. */
+  readonly owner: NodeName;
+  /** True if all other nodes of the service had shut down cleanly. */
+  readonly isAlone: boolean;
+  readonly faultMs: number;
+  /** The actions of which the fault consisted. */
+  readonly verbs: ReadonlySet<Action['verb']>;
+  /** True if a node has begun to fence another. */
+  readonly isFenced: boolean;
+}
+
+interface OutageExcuse {
+  /** The words of the manual. */
+  readonly when: string;
+  readonly costs: Harm;
+  readonly covers: (hiccup: Hiccup) => boolean;
+}
+
+function hasWatchdog({world, owner, service}: Hiccup): boolean {
+  return service.serviceClass === 'data' && world.config.watchdogs.has(owner);
+}
+
+function natures({world, owner, service}: Hiccup): readonly string[] {
+  return world
+    .machine(owner)
+    .resourcesOf(service.name)
+    .map(({behaviour}) => behaviour.nature);
+}
+
+/** True if the fault may have left no more of the lease than the reserve for the stop. */
+function reachesReserve({world: {config}, service, faultMs, isAlone}: Hiccup): boolean {
+  const leases = leasesOf(config);
+  if (leases.length === 0) return false;
+  const {disks, arbiter, timing} = config;
+  const ageMs = Math.max(timing.beatMs, arbiter?.renewMs ?? 0, ...disks.map((one) => one.renewMs));
+  const leaseMs = Math.min(...leases.map((one) => one.leaseMs));
+  const extraMs = isAlone && !isLeasedByMajority(config) ? extraLeaseMs(leaseMs) : 0;
+  // The last renewal before the fault, and the first one after it, may each be an interval away.
+  return faultMs + 2 * ageMs >= leaseMs + extraMs - stopReserveMs(service, leases);
+}
+
+function mustStop(hiccup: Hiccup): boolean {
+  const isLoose = natures(hiccup).some((one) => one === 'loose' || one === 'unkillable');
+  const isUnable = isLoose || hasWatchdog(hiccup) || hiccup.service.suspendMs === 0;
+  return isUnable && reachesReserve(hiccup);
+}
+
+function isStopLate(hiccup: Hiccup): boolean {
+  const {world, owner, service, verbs} = hiccup;
+  const resources = world.machine(owner).resourcesOf(service.name);
+  const takesMs = resources.reduce((sum, {behaviour}) => sum + behaviour.stopMs, 0);
+  const isSlow = takesMs > stopReserveMs(service, leasesOf(world.config)) / 2;
+  return isSlow || verbs.has('suspend');
+}
+
+function isDaemonAway({verbs}: Hiccup): boolean {
+  return verbs.has('pause') || verbs.has('suspend') || verbs.has('kill-daemon');
+}
+
+export const outageExcuses: readonly OutageExcuse[] = [
+  {
+    when: 'The service can not be suspended, and only the reserve of its lease is left.',
+    costs: 'restart',
+    covers: mustStop,
+  },
+  {
+    when: 'That stop is late: it is slow, or its machine was paused.',
+    costs: 'reset',
+    covers: (hiccup) => mustStop(hiccup) && isStopLate(hiccup),
+  },
+  {
+    when: 'A suspension lasts for longer than `suspend_timeout`.',
+    costs: 'restart',
+    covers: ({service, faultMs}) => faultMs > (service.suspendMs ?? suspendMsDefault),
+  },
+  {
+    when: 'At the end of the lease a process waits for its storage, and neither freezes nor dies.',
+    costs: 'reset',
+    covers: (hiccup) =>
+      (hiccup.verbs.has('io') || natures(hiccup).includes('unkillable')) && reachesReserve(hiccup),
+  },
+  {
+    when: 'The daemon is away while a watchdog is armed for a service of class `data`.',
+    costs: 'reset',
+    covers: (hiccup) =>
+      isDaemonAway(hiccup) &&
+      hiccup.world.config.services.some((service) => hasWatchdog({...hiccup, service})),
+  },
+  {
+    when: 'With `no_quorum = self-fence`, the node loses its majority.',
+    costs: 'reset',
+    covers: (hiccup) =>
+      hiccup.world.config.quorum?.policy === 'self-fence' && reachesReserve(hiccup),
+  },
+  {
+    when: 'A node was silent for so long that another one has begun to fence it.',
+    costs: 'reset',
+    covers: ({isFenced}) => isFenced,
+  },
+  {
+    when: 'The class is `address`, and the daemon is away until the guard removes the addresses.',
+    costs: 'restart',
+    covers: (hiccup) => hiccup.service.serviceClass === 'address' && isDaemonAway(hiccup),
+  },
+  {
+    when: 'The node runs release 0.2.',
+    costs: 'reset',
+    covers: ({world, owner}) => world.isOld(owner),
+  },
+];

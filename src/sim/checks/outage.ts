@@ -1,0 +1,249 @@
+/**
+ * Checks rule L6: a hiccup costs no more than it must. If no other node has started the service
+ * during the fault, it serves again soon afterwards, from the same processes.
+ *
+ * A run is judged as long as it has only hiccups, and nodes that go and come. After any other
+ * action there may be a good reason for an outage, and the other rules judge it.
+ */
+
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
+import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
+import type {Action} from '../actions.ts';
+import type {DaemonEvent, Observer} from '../observer.ts';
+import type {Ledger} from './ledger.ts';
+import {harms, outageExcuses, type Harm, type Hiccup} from './outage-excuses.ts';
+import type {Report} from './rule.ts';
+
+const hiccups: ReadonlySet<Action['verb']> = new Set([
+  'pause',
+  'resume',
+  'suspend',
+  'wake',
+  'kill-daemon',
+  'start-daemon',
+  'cut',
+  'heal',
+  'unplug',
+  'plug',
+  'disk',
+  'etcd',
+  'etcd-members',
+  'io',
+]);
+
+const words: Readonly<Record<Harm, string>> = {
+  delay: 'the service does not serve again in time',
+  restart: 'the service was stopped',
+  reset: 'the node was reset',
+};
+
+/** After a node has gone or come, the cluster gets this many dead times to settle. */
+const settleDeads = 4;
+
+/** One renewal of each lease, or a heartbeat and its answer, and the way there and back. */
+export function resumeMs({timing, disks, arbiter}: ClusterConfig): number {
+  const renewalsMs = [...disks.map(({renewMs}) => renewMs), arbiter?.renewMs ?? 0];
+  return Math.max(2 * timing.beatMs, ...renewalsMs) + 2 * timing.delayMs;
+}
+
+/** The time for a stop, a boot, the wait after it, and a start. */
+function restartMs({timing}: ClusterConfig, {resources}: ServiceConfig): number {
+  const scriptsMs = resources.reduce((sum, one) => sum + one.stopMs + one.startMs, 0);
+  return scriptsMs + bootMs + 6 * timing.deadMs + 3 * timing.graceMs;
+}
+const bootMs = 10_000;
+
+/** Hiccups of one service that follow each other before it has been judged. */
+interface Episode extends Hiccup {
+  faultMs: number;
+  isFenced: boolean;
+  readonly verbs: Set<Action['verb']>;
+  readonly suffered: Set<Harm>;
+}
+
+export class Outage implements Observer {
+  readonly #ledger: Ledger;
+  readonly #report: Report;
+  readonly #episodes = new Map<ServiceName, Episode>();
+  /** The nodes that were told to shut down, and have had no new daemon since. */
+  readonly #left = new Set<NodeName>();
+  #isJudged: boolean;
+  #changedMs = 0;
+  /** When the present fault began. Null while there is none. */
+  #faultSinceMs: number | null = null;
+  #wholeSinceMs = -Infinity;
+  #timers: (() => void)[] = [];
+
+  constructor(ledger: Ledger, report: Report) {
+    this.#ledger = ledger;
+    this.#report = report;
+    this.#isJudged = ledger.world.shape.rough !== true;
+  }
+
+  onAction(atMs: number, action: Action): void {
+    if (!this.#isJudged) return;
+    const {verb} = action;
+    const isShutdown = verb === 'ha' && action.command === 'shutdown';
+    if (isShutdown) this.#left.add(nodeName(action.node));
+    if (hiccups.has(verb)) {
+      if (this.#faultSinceMs === null) this.#begin(atMs);
+      for (const {verbs} of this.#episodes.values()) verbs.add(verb);
+      this.#lookSoon();
+      return;
+    }
+    this.#episodes.clear();
+    this.#changedMs = atMs;
+    this.#isJudged = isShutdown || verb === 'boot' || verb === 'crash';
+  }
+
+  onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
+    if (!this.#isJudged) return;
+    if (event === 'up' && this.#left.delete(node)) {
+      this.#episodes.clear();
+      this.#changedMs = atMs;
+    }
+    for (const {owner, suffered} of this.#episodes.values()) {
+      if (event === 'power-off' && node === owner) suffered.add('reset');
+    }
+    this.#lookSoon();
+  }
+
+  onFenceBegin(): void {
+    for (const episode of this.#episodes.values()) episode.isFenced = true;
+  }
+
+  onTruth(node: NodeName, service: ServiceName, atMs: number): void {
+    const episode = this.#episodes.get(service);
+    if (episode === undefined) return;
+    const machine = this.#ledger.world.machine(node);
+    if (node === episode.owner) {
+      // An address goes with each suspension.
+      const kept = machine.resourcesOf(service).filter((one) => one.behaviour.nature !== 'address');
+      if (kept.some(({up}) => !up)) episode.suffered.add('restart');
+    } else if (machine.isActive(service)) {
+      // A takeover that began during the fault may reach its first script just after it.
+      const isInTime = atMs < this.#wholeSinceMs + resumeMs(this.#ledger.world.config);
+      if (this.#faultSinceMs === null && !isInTime) this.#judge(episode);
+      this.#episodes.delete(service);
+      this.#changedMs = atMs;
+    }
+  }
+
+  #begin(atMs: number): void {
+    const {world} = this.#ledger;
+    if (atMs - this.#changedMs < settleDeads * world.config.timing.deadMs) return;
+    for (const service of world.config.services) {
+      const {name} = service;
+      const [owner, rival] = world.nodes.filter((node) => world.machine(node).isActive(name));
+      if (owner === undefined || rival !== undefined || service.flex !== undefined) continue;
+      if (this.#episodes.has(name) || this.#ledger.state(owner, name)?.state !== 'STARTED')
+        continue;
+      this.#episodes.set(name, {
+        world,
+        service,
+        owner,
+        isAlone: service.nodes.every((node) => node === owner || this.#left.has(node)),
+        faultMs: 0,
+        isFenced: false,
+        verbs: new Set(),
+        suffered: new Set(),
+      });
+    }
+  }
+
+  /** The observers are told before the world changes. */
+  #lookSoon(): void {
+    const {clock} = this.#ledger.world;
+    clock.at(clock.nowMs(), () => this.#look());
+  }
+
+  #look(): void {
+    const {clock, config} = this.#ledger.world;
+    const nowMs = clock.nowMs();
+    const isWhole = this.#isWhole();
+    if (isWhole === (this.#faultSinceMs === null)) return;
+    for (const cancel of this.#timers.splice(0)) cancel();
+    if (this.#faultSinceMs === null) {
+      // No lease may have been renewed in so short a gap.
+      const isGap = nowMs - this.#wholeSinceMs < resumeMs(config);
+      this.#faultSinceMs = isGap ? this.#wholeSinceMs : nowMs;
+      return;
+    }
+    for (const episode of this.#episodes.values()) {
+      episode.faultMs += nowMs - this.#faultSinceMs;
+      this.#timers.push(
+        clock.at(nowMs + resumeMs(config), () => this.#checkResumed(episode)),
+        clock.at(nowMs + restartMs(config, episode.service), () => this.#close(episode)),
+      );
+    }
+    this.#faultSinceMs = null;
+    this.#wholeSinceMs = nowMs;
+  }
+
+  #isWhole(): boolean {
+    const {world} = this.#ledger;
+    const {network, nodes, config, disks, etcd} = world;
+    const present = nodes.filter((node) => world.machine(node).powered && !this.#left.has(node));
+    return present.every(
+      (node) =>
+        world.daemon(node)?.paused === false &&
+        etcd?.serves(node) !== false &&
+        disks.every((disk) => disk.mode(node) === 'ok') &&
+        config.services.every(({name}) =>
+          world
+            .machine(node)
+            .resourcesOf(name)
+            .every(({isBlocked}) => !isBlocked),
+        ) &&
+        present.every(
+          (other) =>
+            other === node || config.links.every(({id}) => !network.path(id, node, other).cut),
+        ),
+    );
+  }
+
+  #serves({world, owner, service}: Episode): boolean {
+    return world
+      .machine(owner)
+      .resourcesOf(service.name)
+      .every(({up, active}) => up && active);
+  }
+
+  #checkResumed(episode: Episode): void {
+    if (!this.#serves(episode)) episode.suffered.add('delay');
+    this.#judge(episode);
+  }
+
+  #close(episode: Episode): void {
+    if (this.#episodes.get(episode.service.name) !== episode) return;
+    if (this.#judge(episode) && !this.#serves(episode) && !isOperators(episode)) {
+      this.#break(episode, 'the service stays down');
+    }
+    this.#episodes.delete(episode.service.name);
+  }
+
+  /** True if the episode is open, and all its harm is excused. */
+  #judge(episode: Episode): boolean {
+    if (this.#episodes.get(episode.service.name) !== episode) return false;
+    const worst = harms.findLast((harm) => episode.suffered.has(harm));
+    if (worst === undefined) return true;
+    const isExcused = outageExcuses.some(
+      ({costs, covers}) => harms.indexOf(costs) >= harms.indexOf(worst) && covers(episode),
+    );
+    if (!isExcused) this.#break(episode, words[worst]);
+    return isExcused;
+  }
+
+  #break({owner, service, faultMs}: Episode, what: string): void {
+    this.#episodes.delete(service.name);
+    const text = `${what} after a fault of ${Math.round(faultMs)} ms in which nobody took it over`;
+    this.#report({rule: 'L6', node: owner, service: service.name, text});
+  }
+}
+
+/** True if its node has lost the power, and the next start needs a person or a missing proof. */
+function isOperators({world, service, suffered}: Episode): boolean {
+  const isManual = service.orchestrate !== 'ha' || world.config.takeover === 'manual';
+  const isNodeOff = service.nodes.some((node) => !world.machine(node).powered);
+  return suffered.has('reset') && (isManual || (isNodeOff && service.serviceClass === 'data'));
+}
