@@ -83,6 +83,8 @@ const pollMs = 10;
 const watchMs = 500;
 /** Of the time until the reset, this much is kept for the kill of what does not freeze. */
 const killMsMin = 300;
+/** The reset comes this long before another node may start, because clocks differ. */
+const spareMs = 50;
 /** After a missed deadline the daemon gets this time to ask the other nodes and the disk. */
 const secondLookMs = 2_000;
 /** A new daemon has asked its drivers for the grips within this time. */
@@ -354,7 +356,7 @@ export class Guard {
     hold.phase = 'suspended';
     hold.suspension = new Suspension(this.#ports, grips);
     // The time that the daemon would need to stand in for this guard is free for the freeze.
-    hold.resetMs = nowMs + checkMs + Math.max(0, backupMs - lateMs);
+    hold.resetMs = nowMs + checkMs + Math.max(0, backupMs - spareMs - lateMs);
     const killMs = hasLoose(grips) ? hold.resetMs : hold.resetMs - killMsMin;
     hold.lookEndMs = hold.isMissed ? nowMs + secondLookMs : killMs;
     hold.giveUpMs = Math.min(
