@@ -3,6 +3,7 @@
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
+import {neverSuspended} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
 
@@ -47,7 +48,8 @@ describe('an etcd of three members', () => {
     expect(await verdicts(pair, 'node2')).toContain('arbiter-granted');
   });
 
-  pairTest('makes an owner that is cut off from all stop first', options, async (pair) => {
+  const stopped = {...options, ...neverSuspended};
+  pairTest('makes an owner that is cut off from all stop first', stopped, async (pair) => {
     await running(pair);
     await pair.cluster.network.isolate('node1');
     await pair.untilState('node2', 'STARTED');

@@ -1,14 +1,22 @@
-/** When a lease ends, the service has ended on that node, whatever its daemon and its stop do. */
+/** When a lease ends, nothing of the service runs on that node, whatever its daemon does. */
 
 import {describe, expect} from 'vitest';
 import {addressResource, cutOff, expectTakeover, guardDeeds, hasAddress} from './kit/guarded.ts';
-import {killDaemon, leases, runGuarded, untilGuardEnds} from './kit/guarded.ts';
+import {
+  killDaemon,
+  leases,
+  neverSuspended,
+  pulsing,
+  runGuarded,
+  untilGuardEnds,
+} from './kit/guarded.ts';
 import {pairTest} from './kit/pair.ts';
 
 describe.each(['disk', 'etcd', 'majority'] as const)('with a lease by %s', (lease) => {
-  const options = {...leases[lease], resources: addressResource};
+  const options = {...leases[lease], ...pulsing, resources: addressResource};
+  const stopped = {...leases[lease], ...neverSuspended, resources: addressResource};
 
-  pairTest('a service whose stop is slow is killed, and its node stays', options, async (pair) => {
+  pairTest('a service whose stop is slow is killed, and its node stays', stopped, async (pair) => {
     await runGuarded(pair, {lease});
     pair.service.spoil('node1', 'stop', 'slow');
     await cutOff(pair, lease);
@@ -17,20 +25,22 @@ describe.each(['disk', 'etcd', 'majority'] as const)('with a lease by %s', (leas
     expect(await guardDeeds(pair)).toContain('guard-ended');
   });
 
-  pairTest('the guard ends the service of a daemon that hangs', options, async (pair) => {
+  pairTest('the guard suspends the service of a daemon that hangs', options, async (pair) => {
     await runGuarded(pair, {lease});
     pair.daemon('node1').signal('SIGSTOP');
     await expectTakeover(pair);
     expect(await hasAddress(pair, 'node1')).toBe(false);
     pair.daemon('node1').signal('SIGCONT');
     await pair.untilRuns('node2', 'node1');
-    expect(pair.starts()).toEqual(['node1', 'node2']);
+    expect(await guardDeeds(pair)).toEqual(['guard-suspended', 'guard-ended']);
+    await expectTakeover(pair);
   });
 });
 
 describe('a daemon that is killed', () => {
   // This lease leaves the ordinary stop enough time on a busy machine too.
-  pairTest('has its service stopped in the ordinary way', {io: '1s'}, async (pair) => {
+  const long = {...neverSuspended, io: '1s'};
+  pairTest('has its service stopped in the ordinary way', long, async (pair) => {
     await runGuarded(pair);
     await killDaemon(pair);
     await expectTakeover(pair);
@@ -41,7 +51,7 @@ describe('a daemon that is killed', () => {
     expect(await guardDeeds(pair)).toEqual(['guard-stopping', 'guard-stopped']);
   });
 
-  const small = {smallState: true};
+  const small = {...pulsing, smallState: true};
   pairTest('again and again on a full disk keeps nothing alive', small, async (pair) => {
     const node = pair.node('node1');
     await runGuarded(pair);

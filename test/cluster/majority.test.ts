@@ -2,6 +2,7 @@
 
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';
+import {neverSuspended} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 
 const three = (policy: string, ...sections: readonly string[]): PairOptions => ({
@@ -33,7 +34,8 @@ const indexOf = (pair: Pair, text: string): number =>
     .indexOf(text);
 
 describe('the majority of three nodes', () => {
-  pairTest('takes over from one that is cut off, and has stopped', three('stop'), async (pair) => {
+  const stopped = {...three('stop'), ...neverSuspended};
+  pairTest('takes over from one that is cut off, and has stopped', stopped, async (pair) => {
     await running(pair);
     await pair.cluster.network.isolate('node1');
     await expectMajority(pair);

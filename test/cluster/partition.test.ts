@@ -2,6 +2,13 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
+import {
+  expectSuspended,
+  expectTakeover,
+  neverSuspended,
+  pulsing,
+  runGuarded,
+} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
 import {makeSlow} from './harness/slow-path.ts';
 import {waitFor} from './harness/wait-for.ts';
@@ -113,7 +120,8 @@ describe('a slow network', () => {
 });
 
 describe('a total partition', () => {
-  pairTest('with the disk: one owner at a time, whoever it is', {disk: 'faulty'}, async (pair) => {
+  const stopped = {disk: 'faulty', ...neverSuspended} as const;
+  pairTest('with the disk: one owner at a time, whoever it is', stopped, async (pair) => {
     await running(pair);
     await pair.cluster.network.cut('node1');
     pair.cluster.disk.fail('node1');
@@ -139,16 +147,16 @@ describe('a total partition', () => {
     expect(pair.starts()).toEqual(['node1']);
   });
 
-  pairTest('with a disk that hangs: the same', {disk: 'faulty'}, async (pair) => {
-    await running(pair);
+  pairTest('with a disk that hangs: the same', {disk: 'faulty', ...pulsing}, async (pair) => {
+    await runGuarded(pair);
     await pair.cluster.network.isolate('node1');
     pair.cluster.disk.hang('node1');
     await pair.untilState('node2', 'STARTED');
-    expect(pair.doubleOwners()).toEqual([]);
+    await expectSuspended(pair);
     pair.cluster.disk.heal('node1');
     await pair.cluster.network.heal();
     await pair.untilRuns('node2', 'node1');
-    expect(pair.doubleOwners()).toEqual([]);
+    await expectTakeover(pair);
   });
 });
 

@@ -59,17 +59,12 @@ describe('whole machines', () => {
     expect(pair.doubleOwners()).toEqual([]);
   });
 
-  pairTest(
-    'both frozen beyond the lease: the owner stops, and it moves nowhere',
-    {},
-    async (pair) => {
-      await running(pair);
-      await freezeBoth(pair);
-      await pair.untilRuns('node1', 'node2');
-      expect(pair.starts()).not.toContain('node2');
-      expect(pair.doubleOwners()).toEqual([]);
-    },
-  );
+  pairTest('both frozen beyond the lease: the same processes go on', {}, async (pair) => {
+    await running(pair);
+    await freezeBoth(pair);
+    await pair.untilRuns('node1', 'node2');
+    expect(pair.service.entries().map(({what}) => what)).toEqual(['start', 'started']);
+  });
 
   pairTest('the active one frozen: on return it stops what the other has', {}, async (pair) => {
     await running(pair);

@@ -17,7 +17,7 @@ import {table} from '../../operator/status/table.ts';
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and every node has a watchdog',
   B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'the guard of a silent node ends its services in time, unless the machine is paused',
+  C: 'the guard of a silent node suspends or ends its services in time, unless the machine is paused',
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
@@ -107,10 +107,11 @@ export function guardLines(
   return lines.length === 0 ? [] : [blank, ...lines, ...more];
 }
 
-function guardText({reserveMs, atDeadline}: Guarded): string {
+function guardText({reserveMs, atDeadline, suspends}: Guarded): string {
+  const lead = suspends ? 'the guard suspends it. If it can not be frozen, ' : '';
   return reserveMs === null
     ? `if the daemon is dead or hangs, the guard ${atDeadline} before another node adds them.`
-    : `at the end of a lease the stop has ${formatDuration(reserveMs)}. ` +
+    : `at the end of a lease ${lead}the stop has ${formatDuration(reserveMs)}. ` +
         `Then the guard ${atDeadline}.`;
 }
 

@@ -2,6 +2,7 @@
 
 import {lastStepsMs} from '../../base/common/ending.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {suspendMsDefault} from '../service/deadlines.ts';
 import {leasesOf, waitMarginMs} from '../times/inequalities.ts';
 import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../types.ts';
 import {kindOf} from '../../drivers/types.ts';
@@ -32,6 +33,20 @@ export function leasedResources({resources}: ServiceConfig): readonly ResourceCo
     ({disabled, standby, encap, tags}) =>
       !disabled && !standby && !encap && !tags.includes('noaction'),
   );
+}
+
+/**
+ * For how long the configuration lets the guard suspend a leased service. 0 if it is to be stopped.
+ * Other nodes rely on a reset, not on the guard, if it is of class `data` and `hasWatchdog`.
+ */
+export function suspendLimitMs(
+  {quorum}: ClusterConfig,
+  {serviceClass, suspendMs = suspendMsDefault}: ServiceConfig,
+  hasWatchdog: boolean,
+): number {
+  return (serviceClass === 'data' && hasWatchdog) || quorum?.policy === 'self-fence'
+    ? 0
+    : suspendMs;
 }
 
 /** True if any service could need a guard. */

@@ -1,7 +1,14 @@
 /** What the guard of a node can do about a service, as far as the configuration tells. */
 
 import type {NodeName, ResourceId} from '../../base/common/ids.ts';
-import {leasedResources, reachOf, resetBarrier, sharesMachine, type Reach} from '../check/guard.ts';
+import {
+  leasedResources,
+  reachOf,
+  resetBarrier,
+  sharesMachine,
+  suspendLimitMs,
+  type Reach,
+} from '../check/guard.ts';
 import {isBoundByLease, isLeasedByMajority, leasesOf} from './inequalities.ts';
 import {mainNodes} from '../service/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
@@ -25,6 +32,8 @@ export interface Hold {
   readonly never: readonly ResourceId[];
   /** The resources that it can end if the daemon knows their processes. */
   readonly measured: readonly ResourceId[];
+  /** True if it is suspended instead, provided that its processes can be frozen. */
+  readonly suspends: boolean;
 }
 
 /** `weak` lists the nodes whose watchdog proves nothing. */
@@ -38,19 +47,32 @@ export function holdOf(
   const within = (reach: Reach): readonly ResourceId[] =>
     resources.filter((one) => reachOf(one) === reach).map(({rid}) => rid);
   const [never, measured] = [within('never'), within('measured')];
-  const held = (way: Way): Hold => ({way, never, measured});
+  const mayAttest = config.watchdogs.has(node) && !weak.has(node);
   const isLeased = isBoundByLease({
     serviceClass: service.serviceClass,
     nodeCount: mainNodes(service).length,
     leaseCount: leasesOf(config).length,
-    mayAttest: config.watchdogs.has(node) && !weak.has(node),
+    mayAttest,
     byMajority: isLeasedByMajority(config),
+  });
+  const maySuspend =
+    isLeased && never.length === 0 && suspendLimitMs(config, service, mayAttest) > 0;
+  const held = (way: Way): Hold => ({
+    way,
+    never,
+    measured,
+    suspends: maySuspend && way !== 'absent',
   });
   if (config.guardless?.includes(node) === true) return held(isLeased ? 'absent' : 'free');
   if (!isLeased) return held(losesAddresses(config, service) ? 'addresses' : 'free');
   const known = config.outliving?.find((one) => one.service === service.name && one.node === node);
   if (known !== undefined) {
-    return {way: 'unguarded', never: [...new Set([...never, ...known.loose])], measured: []};
+    return {
+      way: 'unguarded',
+      never: [...new Set([...never, ...known.loose])],
+      measured: [],
+      suspends: false,
+    };
   }
   if (resetBarrier(config, node) === null) return held('resets');
   if (never.length + measured.length === 0) return held('ends');

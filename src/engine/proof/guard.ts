@@ -3,8 +3,13 @@
  * its start until it has stopped, or until no other node can take it over by a lease.
  */
 
-import {leasedResources, reachOf, resetBarrier, sharesMachine} from '../../config/check/guard.ts';
-import {suspendMsDefault} from '../../config/service/deadlines.ts';
+import {
+  leasedResources,
+  reachOf,
+  resetBarrier,
+  sharesMachine,
+  suspendLimitMs,
+} from '../../config/check/guard.ts';
 import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -44,9 +49,8 @@ export function suspendMsOf(engine: Engine, service: ServiceRuntime): number {
   const runs = state === 'STARTED' || state === 'FROZEN_START' || state === 'UNKNOWN';
   if (!runs || !owner || !isLeased(engine, service) || (plan ?? failed ?? interrupted) !== null)
     return 0;
-  const mustReset = config.serviceClass === 'data' && mayAttestP3(engine);
-  if (mustReset || engine.config.quorum?.policy === 'self-fence') return 0;
-  return engine.guard.doomed.has(config.name) ? 0 : (config.suspendMs ?? suspendMsDefault);
+  if (engine.guard.doomed.has(config.name)) return 0;
+  return suspendLimitMs(engine.config, config, mayAttestP3(engine));
 }
 
 /** True if the guard suspends the service when its lease ends. */

@@ -100,6 +100,10 @@ function forecastUnattended(ground: Ground): OwnerForecast {
   if (hold.way === 'free' || hold.way === 'absent') return {...idle, ...alone};
   if (hold.way === 'addresses') return {...idle, ...unplugged(ground, alone.moments)};
   const ends = leaseEnds(config, service);
+  if (hold.suspends) {
+    const suspension = suspending(ground, ends);
+    return {...stopping(ground, hold, suspension), moments: [...alone.moments, suspension]};
+  }
   const reserveMs = stopReserveMs(service, leasesOf(config));
   const stopMs = (at: 0 | 1): number =>
     guardStopMs({beginMs: ends.beginMs[at], endMs: ends.deadlineMs[at], reserveMs});
@@ -127,6 +131,15 @@ function unplugged(
 function deadline(ground: Ground, hold: Hold, {deadlineMs}: LeaseEnds): Moment {
   const text = `if the stop has not ended, its guard ${lastSteps(hold, ground.service)}`;
   return moment(ground, deadlineMs, text);
+}
+
+function suspending(ground: Ground, {deadlineMs}: LeaseEnds): Moment {
+  const {name} = ground.service;
+  return moment(
+    ground,
+    deadlineMs,
+    `its guard suspends ${name}, or has ended what it can not freeze`,
+  );
 }
 
 function stopping(ground: Ground, {way}: Hold, stop: Moment): Omit<OwnerForecast, 'moments'> {
@@ -157,13 +170,14 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
     return {...idle, moments: [moment(ground, [0, 0], why)], runsOn: true};
   }
   const {beginMs, endMs} = rights;
+  const expiry = moment(ground, endMs, `its lease for ${service.name} expires`);
+  if (hold.suspends) {
+    const suspension = suspending(ground, rights);
+    return {...stopping(ground, hold, suspension), moments: [expiry, suspension]};
+  }
   const timeoutMs = watchdogOf(ground);
   const stop = moment(ground, beginMs, `stops ${service.name}: its lease is about to expire`);
-  const moments = [
-    stop,
-    moment(ground, endMs, `its lease for ${service.name} expires`),
-    deadline(ground, hold, rights),
-  ];
+  const moments = [stop, expiry, deadline(ground, hold, rights)];
   if (timeoutMs !== null) {
     const text = 'is reset by its daemon or its watchdog, but only if the stop hangs';
     moments.push(moment(ground, [endMs[0], endMs[1] + 2 * timeoutMs], text));

@@ -20,6 +20,12 @@ export const leases = {
 
 export type Lease = keyof typeof leases;
 
+/** For tests of the stop at the end of a lease. */
+export const neverSuspended = {defaults: ['suspend_timeout = 0']} as const;
+
+/** A suspended service keeps its lock, so a second owner must be noticed in another way. */
+export const pulsing = {behaviour: {hasPulse: true}} as const;
+
 const address = '10.50.0.100';
 export const addressResource = ['[ip#2]', `ipname = ${address}`, 'ipdev = eth0', 'netmask = 24'];
 
@@ -62,6 +68,12 @@ export async function expectTakeover(pair: Pair): Promise<void> {
   await pair.untilState('node2', 'STARTED');
   expect(pair.conflicts()).toEqual([]);
   expect(pair.starts()).toEqual(['node1', 'node2']);
+}
+
+/** node1 has suspended the service, and none of it has run since another node started it. */
+export async function expectSuspended(pair: Pair): Promise<void> {
+  expect((await holdOf(pair))?.suspended).toBe(true);
+  expect(pair.conflicts()).toEqual([]);
 }
 
 /** The reasons of the records about the guard in the journal of node1. */
