@@ -30,8 +30,9 @@ export const clusterKeys = {
   ),
   stop_failed: key.choice(
     'What happens to a living node that can not stop a service of class `exclusive` or `data`. ' +
-      '`fence`: another node fences it, with everything that runs there. `latch`: the service ' +
-      'stays down until `ha clear SVC --confirm-stopped`.',
+      '`fence`: another node fences it, with everything that runs there. Without a fence device ' +
+      'the stop is repeated. `latch`: the service stays down until a probe finds it stopped, ' +
+      'or until `ha clear SVC --confirm-stopped`.',
     {choices: ['fence', 'latch'], default: 'fence', agree: true},
   ),
   guard_reset: key.boolean(
@@ -76,7 +77,8 @@ export const clusterKeys = {
   ),
   damping: key.duration(
     'A node that has taken a service over waits this long before it takes it over again, if ' +
-      'another node ran it in between. `ha clear` ends the wait, and retries of a failed start ' +
+      'another node ran it in between. After an expired lease it waits only if this key is ' +
+      'written. `ha clear` ends the wait, and retries of a failed start ' +
       'skip it. A node is also fenced automatically only once in this time; `ha fence` does not ' +
       'wait. 0: no wait.',
     {range: [0, '1d'], default: '5m', agree: true},

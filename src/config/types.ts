@@ -50,6 +50,8 @@ export interface Timing {
    * of the same node.
    */
   readonly dampingMs: number;
+  /** Set if `damping` is written. It then also delays a takeover after an expired lease. */
+  readonly dampsLeases?: true;
   /**
    * How long a newly started daemon waits for a node that it has not heard from at all. After that,
    * the missing node is fenced, provided that the other nodes form a majority. The value must be

@@ -191,6 +191,8 @@ export interface ProbeOutcome {
    * everything that uses the resource must be stopped.
    */
   readonly unfit?: true;
+  /** True if one of its processes hangs in the kernel. The state is then `unknown`. */
+  readonly lingering?: true;
   /** True if parts were added to the resource since its start, such as launchers. */
   readonly unfinished?: true;
   /** True if the resource is up, but an operator should check it. `detail` says why. */

@@ -227,6 +227,7 @@ function timingOf(shape: ClusterShape): Timing {
     stallMs: beatMs,
     graceMs: 2 * beatMs + delayMs + beatMs,
     dampingMs: shape.dampingMs,
+    ...(shape.dampingMs !== defaultShape.dampingMs && {dampsLeases: true}),
     startupFencingMs: 900_000,
     holdDownMsMax: 60_000,
     clockErrorRatio,

@@ -229,7 +229,7 @@ function drawFaults(chance: Chance, shape: ClusterShape): TimedAction[] {
 
 /**
  * The end of a run: everything is repaired at `fromMs`. Unless `services` is null, the operator
- * then clears all freezes, drains and failures.
+ * then lifts all freezes and drains. Nobody clears a failure: it must end by itself (L1).
  */
 export function calmOf(
   fromMs: number,
@@ -251,11 +251,7 @@ export function calmOf(
     ha(node, 'unfreeze --all'),
     ha(node, 'unfreeze --node'),
     ha(node, 'undrain'),
-    ...services.flatMap((name) => [
-      ha(node, `unfreeze ${name}`),
-      ha(node, `clear ${name}`),
-      ha(node, `clear ${name} --confirm-stopped`),
-    ]),
+    ...services.map((name) => ha(node, `unfreeze ${name}`)),
   ]);
   return [...repairs, ...lifts];
 }

@@ -17,6 +17,7 @@ import {
 } from '../../src/config/language/generations.ts';
 import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
+import {holds} from '../../src/sim/checks/needs-operator.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
 import {fenceExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {outageExcuses} from '../../src/sim/checks/outage-excuses.ts';
@@ -59,6 +60,11 @@ test('docs/safety.md has each case in which a node that is heard may be switched
 test('docs/safety.md has each case in which a hiccup may cost more', () => {
   const rows = outageExcuses.map(({when, costs}) => [when, `a ${costs}`]);
   expectTable('docs/safety.md', '| a hiccup costs more if | at worst |', rows);
+});
+
+test('docs/status.md has all that needs an operator', () => {
+  const rows = holds.map(({what, why}) => [what, why]);
+  expectTable('docs/status.md', '| what lasts | why only an operator ends it |', rows);
 });
 
 test.each(groups)('docs/commands.md has each command of the group %s', (group) => {

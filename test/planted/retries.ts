@@ -33,11 +33,25 @@ export const retries: readonly Defect[] = [
     by: {scenario: 'start-fails-everywhere'},
   },
   {
-    name: 'a start is made again where something could not be taken down at first',
+    name: 'a start is made again after a failed stop, in spite of stop_failed = latch',
     file: 'engine/service/failed-start.ts',
-    find: "from === 'STOP_FAILED' || retry.isLost",
-    replace: 'retry.isLost',
+    find: "engine.config.stopFailed === 'latch'",
+    replace: "engine.config.stopFailed === 'fence'",
     by: {test: 'test/engine/service/retry.test.ts', title: 'waits for a person once'},
+  },
+  {
+    name: 'a failed stop is never repeated',
+    file: 'engine/service/failed-stop.ts',
+    find: 'return !isStuck &&',
+    replace: 'return isStuck &&',
+    by: {scenario: 'stop-repeated'},
+  },
+  {
+    name: 'a repeated stop that fails ends STOP_FAILED',
+    file: 'engine/turn/plan-results.ts',
+    find: "else if (outcome.kind === 'done') endFailedStop(",
+    replace: "else if (outcome.kind !== 'unknown') endFailedStop(",
+    by: {scenario: 'stop-repeated'},
   },
   {
     name: 'a look for a conflict passes for a node that takes the address',

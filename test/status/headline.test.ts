@@ -28,6 +28,7 @@ const deadLink = peerLink({state: 'down', rx: 'down', ageMs: 20_000});
 const noTakeover = {possible: false, source: 'none', proof: 'P0', worstMs: null} as const;
 const downOnPurpose = service('web', {
   orchestrate: 'no',
+  epoch: 0,
   instances: [own('STOPPED'), other('STOPPED')],
 });
 const latched = own('STOPPED', {
@@ -177,6 +178,12 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
     healthy({services: [downOnPurpose]}),
     'OK - 2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)',
     0,
+  ],
+  [
+    'a service that was started by command, and has ended without one',
+    healthy({services: [{...downOnPurpose, epoch: 1}]}),
+    'DOWN - web; 2/2 nodes, 3/3 links',
+    2,
   ],
   [
     'a service that its only node at the main site leaves by order',

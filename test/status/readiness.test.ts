@@ -63,7 +63,9 @@ const rows: readonly (readonly [string, DaemonView, Level])[] = [
   ['an order needs no proof', only(db([checked([noFence])], {orchestrate: 'start'})), 'OK'],
   [
     'the service is stopped on purpose',
-    only(service('db', {orchestrate: 'no', instances: [own('STOPPED'), checked([missing])]})),
+    only(
+      service('db', {orchestrate: 'no', epoch: 0, instances: [own('STOPPED'), checked([missing])]}),
+    ),
     'OK',
   ],
 ];

@@ -75,6 +75,7 @@ export function readTiming(cluster: ClusterSection, linkDeadMs: readonly number[
     stallMs,
     graceMs: cluster.get('grace') ?? 2 * beatMs + delayMs + stallMs,
     dampingMs: cluster.get('damping'),
+    ...(cluster.has('damping') && {dampsLeases: true}),
     startupFencingMs: cluster.get('startup_fencing'),
     holdDownMsMax: cluster.get('hold_down'),
     clockErrorRatio,

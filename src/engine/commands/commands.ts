@@ -8,7 +8,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {announceService} from '../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
-import {forgetSilentPeers} from '../orders/obey-service.ts';
+import {enterFreeze, forgetSilentPeers} from '../orders/obey-service.ts';
 import {answer, cause, persistChanged, record, reply} from '../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {orderFence} from '../proof/fencing.ts';
@@ -293,7 +293,11 @@ function orderStop(
     return;
   }
   if (typeof target === 'number') handOver(engine, service, target);
-  else if (movesByItself) setFreeze(service, service.freeze ?? stopFreeze(engine, asked));
+  else if (movesByItself) {
+    const info = service.freeze ?? stopFreeze(engine, asked);
+    enterFreeze(engine, service, info, 'stop');
+    setFreeze(service, info);
+  }
   const type = service.freeze === null ? 'stop' : 'freeze.stop';
   if (command.force === true) forceStandby(engine, service);
   if (service.plan?.kind === 'start') abortPlan(engine, service);

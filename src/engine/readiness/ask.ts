@@ -12,6 +12,7 @@ import {requestProbe} from '../service/plans.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../state/claims.ts';
 import {persistChanged} from '../state/emit.ts';
+import {isUntilCleared} from '../state/facts.ts';
 import {isAlive} from '../state/peer.ts';
 import {answered, type Question} from '../state/readiness.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -117,8 +118,21 @@ function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Ch
   if (retry.mark === null || checks.length === 0) return;
   const word = weakestOf(checks)?.word;
   if (word === 'not-ready') retry.mark = {...retry.mark, isSeen: true};
-  if (word !== undefined || !retry.mark.isSeen) return;
-  retry.mark = null;
+  else if (word === undefined && retry.mark.isSeen) retry.mark = null;
+  persistChanged(engine, service);
+}
+
+/** Only a start could show more, and none may ever come. So a mark ends after this time, ms. */
+export const markMs = 300_000;
+
+function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
+  if (mark === null || isUntilCleared(config)) return Infinity;
+  return mark.sinceMs + (config.retry === undefined ? config.failureMemoryMs : markMs);
+}
+
+export function expireMark(engine: Engine, service: ServiceRuntime): void {
+  if (engine.nowMs < markEndsMs(service)) return;
+  service.retry.mark = null;
   persistChanged(engine, service);
 }
 
@@ -149,6 +163,10 @@ export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
 
 /** When the readiness of the service must be looked at again, even without an event. */
 export function readyDueMs(service: ServiceRuntime): number {
+  return Math.min(checkDueMs(service), markEndsMs(service));
+}
+
+function checkDueMs(service: ServiceRuntime): number {
   const {asked, dueMs, told} = service.ready;
   if (asked === null) return mayAsk(service) ? dueMs : Infinity;
   return told.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;

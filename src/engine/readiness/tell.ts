@@ -7,7 +7,7 @@ import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts'
 import {announceService} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
-import {askResources} from './ask.ts';
+import {askResources, expireMark} from './ask.ts';
 import {startChecks} from './checks.ts';
 import {tendExpectation} from './expect.ts';
 import {lacksProof} from './proofs.ts';
@@ -31,6 +31,7 @@ export function needsMove(engine: Engine, service: ServiceRuntime): boolean {
 
 export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
+  expireMark(engine, service);
   tendExpectation(engine, service);
   tendBid(engine, service);
   askResources(engine, service);

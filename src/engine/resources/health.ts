@@ -95,7 +95,8 @@ function severityOf(
   const {monitorMs} = service.config;
   const isLasting = looks >= unansweredLooks && engine.nowMs - sinceMs >= 2 * monitorMs;
   if (kind === 'unknown' && !isLasting) return 'note';
-  // The operator who froze the service knows its state, so the alarm is only a warning.
+  // The operator who froze the service looks after it. But a freeze is no order to be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
-  return kind === 'impaired' || config?.optional === true || isFrozen ? 'warning' : 'critical';
+  const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');
+  return isMild || config?.optional === true ? 'warning' : 'critical';
 }

@@ -3,13 +3,14 @@
  * - A resource refused the start before anything was changed. This does not count as a failure. The
  * obstacle is checked again every few seconds.
  * - The start failed and was undone. It is repeated after a pause.
- * - The start failed, and a part of the service may still run. An operator must decide.
+ * - The start failed, and a part of the service may still run: see failed-stop.ts.
  */
 
 import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
+import {hasRoles} from '../../base/common/roles.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import type {ServiceRuntime, RetryRuntime} from '../state/service.ts';
+import type {FailedStop, ServiceRuntime, RetryRuntime} from '../state/service.ts';
 import {afterFailure, afterRestart} from './retry-pace.ts';
 import {isUntilCleared, type Pace} from '../state/facts.ts';
 import {isOff} from '../state/peer.ts';
@@ -47,11 +48,17 @@ export function noteRetry(
     // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
     retry.failures = retry.obstacle = retry.mark = null;
   }
+  retry.stop = to === 'STOP_FAILED' ? failedStop(service) : null;
   if (to === 'STARTED') retry.obstacle = retry.mark = null;
   if (cause.reason === 'failure-forgotten') retry.mark = null;
   if (to !== 'STARTING') retry.ended = null;
   else retry.offCount = countOff(engine, service);
   if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
+}
+
+function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
+  const goal = {heir: config.nodes[handTo - 1] ?? null, isRestart: ordered === 'restart'};
+  return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
@@ -81,15 +88,17 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if an operator requested the start. The operator sees the failure and decides what to do.
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
-    if (!retry.isLost) retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen: false};
+    // The program of a primary that has crashed runs on as a standby, which the checks look at.
+    const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
+    if (!retry.isLost) retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen};
     const sinceMs = ended?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
     // In two cases there is no automatic retry, and an operator must act:
-    // - The service was in STOP_FAILED. The fault that broke the stop may also break the next
-    //   start.
+    // - The service was in STOP_FAILED, and the configuration says `stop_failed = latch`.
     // - Somebody outside the cluster's control has taken the reservation of the service's disks. A
     //   start would take the disks away again.
-    const isLatched = from === 'STOP_FAILED' || retry.isLost;
+    const isLatched =
+      (from === 'STOP_FAILED' && engine.config.stopFailed === 'latch') || retry.isLost;
     retry.failures = isLatched ? {...counted, nextMs: null} : counted;
   }
 }
@@ -110,7 +119,7 @@ export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pac
 export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {
   const detail = 'before this daemon started';
   const mark = marked === true ? {detail, sinceMs: nowMs, isSeen: false} : null;
-  const common = {mark, obstacle: null, ended: null, isLost: false, offCount: 0};
+  const common = {mark, stop: null, obstacle: null, ended: null, isLost: false, offCount: 0};
   if (tries === undefined) return {failures: null, ...common};
   const {count, pauses, latched} = tries;
   return {failures: {count, pauses, nextMs: latched === true ? null : nowMs}, ...common};

@@ -14,7 +14,7 @@ import {cause, notice, persistChanged, recordTransition} from '../state/emit.ts'
 import {beginStop} from './children-first.ts';
 import {noteRetry} from './failed-start.ts';
 import {withdrawStart} from './orders.ts';
-import {startPlan} from './plans.ts';
+import {abortPlan, startPlan} from './plans.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -125,6 +125,12 @@ function enter(
   // declaration or a stop can take the service out of UNKNOWN or STOP_FAILED.
   const isDoubt = (state: ServiceState): boolean => state === 'UNKNOWN' || state === 'STOP_FAILED';
   if (isDoubt(from) && to !== 'STOPPING' && !isDoubt(to)) service.leftover = null;
+  // An operator has declared the state while a failed stop was being repeated.
+  if (from === 'STOP_FAILED' && to !== 'STOPPING') {
+    abortPlan(engine, service);
+    service.plan = service.progress = null;
+  }
+  if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.nextProbeMs = engine.nowMs;
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
   rememberOutcome(engine, service, change);

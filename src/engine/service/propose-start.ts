@@ -4,7 +4,7 @@
  */
 
 import {isByOrder} from '../../config/service/placement.ts';
-import type {Verdict} from '../../arbitration/types.ts';
+import {proofRank, type ProofClass, type Verdict} from '../../arbitration/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../state/emit.ts';
@@ -93,12 +93,17 @@ function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | nul
   );
 }
 
+/** If the service is proved to run nowhere, a wait only makes the outage longer. */
+export function isDamped({config}: Engine, proof: ProofClass): boolean {
+  return proofRank(proof) < proofRank(config.timing.dampsLeases ? 'P4' : 'P2');
+}
+
 function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
   if (service.ordered !== null || service.takenOverAtMs === null || windowMs === 0) return null;
   // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
-  if (over.every(({verdict}) => verdict.proof === 'P4')) return null;
+  if (!over.some(({verdict}) => isDamped(engine, verdict.proof))) return null;
   const agoMs = engine.nowMs - service.takenOverAtMs;
   if (agoMs >= windowMs) return null;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;

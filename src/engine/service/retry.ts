@@ -31,7 +31,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   const hasNews = isAnotherOff(engine, service);
   const refused = forbidden(engine, service);
   if (refused !== null) wait(service, refused.cause, engine.nowMs + lookMs);
-  else if (!movesByItself(service)) wait(service, null, null);
+  else if (!movesByItself(service) && runnerOf(engine, service) === null) wait(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
   else if (retry.isLost && runnerOf(engine, service) !== null) {
     clear(
@@ -118,7 +118,8 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 /**
  * True if the daemon may clear START_FAILED automatically, so that the start is retried. This
  * applies to a service that starts automatically. It also applies to any service that uses the
- * older option `failure_memory`, in which case `retry` is undefined.
+ * older option `failure_memory`, in which case `retry` is undefined. Other services are cleared
+ * only while they run on another node.
  */
 function movesByItself({config, autostarted}: ServiceRuntime): boolean {
   const {orchestrate, retry} = config;

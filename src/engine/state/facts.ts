@@ -24,7 +24,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...(service.outlasting.length > 0 && {outlasting: service.outlasting}),
     ...triesOf(service),
     ...failbackFacts(service.failback),
-    ...(service.retry.mark !== null && {marked: true as const}),
+    ...(service.retry.mark?.isSeen === false && {marked: true as const}),
     ...((service.suspension !== null || service.side?.purpose === 'resume') && {
       suspended: true as const,
     }),

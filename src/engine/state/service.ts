@@ -422,9 +422,11 @@ export interface RetryRuntime {
   obstacle: Obstacle | null;
   /**
    * Set when the service fails here, until something shows that the cause is gone: a start, an
-   * operator, or a check that has seen a fault since (`isSeen`) and passes again.
+   * operator, or a check that passes after the fault was seen (`isSeen`). Or until it is old.
    */
   mark: {readonly detail: string; readonly sinceMs: number; readonly isSeen: boolean} | null;
+  /** Set in the state STOP_FAILED. */
+  stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
   ended: EndedStart | null;
   /** True if the service was stopped because another node has taken its disks. */
@@ -435,6 +437,19 @@ export interface RetryRuntime {
    * resource.
    */
   offCount: number;
+}
+
+/** A stop that has failed, and when it is repeated. */
+export interface FailedStop {
+  /** The node to which the service was being moved. */
+  readonly heir: NodeName | null;
+  readonly isRestart: boolean;
+  tries: number;
+  /** Null until the first probe after a try. */
+  nextMs: number | null;
+  /** The fewest resources that a probe has not found down. If it falls, a try `isDue` at once. */
+  left: number | null;
+  isDue: boolean;
 }
 
 /** The result of a failed start. */

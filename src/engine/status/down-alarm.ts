@@ -4,6 +4,7 @@
  * missing proof.
  */
 
+import {ordersAbout} from '../state/order-record.ts';
 import {isAlive} from '../state/peer.ts';
 import {claimOf} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
@@ -25,7 +26,7 @@ const patienceDeads = 6;
  */
 export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolean): Alarm | null {
   const states = [service.state, ...statesElsewhere(engine, service)];
-  if (!isMeant(service) || states.some((state) => runs(state))) {
+  if (!isMeant(engine, service) || states.some((state) => runs(state))) {
     service.downSinceMs = null;
     return null;
   }
@@ -52,13 +53,15 @@ export function whyDown({waiting, cause}: ServiceRuntime): Cause {
 }
 
 /**
- * True if the service is expected to run, so that an outage deserves an alarm. False without
- * `orchestrate = ha`, or if an operator has stopped or frozen the service. It is also false while
- * the service's node is in maintenance, because the service then runs there without a daemon.
+ * True if the service is expected to run, so that an outage deserves an alarm. False if an operator
+ * has stopped or frozen the service, or has yet to start it. It is also false while the service's
+ * node is in maintenance, because the service then runs there without a daemon.
  */
-function isMeant({freeze, waiting, config}: ServiceRuntime): boolean {
-  if (config.flex?.target === 0) return false;
-  return freeze === null && config.orchestrate === 'ha' && waiting?.reason !== 'peer-maintenance';
+function isMeant({standing}: Engine, {freeze, waiting, config, epoch}: ServiceRuntime): boolean {
+  if (config.flex?.target === 0 || config.removed === true) return false;
+  if (freeze !== null || waiting?.reason === 'peer-maintenance') return false;
+  if (config.orchestrate === 'ha') return true;
+  return epoch > 0 && ordersAbout(standing.record, config.name).length === 0;
 }
 
 /**

@@ -12,6 +12,7 @@ import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {allMeans, isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/tell.ts';
+import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../state/claims.ts';
 import {spentMs} from '../state/fences.ts';
 import {isAlive, isShut, type Means, type PeerRuntime} from '../state/peer.ts';
@@ -118,7 +119,7 @@ function forecastOf(
     unwatched,
   });
   if (lease === null) return byFence;
-  const {takenOverAtMs} = service;
+  const takenOverAtMs = isDamped(engine, lease.proof) ? service.takenOverAtMs : null;
   const leftMs = (takenOverAtMs ?? -Infinity) + engine.config.timing.dampingMs - engine.nowMs;
   const byLease = {takeover: lease, damping: dampingOf('takeover', config.name, leftMs)};
   return own.source === 'fencing' && worstMs(byFence) <= worstMs(byLease) ? byFence : byLease;

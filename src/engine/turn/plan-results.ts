@@ -5,6 +5,7 @@ import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/type
 import type {ServiceEvent} from '../../fsm/types.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';
 import {lookAnew} from '../service/plans.ts';
@@ -92,7 +93,9 @@ export function onPlanResult(
     data: {plan: input.plan, ...outcome},
   });
   if (running.repair) onRepaired(engine, service, outcome, event);
-  else sendEvent(engine, service, event);
+  else if (service.state !== 'STOP_FAILED') sendEvent(engine, service, event);
+  else if (outcome.kind === 'done') endFailedStop(engine, service, event.cause);
+  else if (event.type === 'plan.unknown') service.cause = event.cause;
   persistChanged(engine, service);
   lookAnew(engine, service);
   markDirty(engine, service);

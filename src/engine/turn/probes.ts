@@ -27,7 +27,8 @@ import {requestProbe} from '../service/plans.ts';
 import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
 import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../service/moved-by-hand.ts';
-import {isStopUnconfirmed, owesStop} from '../service/owed-stop.ts';
+import {tendFailedStop} from '../service/failed-stop.ts';
+import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import {copiesLack} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -150,11 +151,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (probe.verifiable && believed.state === 'up') onFoundRunning(engine, service);
       return;
     case 'STOP_FAILED':
-      if (probe.verifiable && believed.state === 'down' && !isStopUnconfirmed(engine, service)) {
-        const why = cause('found-stopped', 'a probe found the service stopped');
-        sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
-      }
-      return;
+      return tendFailedStop(engine, service, probe);
     case 'STARTING':
     case 'STOPPING':
       return;

@@ -224,7 +224,8 @@ export function* look(actor: Actor, probeMs: number, signal: AbortSignal): Work<
   const {runtime, driver, resource} = actor;
   function* probe(own: AbortSignal): Work<ProbeOutcome> {
     if (isLingering(actor)) {
-      return failed('one of its processes hangs in the kernel and can not be killed');
+      const detail = 'one of its processes hangs in the kernel and can not be killed';
+      return {...failed(detail), lingering: true};
     }
     return yield* driver.probe(resource, contextOf(actor, {deadlineMs: probeMs, signal: own}));
   }

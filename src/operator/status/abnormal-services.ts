@@ -17,7 +17,7 @@ import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from './levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
-import {hasOrder, isDown, isPresent, movesByItself, runsTwice} from './model.ts';
+import {hasOrder, isDown, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
@@ -168,7 +168,7 @@ function heldItem(service: ServiceView): readonly Item[] {
  * something before starting the service, the item names the reason.
  */
 function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
-  if (view.joining || !isDown(service)) return [];
+  if (view.joining || !(isDown(service) || isOverdue(view, service))) return [];
   const own = service.instances.find((instance) => instance.local !== null);
   const waiting = own?.local?.waiting ?? null;
   const common = {
@@ -221,6 +221,14 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
       commands: relativeCommands(view, service, waiting) ?? remediesFor(waiting.reason, context),
     },
   ];
+}
+
+/** START_READY has no time limit, so it counts as a change only until the daemon raises DOWN. */
+function isOverdue({alarms}: DaemonView, {name, instances}: ServiceView): boolean {
+  const waits = instances.every(
+    (one) => one.state === 'START_READY' || !(isMoving(one) || isRunning(one)),
+  );
+  return waits && alarms.some(({code, service}) => code === 'DOWN' && service === name);
 }
 
 /**

@@ -83,11 +83,21 @@ export function isFrozenInstance(instance: InstanceView): boolean {
 }
 
 /**
- * True if the service is not expected to run: it is frozen on every node whose state is known, or
- * it starts only by command.
+ * True if an operator wants the service down: it was stopped by order, or it waits for the command
+ * that starts it for the first time. A freeze alone is no order to be down.
  */
 export function isRestingOnPurpose(service: ServiceView): boolean {
-  if (service.orchestrate === 'no' || service.flex?.target === 0) return true;
+  const {orchestrate, epoch, flex, orders} = service;
+  if (flex?.target === 0) return true;
+  const stops = orders?.filter(({kind}) => kind === 'stop');
+  if (orchestrate === 'no') {
+    const last = service.instances.find(({owner}) => owner);
+    const isStopped = stops?.some(
+      ({node}) => last === undefined || (node ?? last.node) === last.node,
+    );
+    if (epoch === 0 || isStopped === true) return true;
+  }
+  if (epoch > 0 && stops?.length === 0) return false;
   const known = service.instances.filter((instance) => instance.state !== 'UNKNOWN');
   if (known.length === 0 || !known.every(isFrozenInstance)) return false;
   // An order that only keeps the service off the surviving nodes was not meant to end it.

@@ -25,6 +25,7 @@ import {NumberKept} from './number-kept.ts';
 import {Orders} from './orders.ts';
 import {Outage} from './outage.ts';
 import {Overdue} from './overdue.ts';
+import {checkRecovery} from './recovery.ts';
 import {Restless} from './restless.ts';
 import {Restraint} from './restraint.ts';
 import {Retries} from './retries.ts';
@@ -96,6 +97,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       checkLiveness(world, (found) => {
         if (!failbacks.isMoving(found.service, world.clock.nowMs())) report(found);
       });
+      if (violations.length === 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();
     },
   };

@@ -1,18 +1,14 @@
 /**
  * Checks the cluster at the end of a run, some time after all faults were repaired.
- * - L1, L2: each service that can run somewhere runs on exactly one node. A service may stay down
- *   only because of a freeze, failure or drain that an operator must clear.
+ * - L2: no service runs twice.
  * - L4: all nodes report the same state, and that state matches what really runs.
  */
 
 import {view} from '../../engine/index.ts';
-import {isDown} from '../../engine/state/claims.ts';
 import type {EngineView, InstanceView} from '../../engine/state/view.ts';
-import {parentOf} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import type {World} from '../world.ts';
-import {isMute} from './unclear-probe.ts';
 import type {Report} from './rule.ts';
 
 type Views = ReadonlyMap<NodeName, EngineView>;
@@ -38,7 +34,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const service of world.config.services) {
     checkConverged(views, service, report);
     checkTrue(world, views, {service, report});
-    if (service.flex === undefined) checkRuns(world, views, service, report);
+    if (service.flex === undefined) checkOnce(views, service, report);
     checkMoves(views, service, report);
   }
 }
@@ -119,79 +115,13 @@ function checkTrue(
   }
 }
 
-function checkRuns(world: World, views: Views, service: ServiceConfig, report: Report): void {
-  // Look at the nodes that are configured for the service, and also at any other node that reports
-  // an instance of it. Such an instance exists if somebody started it manually.
-  const instances = [...views]
-    .map(([node, seen]) => ({node, seen, own: instance(seen, service, node)}))
-    .filter(({node, own}) => own !== undefined || service.nodes.includes(node));
-  const running = instances.filter(({own}) => own?.state === 'STARTED');
-  if (running.length === 1) return;
-  const names = instances.map(({node, own}) => `${node} ${own?.state}`).join(', ');
-  if (running.length > 1) {
-    report({rule: 'L2', node: null, service: service.name, text: `runs twice: ${names}`});
-    return;
-  }
-  if (service.orchestrate !== 'ha') return;
-  const isThere = ({drpnodes}: ServiceConfig, node: NodeName): boolean => drpnodes.includes(node);
-  // If the disaster site ran the service last, only an operator decides where it runs next.
-  if (instances.some(({node, own}) => isThere(service, node) && own?.owner === true)) return;
-  const barred = instances.some(
-    ({own}) => own?.state === 'STOP_FAILED' || own?.state === 'FROZEN_START' || isUnclear(own),
+function checkOnce(views: Views, service: ServiceConfig, report: Report): void {
+  const running = [...views].filter(
+    ([node, seen]) => instance(seen, service, node)?.state === 'STARTED',
   );
-  const able = instances.some(
-    ({node, seen, own}) =>
-      !isThere(service, node) &&
-      !world.machine(node).lacksInstance(service.name) &&
-      mayRun(seen, own) &&
-      fits(seen, service, node),
-  );
-  if (barred || !able) return;
-  const waits = instances.map(
-    ({node, own}) => `${node} ${own?.state}: ${own?.local?.waiting?.detail ?? '-'}`,
-  );
-  report({
-    rule: 'L1',
-    node: null,
-    service: service.name,
-    text: `runs nowhere: ${waits.join('; ')}`,
-    kind: names,
-  });
-}
-
-/**
- * True if only an operator can decide what to do: some resources are up and some are down, or a
- * probe gives no answer.
- */
-function isUnclear(own: InstanceView | undefined): boolean {
-  const probe = own?.local?.probe ?? null;
-  if (own?.state === 'UNKNOWN') return probe?.partial === true;
-  return own?.state === 'STOPPED' && isMute(probe);
-}
-
-/** True if the parents and the hard affinities of the service allow it on this node. */
-function fits(seen: EngineView, {placement}: ServiceConfig, node: NodeName): boolean {
-  const stateOf = (name: ServiceName) => instance(seen, {name}, node)?.state;
-  const isUp = (name: ServiceName): boolean => stateOf(name) === 'STARTED';
-  const mayBeUp = (name: ServiceName): boolean => !isDown(stateOf(name));
-  const hasParents = placement.parents
-    .map(parentOf)
-    .every(({service: name, node: only}) =>
-      seen.nodes.some(
-        (one) =>
-          (only ?? one.name) === one.name && instance(seen, {name}, one.name)?.state === 'STARTED',
-      ),
-    );
-  return (
-    hasParents && placement.hardAffinity.every(isUp) && !placement.hardAntiAffinity.some(mayBeUp)
-  );
-}
-
-function mayRun(seen: EngineView, own: InstanceView | undefined): boolean {
-  const self = seen.nodes.find((node) => node.local);
-  if (own === undefined || self === undefined) return false;
-  if (self.frozen || self.drained || seen.clusterFrozen !== null) return false;
-  return own.state !== 'START_FAILED' && own.state !== 'FROZEN_STOP';
+  if (running.length < 2) return;
+  const text = `runs twice: ${running.map(([node]) => node).join(', ')}`;
+  report({rule: 'L2', node: null, service: service.name, text});
 }
 
 function instance(

@@ -74,7 +74,7 @@ export class Restraint implements Observer {
     }
     if (kind === 'command') this.#drop(`${node}/${service}`);
     else if (kind === 'verdict' && data['decision'] === 'take' && data['proof'] !== 'P4') {
-      this.#checkDamping(node, service, atMs);
+      this.#checkDamping(node, service, {atMs, proof: String(data['proof'])});
     } else if (kind === 'transition') {
       if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
       // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
@@ -111,7 +111,11 @@ export class Restraint implements Observer {
     if (to !== 'STARTING') this.#taking.delete(key);
   }
 
-  #checkDamping(node: NodeName, service: ServiceName, atMs: number): void {
+  #checkDamping(
+    node: NodeName,
+    service: ServiceName,
+    {atMs, proof}: {readonly atMs: number; readonly proof: string},
+  ): void {
     const key = `${node}/${service}`;
     this.#taking.add(key);
     const taken = this.#taken.get(key);
@@ -123,7 +127,8 @@ export class Restraint implements Observer {
       ([other, turn]) => this.#ledger.heardMade(node, other).turn >= turn,
     );
     // The factor 0.998 below tolerates clock drift.
-    const {dampingMs} = this.#ledger.world.config.timing;
+    const {dampingMs, dampsLeases = false} = this.#ledger.world.config.timing;
+    if (!dampsLeases && (proof === 'P2' || proof === 'P3')) return;
     if (!isMove || sinceMs >= dampingMs * 0.998) return;
     const text = `the service was taken over twice within ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});

@@ -8,6 +8,7 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
+import {markMs} from '../../../src/engine/readiness/ask.ts';
 import {Chance} from '../../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../../cluster/harness/cluster.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
@@ -23,14 +24,13 @@ import {nowMs} from './sightings.ts';
 const roundsPerSeed = 5;
 /** Longer than a takeover for which the standby has to wait before it fences. */
 const enduredMsMax = 9_000;
-const settleMs = 120_000;
+/** A node on which a promotion has failed is not ready until its mark ends. */
+const settleMs = markMs + 120_000;
 
 interface Run {
   readonly database: Database;
   readonly totals: Totals;
   readonly say: (text: string) => void;
-  /** Where PostgreSQL was killed in this round. */
-  readonly crashed: Set<Machine>;
 }
 
 /** One cluster plays seed after seed. After a finding a new one goes on. */
@@ -46,7 +46,7 @@ export async function playPostgresql(seeds: Iterator<number>, totals: Totals): P
     try {
       const database = await setUp(cluster, hurried(recipeSection('Set up'), '1500ms'));
       for (; next.done !== true; next = seeds.next()) {
-        await playSeed({database, totals, say, crashed: new Set()}, new Chance(next.value));
+        await playSeed({database, totals, say}, new Chance(next.value));
       }
     } catch (error) {
       const path = join(tmpdir(), `ha-chaos-postgresql-${next.value}.txt`);
@@ -69,7 +69,6 @@ async function playSeed(run: Run, chance: Chance): Promise<void> {
     totals.rounds += 1;
     await playRound(run, primary, chance);
     primary = await settle(run);
-    run.crashed.clear();
     const found = await faultsOf(database);
     if (found.length > 0) throw new Error(found.join('\n'));
     totals.add('confirmed commits', clients.confirmed - before);
@@ -112,7 +111,6 @@ async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   if (one === undefined) return;
   const {name, begin} = drawFault(chance);
   say(`${one.name}: ${name}`);
-  if (name === 'PostgreSQL killed') run.crashed.add(one);
   one.node.thaw();
   try {
     await begin({cluster, one, other: machines.find((other) => other !== one)!, chance});
@@ -151,25 +149,12 @@ async function revive(machine: Machine): Promise<void> {
   }
 }
 
-/** A primary that crashes more often than `restart` allows leaves a mark for the operator. */
-async function clearMarks({crashed, totals, say}: Run): Promise<void> {
-  for (const machine of crashed) {
-    const {summary} = await askStatus(machine.node);
-    if (!summary.includes(`${machine.name}: it has failed there`)) continue;
-    await machine.type(`ha clear db --node ${machine.name}`);
-    crashed.delete(machine);
-    totals.add('ha clear after repeated crashes', 1);
-    say(`${machine.name}: ha clear`);
-  }
-}
-
 async function settle(run: Run): Promise<Machine> {
   const {database} = run;
   const {machines} = database;
   await mend(database);
   const look = async (): Promise<Machine | undefined> => {
     for (const machine of machines) await revive(machine);
-    await clearMarks(run);
     // For a moment the status may still be that from before the fault.
     const before = database.clients.confirmed;
     await delay(300);

@@ -123,14 +123,14 @@ describe('a broken resource', () => {
     expect(told(desk)).toEqual([]);
   });
 
-  it('is a warning while somebody has frozen the service', () => {
+  it('is critical also while somebody has frozen the service', () => {
     const facts = new Map([[web, {...startedHere, frozen: 'start', freeze} as const]]);
     const resources = [resource('app#1')];
     const desk = new Desk(clusterConfig({service: {resources}}), {facts});
     desk.probe('up');
     expect(desk.state()).toBe('FROZEN_START');
     look(desk, dead);
-    expect(about(desk)).toEqual(['warning RESOURCE_BROKEN']);
+    expect(about(desk)).toEqual(['critical RESOURCE_BROKEN']);
   });
 
   it('that is up and not whole is a warning', () => {

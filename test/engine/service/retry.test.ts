@@ -1,7 +1,7 @@
 /** One node, beside one that was never there: what follows a start that did not succeed. */
 
 import {describe, expect, it} from 'vitest';
-import type {ServiceConfig} from '../../../src/config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import type {ServiceFacts} from '../../../src/engine/index.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {Desk, clusterConfig, freeze, node2, startedHere, web} from '../rig.ts';
@@ -10,9 +10,13 @@ const retry = {startRetries: 1, retryDelayMs: 10_000, retryDelayMaxMs: 300_000};
 const refused = {refusedBy: [resourceId('script')], untouched: true} as const;
 
 /** In the middle of its first start. */
-function starting(change: Partial<ServiceConfig> = {retry}, facts?: ServiceFacts): Desk {
+function starting(
+  change: Partial<ServiceConfig> = {retry},
+  facts?: ServiceFacts,
+  cluster: Partial<ClusterConfig> = {},
+): Desk {
   const known = facts === undefined ? {} : {facts: new Map([[web, facts]])};
-  const desk = new Desk(clusterConfig({service: change}), known);
+  const desk = new Desk(clusterConfig({service: change, change: cluster}), known);
   desk.probe('down');
   desk.runUntil(6_000);
   return desk;
@@ -73,8 +77,18 @@ describe('a start that failed and was undone', () => {
     expect(desk.state()).toBe('START_FAILED');
   });
 
-  it('waits for a person once something of it could not be taken down at first', () => {
+  it('is made again after a pause if something of it could not be taken down at first', () => {
     const desk = starting();
+    desk.finish('failed', false);
+    desk.probe('down');
+    desk.probe('down');
+    expect([desk.state(), desk.waiting()]).toEqual(['START_FAILED', 'start-paused']);
+    desk.runUntil(17_000);
+    expect(desk.state()).toBe('STARTING');
+  });
+
+  it('waits for a person once that has happened with stop_failed = latch', () => {
+    const desk = starting({retry}, undefined, {stopFailed: 'latch'});
     desk.finish('failed', false);
     expect(desk.state()).toBe('STOP_FAILED');
     desk.probe('down');
