@@ -25,6 +25,8 @@ export interface Grounds {
   readonly forced?: boolean;
   /** For a start: true if a living node may have data that the local copy lacks. */
   readonly behind?: boolean;
+  /** For a restart: true if no other node could run the service, so that failing helps nobody. */
+  readonly patient?: boolean;
   /** For a probe: true if each other node is out, or knows that its copy is behind. */
   readonly alone?: boolean;
   /**
@@ -57,6 +59,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(gone.length === 0 ? {} : {gone}),
     ...(left.length === 0 ? {} : {left}),
     ...(forced === true ? {forced} : {}),
+    ...(grounds.patient === true ? {patient: true} : {}),
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
     ...(standby === true ? {standby} : {}),

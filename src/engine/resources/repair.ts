@@ -141,7 +141,8 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     const left = Math.min(...tried.map((one) => one.left - 1));
     const why = cause('restarting-resource', `${detail}; ${left} restarts left`);
     notice(engine, 'warning', service, why);
-    startPlan(engine, service, {type: 'start', cause: why, permit: answered.permit});
+    const patient = heirOf(engine, service) === undefined;
+    startPlan(engine, service, {type: 'start', cause: why, permit: answered.permit, patient});
   } else {
     const doubt = isDoubted ? `${foundText}; not restarted: ` : '';
     waitFor(

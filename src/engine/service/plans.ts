@@ -18,7 +18,12 @@ import type {Permit} from '../../ownership/permit.ts';
 import {toldRoles} from '../state/roles.ts';
 
 type Action =
-  | {readonly type: 'start'; readonly cause: Cause; readonly permit: Permit}
+  | {
+      readonly type: 'start';
+      readonly cause: Cause;
+      readonly permit: Permit;
+      readonly patient?: boolean;
+    }
   | {readonly type: 'stop'; readonly cause: Cause; readonly permit?: undefined};
 
 /** Starts or stops the service. With a permit for a repair, it restarts the failed resources. */
@@ -41,6 +46,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     ...grounds,
     ...toldRoles(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
+    ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     whole: !repair,
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
     ...extentOf(engine, service, {kind: intent.type, repair}),

@@ -34,6 +34,17 @@ describe.runIf(canUnshare).concurrent('addresses without a program', {timeout: 1
     expect(refusal).toBe('EADDRNOTAVAIL');
   });
 
+  test('wait for their interface only in a patient restart, and not for ever', async () => {
+    const kinds = await inOwnNetwork<string[]>(`
+      const driver = createIpDriver({node: 'node1'});
+      const start = async (more) => (await driver.start(...on(ip('10.9.0.5', 24), more))).kind;
+      sh('ip link set d0 down');
+      const mend = () => sh('ip link set d0 up');
+      return [await start({log: mend}), await start({patient: true, deadlineMs: 400}),
+        await start({patient: true, log: mend})];`);
+    expect(kinds).toEqual(['failed', 'failed', 'done']);
+  });
+
   test('come and go although ip fails, and never become the source of the host', async () => {
     const seen = await inOwnNetwork<unknown[]>(`
       sh('sysctl -qw net.ipv6.conf.d0.accept_dad=0');

@@ -61,6 +61,25 @@ function running(
   return desk;
 }
 
+/** It runs on a node that hears another one. */
+function besideAnother(service: Partial<ServiceConfig>): Desk {
+  const config = clusterConfig({
+    service: {...service, resources: [resource('a'), resource('b')]},
+  });
+  const desk = new Desk(config, {node: node1});
+  const other = new Desk(config, {node: node2});
+  desk.probe('up');
+  other.probe('down');
+  for (let ms = 1_000; ms <= 4_000; ms += 1_000) {
+    desk.runUntil(ms);
+    other.runUntil(ms);
+    exchange(desk, other);
+    exchange(other, desk);
+  }
+  desk.take();
+  return desk;
+}
+
 const restarted = (desk: Desk): boolean => desk.take().join('\n').includes('restarting-resource');
 
 describe('a dead resource', () => {
@@ -77,6 +96,14 @@ describe('a dead resource', () => {
     probe(desk, {a: said});
     expect(desk.take().join('\n')).toContain('resource-failed');
     expect(desk.state()).toBe('STOPPING');
+  });
+
+  it('is restarted with patience only where no other node could run the service', () => {
+    const patience = [running({restarts: 1}), besideAnother({restarts: 1})].flatMap((desk) => {
+      probe(desk, {a: down});
+      return desk.effects.flatMap((one) => (one.type === 'run-plan' ? [one.plan.patient] : []));
+    });
+    expect(patience).toEqual([true, undefined]);
   });
 
   it('is shown as its restart saw it, before the next look at all of them', () => {
@@ -197,20 +224,7 @@ describe('the monitor action', () => {
     ['reboot', 'reboot'],
     ['crash', 'sysrq'],
   ] as const)('%s ends this node where another is able to go on', (action, method) => {
-    const config = clusterConfig({
-      service: {resources: [resource('a'), resource('b')], monitorActions: [action]},
-    });
-    const desk = new Desk(config, {node: node1});
-    const other = new Desk(config, {node: node2});
-    desk.probe('up');
-    other.probe('down');
-    for (let ms = 1_000; ms <= 4_000; ms += 1_000) {
-      desk.runUntil(ms);
-      other.runUntil(ms);
-      exchange(desk, other);
-      exchange(other, desk);
-    }
-    desk.take();
+    const desk = besideAnother({monitorActions: [action]});
     probe(desk, {a: down});
     expect(desk.effects.filter(({type}) => type === 'self-fence')).toMatchObject([{method}]);
   });

@@ -42,8 +42,10 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
 import {interfaceReady, plainlyReady} from '../ready.ts';
 
-/** Pause between two checks of a tentative IPv6 address, ms. */
-const tentativeLookMs = 50;
+/** Pause between two checks of a tentative IPv6 address, or of an interface that is down, ms. */
+const lookMs = 50;
+/** The longest wait for an interface, ms. */
+const interfaceMsMax = 60_000;
 /** The time limit for resolving a name before its start, ms. */
 const earlyNameMs = 2_000;
 const ofServicesMax = 16_384;
@@ -132,6 +134,7 @@ class IpDriver {
   async start(resource: IpResource, context: DriverContext): Promise<Untimed> {
     if (resource.encap) return this.#startInside(resource, context);
     const sinceMs = performance.now();
+    if (context.patient === true) await untilUsable(resource, context);
     const found = await this.#find(resource, context);
     if (typeof found === 'string') return refused(found);
     const {address, held} = found;
@@ -318,6 +321,19 @@ function seatOf(
   return prefix === null ? noPrefix : {on, prefix};
 }
 
+/** A restart of the network takes the address away, and the interface for a moment too. */
+async function untilUsable(resource: IpResource, context: DriverContext): Promise<void> {
+  const dueMs = performance.now() + Math.min(interfaceMsMax, context.deadlineMs / 2);
+  for (let looks = 0; performance.now() < dueMs && !context.signal.aborted; looks += 1) {
+    const interfaces = await readInterfaces();
+    if (typeof interfaces === 'string') return;
+    const on = interfaces.find((one) => one.name === resource.device);
+    if (interfaceFault(resource, on) === null) return;
+    if (looks === 0) context.log(`waiting for ${resource.device}`);
+    await sleep(lookMs);
+  }
+}
+
 async function untilSettled(
   address: IpAddress,
   context: DriverContext,
@@ -328,6 +344,6 @@ async function untilSettled(
     const state = (await ipv6State(address))?.state ?? 'ok';
     if (state !== 'tentative') return state;
     if (performance.now() >= dueMs || context.signal.aborted) return state;
-    await sleep(tentativeLookMs);
+    await sleep(lookMs);
   }
 }
