@@ -29,6 +29,10 @@ describe('when the fault is gone', () => {
     await expect.poll(async () => (await holdOf(pair))?.suspendMs).toBeGreaterThan(0);
     await cutBoth(pair);
     await expect.poll(async () => (await pair.ha('node1', 'status')).stdout).toContain('SUSPENDED');
+    // The disk is back before the carrier.
+    await pair.cluster.network.cut('node1');
+    for (const {name} of pair.cluster.nodes) pair.cluster.disk.heal(name);
+    await waitFor('node1 has its address', () => hasAddress(pair, 'node1'));
     await heal(pair);
 
     await cutBoth(pair);

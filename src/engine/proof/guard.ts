@@ -309,8 +309,11 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   // The daemon takes the last steps too if the guard is late, so the same news can come twice.
   if (date === undefined && guard.spent.has(name)) return;
   const isKnown = date === undefined && (service?.suspension != null || guard.doomed.has(name));
-  if (kind === 'resumed') guard.last = {news, atMs: engine.nowMs - ageMs};
-  if (kind === 'resumed' || (kind === 'suspended' && isKnown)) return;
+  if (kind === 'suspended' && isKnown) return;
+  if (kind === 'resumed') {
+    guard.last = {news, atMs: engine.nowMs - ageMs};
+    return service === null ? undefined : noteThawed(engine, service);
+  }
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
   const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}, while no daemon answered)`;
@@ -342,6 +345,13 @@ function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): 
   // A check that is under way may have found the service half suspended.
   service.looksAnew ||= service.probing;
   engine.guard.changed.add(service.config.name);
+  markDirty(engine, service);
+}
+
+/** A check that began before the thaw has found the service frozen. */
+function noteThawed(engine: Engine, service: ServiceRuntime): void {
+  service.looksAnew ||= service.probing;
+  service.nextProbeMs = engine.nowMs;
   markDirty(engine, service);
 }
 

@@ -55,12 +55,12 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
   notice(engine, 'info', service, resumed);
   const {removed} = engine.guard.measured.get(service.config.name)!;
   const rids = service.config.resources
-    .map(({rid}) => rid)
-    .filter((rid) => removed.includes(rid) && !service.held.has(rid));
+    .filter(({rid, neutral}) => removed.includes(rid) && !neutral && !service.held.has(rid))
+    .map(({rid}) => rid);
   const order = {kind: 'start', purpose: 'resume', rids, order: null, next: null} as const;
   if (rids.length === 0 || beginSide(engine, service, {...order, why: resumed, permit}) !== null) {
     persistChanged(engine, service);
-    lookAnew(engine, service);
+    service.nextProbeMs = engine.nowMs + engine.config.timing.beatMs;
   }
   return false;
 }

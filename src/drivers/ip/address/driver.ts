@@ -141,10 +141,11 @@ class IpDriver {
     if (held !== null && held.held.state === 'ok') {
       return {kind: 'done', detail: `${address.text} is already up on ${held.at.name}`};
     }
-    const seat = seatOf(resource, found);
+    // The address of a suspension comes back as it was, also before the carrier does.
+    const {resumes = false} = context;
+    const seat = seatOf(resumes ? {...resource, checkCarrier: false} : resource, found);
     if (typeof seat === 'string') return refused(seat);
     const {on, prefix} = seat;
-    const {resumes = false} = context;
     const conflict = resumes ? null : await this.#searches.beforeStart(resource, context);
     if (conflict !== null) return {...refused(conflict.detail), brief: conflict.brief};
     if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
