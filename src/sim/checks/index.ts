@@ -97,7 +97,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       checkLiveness(world, (found) => {
         if (!failbacks.isMoving(found.service, world.clock.nowMs())) report(found);
       });
-      if (violations.length === 0) checkRecovery(world, report);
+      if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();
     },
   };

@@ -76,6 +76,15 @@ export const holds: readonly Hold[] = [
       }),
   },
   {
+    what: 'A service whose `parents` or hard affinities fit none of its free nodes',
+    why: 'No service that runs is moved for another one.',
+    covers: ({services, own}) => {
+      const idle = own(services[0]?.name).filter(({state}) => state !== 'STARTED');
+      const reasons = idle.map(({local}) => local?.waiting?.reason);
+      return idle.length > 0 && reasons.every((one) => one === 'parent-down' || one === 'affinity');
+    },
+  },
+  {
     what:
       'START_FAILED with `failure_memory = 0`, a failed stop with `stop_failed = latch`, a dead ' +
       'resource with `monitor_action = none` or `optional`',
