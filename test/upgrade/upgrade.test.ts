@@ -8,6 +8,7 @@ import {beforeAll, describe, expect} from 'vitest';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
+import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {recordStored} from './record-stored.ts';
 import {builtVersion, oldCommits} from './version.ts';
@@ -98,6 +99,24 @@ function pairOf(first: Version, second: Version): void {
   });
 }
 
+/** This version suspends what an old one stops. Neither may run it again after a takeover. */
+function cutOffOwner(first: Version, second: Version): void {
+  const options = {...leases.disk, ...pulsing};
+  pairTest(`stays out after a takeover, if it is the ${first} one`, options, async (pair) => {
+    await Promise.all([start(pair, 'node1', first), start(pair, 'node2', second)]);
+    await pair.untilRuns('node1', 'node2');
+    await untilWell(pair);
+    await cutOff(pair);
+    await pair.untilState('node2', 'STARTED');
+    pair.cluster.disk.heal('node1');
+    await pair.cluster.network.heal();
+    await pair.untilRuns('node2', 'node1');
+    expect(await pair.runsOn('node1')).toBe(false);
+    expect(pair.starts()).toEqual(['node1', 'node2']);
+    expect(pair.conflicts()).toEqual([]);
+  });
+}
+
 function besideVersion(commit: string): void {
   beforeAll(async () => {
     versions.old = join(await builtVersion(commit), 'bin/ha');
@@ -105,6 +124,11 @@ function besideVersion(commit: string): void {
 
   describe('a pair of the old version and this one', () => pairOf('old', 'new'));
   describe('a pair of this version and the old one', () => pairOf('new', 'old'));
+
+  describe('an owner that has lost network and disk', () => {
+    cutOffOwner('new', 'old');
+    cutOffOwner('old', 'new');
+  });
 
   describe('an upgrade while the service runs', () => {
     pairTest('stops nothing, one node after the other, and back again', {}, async (pair) => {
