@@ -19,8 +19,8 @@ import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {holds} from '../../src/sim/checks/needs-operator.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
-import {fenceExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {outageExcuses} from '../../src/sim/checks/outage-excuses.ts';
+import {fenceExcuses, resetExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
 
@@ -51,10 +51,12 @@ test('docs/safety.md has each excuse of the simulator', () => {
   expectTable('docs/safety.md', '| a service may run twice if | to avoid it |', rows);
 });
 
-test('docs/safety.md has each case in which a node that is heard may be switched off', () => {
-  const rows = fenceExcuses.map(({when, remedy}) => [when, remedy]);
-  const head = '| a node that is heard may be switched off if | to avoid it |';
-  expectTable('docs/safety.md', head, rows);
+test.each([
+  ['be switched off', fenceExcuses],
+  ['reset itself', resetExcuses],
+] as const)('docs/safety.md has each case in which a node that is heard may %s', (what, cases) => {
+  const rows = cases.map(({when, remedy}) => [when, remedy]);
+  expectTable('docs/safety.md', `| a node that is heard may ${what} if | to avoid it |`, rows);
 });
 
 test('docs/safety.md has each case in which a hiccup may cost more', () => {

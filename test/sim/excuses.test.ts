@@ -133,3 +133,20 @@ describe('the rule against needless ends', () => {
     expect(play(text, hasty)).toEqual({broken: 'S17'});
   });
 });
+
+describe('a reset of a node that is heard', () => {
+  const resets: StepFunction = (engine, input, nowMs) => {
+    const effects = engineStep(engine, input, nowMs);
+    if (input.type !== 'command') return effects;
+    return [{type: 'self-fence', method: 'sysrq', cause: {reason: 'fencing', detail: ''}}];
+  };
+
+  it.each([
+    ['S16', 'run 1s'],
+    [null, 'script node1 web stop hang; run 1s'],
+    [null, 'cut * *>*; run 4s; heal * *>*; run 3s'],
+  ])('breaks %s after: %s', (broken, before) => {
+    const text = `cluster; service web; ${up}; ${before}; ha node1 probe web; run 1s`;
+    expect(play(text, resets)).toEqual({broken});
+  });
+});

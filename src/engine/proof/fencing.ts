@@ -292,7 +292,8 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const {state, sinceMs, detail, lied} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : hasSaidOn(engine, peer);
+  const isTested = peer.fence.look.tests[0]?.hasSaidOn === true;
+  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTested;
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
   return {state, levels, detail, lied, seenOn, ageMs};
 }
