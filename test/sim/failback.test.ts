@@ -64,7 +64,10 @@ describe('the random runs', () => {
     expect(seeds.filter((seed) => hasIt(drawWorkday(seed, {nodes: null})))).toEqual([]);
   });
 
-  it.each([drawSchedule, drawWorkday])('of %o fail back, and break no rule', (draw) => {
+  it.each([
+    [drawSchedule, 647],
+    [drawWorkday, 610],
+  ] as const)('of %o fail back, and break no rule', (draw, seed) => {
     let count = 0;
     const step: StepFunction = (engine, input, nowMs) => {
       const effects = engineStep(engine, input, nowMs);
@@ -74,7 +77,7 @@ describe('the random runs', () => {
       }
       return effects;
     };
-    expect(runSchedule(draw(647, {nodes: null}), {step})).toBeNull();
+    expect(runSchedule(draw(seed, {nodes: null}), {step})).toBeNull();
     expect(count).toBeGreaterThan(0);
   });
 });
