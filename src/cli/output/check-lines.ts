@@ -17,7 +17,7 @@ import {table} from '../../operator/status/table.ts';
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   A: 'fencing proves that a node is off, and every node has a watchdog',
   B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'the guard of a silent node suspends or ends its services in time, unless the machine is paused',
+  C: 'the guard of a silent node ends its services in time, unless the machine is paused',
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
