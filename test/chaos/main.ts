@@ -73,7 +73,9 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   const cluster = await startCluster(options);
   await stage.prepare?.(cluster);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
-  const pair = new Pair(cluster, {...options, resources, behaviour: {hasPulse: true}});
+  // A link that fails in every round would soon count again only after a minute.
+  const settings = [...(options.settings ?? []), 'hold_down = 2s'];
+  const pair = new Pair(cluster, {...options, resources, settings, behaviour: {hasPulse: true}});
   const hands = new Hands(pair, await Writes.begin(cluster), old);
   const found = await play(hands, {stage, chance: new Chance(seed), say});
   await totals.addCluster(hands);
@@ -104,7 +106,9 @@ async function play(
     for (let round = 0; round < roundsPerCluster; round += 1) {
       totals.rounds += 1;
       await playRound({...how, hands, owner}, how.say);
+      const mendedMs = performance.now();
       owner = await settle(hands);
+      how.say(`well on ${owner} after ${((performance.now() - mendedMs) / 1_000).toFixed(1)} s`);
       const found = [...faults(), ...hands.writes.faults()];
       if (found.length > 0) return found.join('\n');
     }

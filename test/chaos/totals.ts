@@ -13,7 +13,7 @@ const counted: Readonly<Record<string, (record: JournalRecord) => boolean>> = {
   'takeovers': ({kind, data}) =>
     kind === 'verdict' && data['decision'] === 'take' && /^P[2-4]$/.test(String(data['proof'])),
   'suspensions': reasonIs('guard-suspended'),
-  'resumptions': reasonIs('guard-resumed'),
+  'resumptions': ({kind, cause}) => kind === 'transition' && cause.reason === 'guard-resumed',
   'stops begun by the guard': reasonIs('guard-stopping'),
   'stops completed by the guard': reasonIs('guard-stopped'),
   'kills at the deadline': reasonIs('guard-ended'),
