@@ -34,6 +34,7 @@ export function createPowerLook(known: string | null): PowerLook {
     dueMs: 0,
     vain: 0,
     isDark: false,
+    unknownCount: 0,
   };
 }
 
@@ -73,7 +74,7 @@ export function onPower(
   if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
   look.vain += 1;
   look.dueMs = engine.nowMs + (look.vain < eagerMax ? eagerMs : patientMs);
-  if (answer.state !== 'off') return;
+  if (mayLackNodes(engine, peer) || answer.state !== 'off') return;
   const {level, action} = asked.test.device;
   const isAwaited = fence.state === 'none' && fence.dueMs !== Infinity && peer.heardThisLife;
   // A fencing would also switch the node on again. It need not wait for a node without power.
@@ -88,6 +89,16 @@ export function onPower(
   const data = {over: peer.name, off: true, level, found: true};
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, 'warning', null, why);
+}
+
+/**
+ * A node that has been off may have missed a change of `nodes`. If it hears a daemon of its cluster
+ * that it does not know, that one may run the services, although all known nodes are off.
+ */
+function mayLackNodes({peerView}: Engine, {fence: {look}, heardThisLife}: PeerRuntime): boolean {
+  const before = look.unknownCount;
+  look.unknownCount = peerView.drops['unknown-sender'];
+  return !heardThisLife && look.unknownCount > before;
 }
 
 /** Keeps a proof that needed no fencing by this node. */

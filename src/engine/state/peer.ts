@@ -287,6 +287,8 @@ export interface PowerLook {
   vain: number;
   /** True if the reading "off" has ended the delay of a fencing. */
   isDark: boolean;
+  /** How many heartbeats of nodes that are not in `nodes` had arrived at the last reading. */
+  unknownCount: number;
 }
 
 /**

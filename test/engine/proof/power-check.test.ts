@@ -4,8 +4,9 @@ import {describe, expect, test} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
 import type {Effect} from '../../../src/engine/state/types.ts';
 import type {PowerState} from '../../../src/failover/types.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {bothFences, lost, talk} from '../fenced-pair.ts';
-import {type Desk, node2} from '../rig.ts';
+import {Desk, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 
 type Look = Effect & {readonly type: 'look-power'};
@@ -94,6 +95,21 @@ describe('a silent node that is let fire first', () => {
     say(one, 'off');
     expect([proof(one), shots(one)]).toEqual(['confirmed', 0]);
   });
+});
+
+test('a node that was never heard is not taken for off while an unknown node is heard', () => {
+  const {one: before} = silent();
+  const {config, facts} = before.engine;
+  const one = new Desk(config, {fences: facts.fences, incarnation: 2});
+  const node = nodeName('node3');
+  const added = new Desk({...config, nodes: [...config.nodes, node]}, {node});
+  one.probe('down');
+  talk(one, added, 8_000);
+  say(one, 'off');
+  expect(proof(one)).toBe('none');
+  one.runUntil(one.nowMs + 4_000);
+  say(one, 'off');
+  expect(proof(one)).toBe('confirmed');
 });
 
 test('a takeover by fencing is promised at once where the device has no status', () => {
