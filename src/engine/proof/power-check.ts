@@ -74,7 +74,8 @@ export function onPower(
   if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
   look.vain += 1;
   look.dueMs = engine.nowMs + (look.vain < eagerMax ? eagerMs : patientMs);
-  if (mayLackNodes(engine, peer) || answer.state !== 'off') return;
+  if (mayLackNodes(engine, peer)) return;
+  if (answer.state !== 'off') return;
   const {level, action} = asked.test.device;
   const isAwaited = fence.state === 'none' && fence.dueMs !== Infinity && peer.heardThisLife;
   // A fencing would also switch the node on again. It need not wait for a node without power.
