@@ -29,8 +29,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard never resets',
     file: 'guard/guard.ts',
-    find: 'this.#mayReset = mayReset;',
-    replace: 'this.#mayReset = false;',
+    find: 'this.#now.mayReset = mayReset;',
+    replace: 'this.#now.mayReset = false;',
     by: {scenario: 'guard-resets'},
   },
   {
@@ -70,9 +70,9 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a deadline that has lapsed is moved again',
-    file: 'guard/guard.ts',
-    find: "if (hasLapsed || hold.phase === 'suspended'",
-    replace: "if (hold.phase === 'suspended'",
+    file: 'guard/hold.ts',
+    find: "if (hasLapsed || this.#phase === 'suspended'",
+    replace: "if (this.#phase === 'suspended'",
     by: {test: 'test/guard/guard.test.ts'},
   },
   {
@@ -84,9 +84,9 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard resets although nothing is left',
-    file: 'guard/guard.ts',
-    find: 'if (remains.length === 0) this.#ports.tell(',
-    replace: 'if (remains.length === 0 && !isService) this.#ports.tell(',
+    file: 'guard/hold.ts',
+    find: 'if (remains.length === 0) ports.tell(',
+    replace: 'if (remains.length === 0 && !isService) ports.tell(',
     by: {scenario: 'guard-slow-stop'},
   },
 ];
