@@ -337,7 +337,6 @@ export function addService(
 ): ServiceRuntime {
   const known = entry.facts ?? birthFacts(engine, entry.service);
   const facts = frozenSecondary(engine, entry.service, known);
-  const isSuspended = facts.suspended === true && facts.bootId === engine.bootId;
   const service: ServiceRuntime = {
     config: entry.service,
     listed: entry.service.nodes,
@@ -351,8 +350,7 @@ export function addService(
     cause: cause('waiting-for-probe', 'the daemon has just started'),
     epoch: facts.epoch,
     owner: facts.owner,
-    rightLost: false,
-    suspension: isSuspended ? {endMs: engine.nowMs, endedBy: null} : null,
+    ...savedRight(engine, facts),
     waiting: null,
     waitUntilMs: null,
     verdicts: new Map(),
@@ -470,6 +468,15 @@ function recordStart(engine: Engine): void {
       services: config.services.length,
     },
   });
+}
+
+/** A suspension outlasts the daemon, but not the boot. */
+function savedRight(
+  engine: Engine,
+  facts: ServiceFacts,
+): Pick<ServiceRuntime, 'rightLost' | 'suspension'> {
+  const isSuspended = facts.suspended === true && facts.bootId === engine.bootId;
+  return {rightLost: false, suspension: isSuspended ? {endMs: engine.nowMs, endedBy: null} : null};
 }
 
 /** What earlier daemons have heard about the service on other nodes. */

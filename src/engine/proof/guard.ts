@@ -308,8 +308,8 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const service = engine.byName.get(name) ?? null;
   // The daemon takes the last steps too if the guard is late, so the same news can come twice.
   if (date === undefined && guard.spent.has(name)) return;
-  const isKnown = date === undefined && (service?.suspension != null || guard.doomed.has(name));
-  if (kind === 'suspended' && isKnown) return;
+  const isNoted = date === undefined && (service?.suspension != null || guard.doomed.has(name));
+  if (kind === 'suspended' && isNoted) return;
   if (kind === 'resumed') {
     guard.last = {news, atMs: engine.nowMs - ageMs};
     return service === null ? undefined : noteThawed(engine, service);
