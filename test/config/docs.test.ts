@@ -49,7 +49,7 @@ describe('the keys', () => {
     }
   });
 
-  it('that have a plain default may be written with it, and change nothing', () => {
+  it('that have a plain default may be written with it, and change no time', () => {
     const base = parse({'cluster.conf': twoLinks}).config!;
     const plain = {
       beat: '1s',
@@ -61,7 +61,9 @@ describe('the keys', () => {
     };
     const lines = Object.entries(plain).map(([key, value]) => `${key} = ${value}`);
     const text = twoLinks.replace('name = blue', ['name = blue', ...lines].join('\n'));
-    expect(parse({'cluster.conf': text}).config!.timing).toEqual(base.timing);
+    // As the manual says, `damping` also delays a takeover after a lease if it is written.
+    const timing = {...base.timing, dampsLeases: true};
+    expect(parse({'cluster.conf': text}).config!.timing).toEqual(timing);
     for (const [key, value] of Object.entries(plain)) {
       const spec: KeySpec = clusterKeys[key as keyof typeof clusterKeys];
       const shown = spec.otherwise ?? defaultText(spec)!;

@@ -4,6 +4,8 @@ import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {Effect} from '../../src/engine/index.ts';
+import {isAlive} from '../../src/engine/state/peer.ts';
+import type {Engine} from '../../src/engine/state/state.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
@@ -32,11 +34,14 @@ const forgetful: StepFunction = (engine, input, nowMs) => {
   return engineStep(engine, input, nowMs);
 };
 
-const talkative: StepFunction = (engine, input, nowMs) => {
-  const effects = engineStep(engine, input, nowMs);
-  if (nowMs < 60_000 || !effects.some(({type}) => type === 'send')) return effects;
-  return [{type: 'self-fence', method: 'watchdog', cause}, ...effects];
-};
+/** Resets its node before a beat, if `when` holds. */
+function resetting(when: (engine: Engine) => boolean): StepFunction {
+  return (engine, input, nowMs) => {
+    const effects = engineStep(engine, input, nowMs);
+    if (!when(engine) || !effects.some(({type}) => type === 'send')) return effects;
+    return [{type: 'self-fence', method: 'watchdog', cause}, ...effects];
+  };
+}
 
 /** Gives a service up when a disk fails, whoever hears it. */
 const timid: StepFunction = (engine, input, nowMs) => {
@@ -77,6 +82,12 @@ describe('the checkers notice', () => {
   });
 
   it('S11: a beat of a node that has decided to end itself', () => {
-    expect(runSchedule(drawSchedule(1, {nodes: 2}), {step: talkative})?.rule).toBe('S11');
+    const step = resetting(({peers}) => ![...peers.values()].some(isAlive));
+    expect(runSchedule(drawSchedule(1, {nodes: 2}), {step})?.rule).toBe('S11');
+  });
+
+  it('S16: a node that resets itself though all hear it', () => {
+    const step = resetting(({nowMs}) => nowMs >= 60_000);
+    expect(runSchedule(drawSchedule(1, {nodes: 2}), {step})?.rule).toBe('S16');
   });
 });
