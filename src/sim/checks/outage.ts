@@ -241,9 +241,13 @@ export class Outage implements Observer {
   }
 }
 
-/** True if its node has lost the power, and the next start needs a person or a missing proof. */
+/** True if the next start needs a person, or a proof that only a person can give. */
 function isOperators({world, service, suffered}: Episode): boolean {
   const isManual = service.orchestrate !== 'ha' || world.config.takeover === 'manual';
   const isNodeOff = service.nodes.some((node) => !world.machine(node).powered);
-  return suffered.has('reset') && (isManual || (isNodeOff && service.serviceClass === 'data'));
+  const lacksProof = isNodeOff && service.serviceClass === 'data';
+  return (
+    (suffered.has('reset') && isManual) ||
+    (lacksProof && (suffered.has('restart') || suffered.has('reset')))
+  );
 }
