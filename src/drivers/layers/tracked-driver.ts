@@ -3,6 +3,7 @@
  * gives the guard a grip on the resource's processes.
  */
 
+import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {joinGrips, noGrip, type Grip, type ProcessSet} from '../../base/common/grip.ts';
@@ -120,22 +121,28 @@ export class TrackedDrivers {
 
   async #act(driver: Driver, action: 'start' | 'stop', order: Order): Promise<StepOutcome> {
     const {resource, context} = order;
-    await endFrozen(await this.#lastHeld(ofInstance(order)), context);
+    const groups = {processes: this.#groups.setsOf(ofInstance(order)), isWhole: false};
+    await endFrozen(joinGrips([groups, await this.#lastHeld(ofInstance(order))]), context);
     return driver[action](resource, context).finally(() => this.#units.expire(order));
   }
 
   /** A check that was under way when the processes were frozen says nothing either. */
   async #probe(driver: Driver, order: Order): Promise<ProbeOutcome> {
+    // Thousands of probes that run no program would else follow each other without a heartbeat.
+    await nextTurn();
     const held = await this.#lastHeld(ofInstance(order));
     const seen = frozenVerdict(held) ?? (await driver.probe(order.resource, order.context));
     this.#units.expire(order);
     return frozenVerdict(held) ?? seen;
   }
 
-  /** Where the guard may have frozen processes. It does not wait for the state directory. */
+  /**
+   * Where the server is, if the guard has frozen it. It does not wait for the state directory. Each
+   * probe asks, so it names no empty group.
+   */
   async #lastHeld(order: Order): Promise<Grip> {
-    const unit = this.#pidsOf(order).length > 0 ? null : await this.#units.lastGrip(order);
-    return joinGrips([{processes: this.#groups.setsOf(order), isWhole: false}, unit ?? noGrip]);
+    if (this.#pidsOf(order).length === 0) return (await this.#units.lastGrip(order)) ?? noGrip;
+    return {processes: this.#groups.setsOf(order, ['main']), isWhole: false};
   }
 
   /** Takes a server back into its cgroup that somebody else has restarted. */
