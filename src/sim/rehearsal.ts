@@ -111,7 +111,7 @@ export function rehearse(options: {
     for (const {name, flex} of config.services) {
       tally.begin(name, activeOn(world, name), settleMs, flex);
     }
-    for (const {atMs, action} of faults) {
+    for (const {atMs, action} of faults.filter((fault) => fault.atMs <= runMs)) {
       world.runUntil(settleMs + atMs);
       transcript.note(`** ${formatAction(action)}`, world.clock.nowMs());
       world.apply(action);

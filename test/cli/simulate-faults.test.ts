@@ -73,7 +73,7 @@ describe('a fault played on a configuration', () => {
     expect(outcomeOf(twice.stdout)).toMatchSnapshot();
   });
 
-  test('in the power switch, or in what node2 pings, keeps the service down', async () => {
+  test('in the power switch, or in what node2 pings, prevents a fencing', async () => {
     const fence = '[fence#node1]\nagent = fence_ipmilan\nip = 192.0.2.1\n';
     const ping = '[ping]\ntargets = 192.0.2.2\n';
     const place = configured({
@@ -84,7 +84,12 @@ describe('a fault played on a configuration', () => {
       outcomeOf((await place.ha(['simulate', '--power-off', 'node1@10s', ...words])).stdout);
     expect(await play()).toContain('web: node1 -> node2');
     expect(await play('--fence-fail', 'node1')).toContain('web: node1 -> nowhere');
-    expect(await play('--ping-fail', 'node2')).toContain('web: node1 -> nowhere');
+    // A node that reaches no target switches nobody off, but it may read that node1 is off.
+    expect(await play('--ping-fail', 'node2')).toContain('web: node1 -> node2');
+    const paused = ['simulate', '--pause', 'node1=10m@10s', '--during', '2m'];
+    expect(outcomeOf((await place.ha(paused)).stdout)).toContain('web: node1 -> node2');
+    const blind = await place.ha([...paused, '--ping-fail', 'node2']);
+    expect(outcomeOf(blind.stdout)).toContain('web: stays on node1');
   });
 
   test('that one node alone notices moves nothing', async () => {
