@@ -85,7 +85,10 @@ export class Guard {
         } else hold.move(term, atMs, resumed?.includes(name) === true);
       }
     }
-    for (const name of released === 'others' ? this.#unnamed(terms) : released) this.#forget(name);
+    for (const name of released === 'others' ? this.#unnamed(terms) : released) {
+      this.#holds.get(name)?.letGo(resumed?.includes(name) === true);
+      this.#forget(name);
+    }
   }
 
   #unnamed(terms: readonly Term[]): readonly ServiceName[] {
@@ -94,7 +97,6 @@ export class Guard {
   }
 
   #forget(service: ServiceName): void {
-    this.#holds.get(service)?.letGo();
     this.#holds.delete(service);
     this.#grips.delete(service);
     this.#ports.release(service);

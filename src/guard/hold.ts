@@ -193,9 +193,10 @@ export class Hold {
     this.#tell('stopped', 0);
   }
 
-  /** Nobody would ever thaw the processes of a service that is not held. */
-  letGo(): void {
-    if (this.#phase === 'suspended') this.#suspension!.killFrozen();
+  /** Nobody would thaw the processes later. A freeze or `--keep` resumes and releases at once. */
+  letGo(isResumed: boolean): void {
+    if (this.#phase === 'suspended' && isResumed) this.#resume(0);
+    else if (this.#phase === 'suspended') this.#suspension!.killFrozen();
     else if (this.#phase === 'held' && this.#resumeMs !== null) this.#resume(0);
   }
 

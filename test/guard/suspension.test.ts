@@ -54,6 +54,12 @@ describe('a suspended service', () => {
     expect(done).toEqual(['10000 kill', '10000 release']);
   });
 
+  it('goes on if one order resumes and releases it', () => {
+    const {done, order} = suspended();
+    order(null, {resumed});
+    expect(done).toEqual(['10000 thaw', '10000 resumed', '10000 release']);
+  });
+
   it('is killed at the limit', () => {
     const {done, runTo} = suspended();
     runTo(100_000);
