@@ -28,6 +28,7 @@ import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
 import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../service/moved-by-hand.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
+import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import {copiesLack} from '../state/claims.ts';
@@ -226,12 +227,11 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
  */
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
-  // The guard removes only the addresses of this class, also while there is no daemon to tell.
-  const isUnplugged =
-    service.config.serviceClass === 'address' && probe.partial && ranHere(engine, service);
-  const broken = asked.filter(
-    (one) => one.broken === true || (isUnplugged && one.state === 'down'),
-  );
+  // A resource has died while there was no daemon, or the guard has removed the addresses.
+  // After a freeze the operator may have moved the rest by hand.
+  const isMoved = service.look.isThawed || runnerOf(engine, service) !== null;
+  const hasLost = probe.partial && ranHere(engine, service) && !isMoved;
+  const broken = asked.filter((one) => one.broken === true || (hasLost && one.state === 'down'));
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
   if (broken.length === 0 || !isClear || !probe.verifiable) return false;
