@@ -237,6 +237,10 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return failed(engine, {ok: false, fault: 'foreign', detail});
   }
+  // What has cut this node off may have cut off the others too. Let them come back first.
+  if (arbiter.fault?.kind === 'unreachable') {
+    arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, engine.nowMs + 2 * config.timing.beatMs);
+  }
   arbiter.fault = null;
   const wasHeld = isHeld(engine);
   apply(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
