@@ -37,7 +37,8 @@ export async function judgeAccepted({
   const devices = new Map<string, {readonly blockBytes: number; readonly bytes: number} | null>();
   await mapBounded(namedPaths({texts, directory, facts}).devices, parallelMax, async (path) => {
     const fact = await within(deadlineMs, deviceFact(path));
-    if (fact !== undefined) devices.set(path, fact);
+    // The slots did fit. A disk that is away may have no size, which its heartbeat reports.
+    if (fact !== undefined) devices.set(path, fact && {...fact, bytes: Infinity});
   });
   const files = {texts, directory, facts: {...facts, devices}};
   return {...parseConfig(files), files};

@@ -1,6 +1,14 @@
 /** Which start may go by the files that were accepted last, and what it makes of them. */
 
-import {chmodSync, existsSync, mkdirSync, rmSync, utimesSync} from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  rmSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {
@@ -24,13 +32,17 @@ beforeEach(async () => {
   const state = join(site.path, 'state');
   mkdirSync(state, {mode: 0o700});
   options = {conf: site.conf, state, run: '', nodeName: 'node1', logLevel: 'info'};
+  await accept();
+});
+afterEach(() => site.remove());
+
+async function accept(): Promise<void> {
   const conf = await readConf(options);
   if (!conf.ok) throw new Error(conf.error.brief);
   const {config, files, keys} = conf.value;
   const names = {cluster: config.name, node: options.nodeName, acceptedAt, keys};
-  await keepAccepted(state, acceptedOf(files, names));
-});
-afterEach(() => site.remove());
+  await keepAccepted(options.state, acceptedOf(files, names));
+}
 
 async function refusal(): Promise<RefusedConf> {
   const conf = await readConf(options);
@@ -69,6 +81,15 @@ describe('a start goes by the files that were accepted last', () => {
   ])('where %s', async (_name, breaks, expected) => {
     breaks();
     expect(await start()).toEqual(expected);
+  });
+
+  test('where the heartbeat disk is away and has no size', async () => {
+    const disk = join(site.path, 'disk');
+    writeFileSync(disk, Buffer.alloc(1 << 20));
+    site.writeCluster(`[hb#2]\ntype = disk\ndev = ${disk}`);
+    await accept();
+    truncateSync(disk);
+    expect(await start()).toEqual(same);
   });
 
   test('and says why, where, and what to type', async () => {
