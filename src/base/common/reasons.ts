@@ -140,7 +140,7 @@ export const reasons = {
   'guard-stopping':
     'the lease is about to end and the daemon does not act, so the guard runs the stop',
   'guard-stopped': 'the guard has stopped the service before its lease ended',
-  'guard-ended': 'the lease ended before the stop, so the guard has ended the service by force',
+  'guard-ended': 'the guard has ended the service by force, because its lease had ended',
   'guard-unplugged': 'the daemon was silent, so the guard has removed the addresses of the service',
   'guard-reset': 'the guard could not end the service with its lease, so it has reset this node',
   'guard-left': 'the guard could neither end the service with its lease nor reset this node',

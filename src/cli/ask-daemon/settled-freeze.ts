@@ -9,7 +9,12 @@ import type {Scope} from '../../engine/state/types.ts';
 import type {ServiceView} from '../../engine/state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isMoving, isRestingOnPurpose, runningNodes} from '../../operator/status/model.ts';
+import {
+  isMoving,
+  isRestingOnPurpose,
+  isSuspended,
+  runningNodes,
+} from '../../operator/status/model.ts';
 import {askView} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from './need-daemon.ts';
@@ -32,12 +37,12 @@ function concerned(view: DaemonView, {scope, nodes}: Reach): readonly ServiceVie
 }
 
 /**
- * True if the service should run, but runs on no node. A service that is starting does not count as
- * down, because a freeze does not interrupt its start.
+ * True if the service should run, but runs on no node. A service that is starting or suspended does
+ * not count as down, because it goes on in a freeze.
  */
 function isDownNow(service: ServiceView): boolean {
-  const isStarting = service.instances.some(({state}) => state === 'STARTING');
-  return runningNodes(service).length === 0 && !isStarting && !isRestingOnPurpose(service);
+  const goesOn = service.instances.some((one) => one.state === 'STARTING' || isSuspended(one));
+  return runningNodes(service).length === 0 && !goesOn && !isRestingOnPurpose(service);
 }
 
 /**

@@ -36,6 +36,9 @@ export function redirect(engine: Engine, service: ServiceRuntime, asked: Asked):
 
 export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
   const {name} = service.config;
+  if (service.suspension !== null && service.plan === null) {
+    return answer(exitCodes.failed, `${name} is suspended here. To see why: ha explain ${name}`);
+  }
   // Suggest `ha unfreeze`, except after a failed stop, where it would not help.
   if (service.plan === null && service.freeze !== null && service.state !== 'STOP_FAILED') {
     return answer(
