@@ -8,7 +8,7 @@ import {lastStepsMs} from '../../src/base/common/ending.ts';
 import {projectRoot} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {addressResource, expectTakeover, guardDeeds, guardsOf, hasAddress} from './kit/guarded.ts';
-import {holdOf, killDaemon, runGuarded, untilGuardEnds} from './kit/guarded.ts';
+import {holdOf, killDaemon, pulsing, runGuarded, untilGuardEnds} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
 
 /** A daemon that starts on a busy machine is back within this lease of 12 s. */
@@ -80,7 +80,7 @@ describe('nothing is ended', () => {
 });
 
 describe('a guard is replaced', () => {
-  pairTest('if it is killed or paused, and the new one holds the service', {}, async (pair) => {
+  pairTest('if it is killed or paused, and the new one holds on', pulsing, async (pair) => {
     await runGuarded(pair);
     const replaced: string[] = [];
     for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
