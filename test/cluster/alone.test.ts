@@ -4,6 +4,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
 import {waitFor} from './harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
+import {pulsing} from './kit/guarded.ts';
 import {pairTest, type Pair, type PairOptions} from './kit/pair.ts';
 
 /** More than two leases. A stop that must not happen can only be waited for. */
@@ -39,13 +40,17 @@ async function expectKept(pair: Pair): Promise<void> {
 }
 
 describe.each(Object.entries(media))('a node that is alone with %s', (_, options) => {
-  pairTest('keeps the service without a daemon, until the other is back', options, async (pair) => {
+  const pulsed = {...options, ...pulsing};
+
+  pairTest('keeps the service without a daemon, until the other is back', pulsed, async (pair) => {
     await alone(pair, options);
     pair.daemon('node1').signal('SIGKILL');
     await expectKept(pair);
     await pair.start('node2');
     await pair.untilState('node2', 'STARTED');
-    expect(story(pair)).toEqual(['node1 started', 'node1 stopped', 'node2 started']);
+    // The guard of node1 has suspended it by then.
+    expect(story(pair)).toEqual(['node1 started', 'node2 started']);
+    expect(pair.conflicts()).toEqual([]);
   });
 
   pairTest('keeps it through a hang, a stall and a new daemon', options, async (pair) => {
