@@ -50,8 +50,9 @@ function keepCoreWhole(entry) {
     name: 'keep-core-whole',
     setup({onResolve, onLoad}) {
       const folder = dirname(entry);
-      onResolve({filter: /^\./}, ({kind, path, resolveDir}) => {
-        if (kind !== 'dynamic-import') return undefined;
+      onResolve({filter: /^\./}, ({kind, path, resolveDir, importer}) => {
+        // The core waits for its operating system, so that can not wait for the core.
+        if (kind !== 'dynamic-import' || importer.endsWith('/os/system.js')) return undefined;
         return {path: relative(folder, join(resolveDir, path)), namespace};
       });
       onLoad({filter: /./, namespace}, ({path}) => ({

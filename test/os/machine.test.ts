@@ -6,7 +6,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {carrierIn} from '../../src/base/host/interface-state.ts';
 import {idAt} from '../../src/base/os/illumos/machine.ts';
-import {systemOf} from '../../src/base/os/system.ts';
+import {systemOf} from './systems.ts';
 import {arm} from '../../src/base/os/freebsd/watchdog.ts';
 import {gradeWatchdog} from '../../src/arbitration/watchdog.ts';
 

@@ -5,7 +5,7 @@ import {selectMarked} from '../../src/base/host/process-facts.ts';
 import {ok} from '../../src/base/common/result.ts';
 import type {RunAs} from '../../src/base/common/run-as.ts';
 import {parsePs} from '../../src/base/os/ps-table.ts';
-import {systemOf} from '../../src/base/os/system.ts';
+import {systemOf} from './systems.ts';
 import {naming} from '../naming.ts';
 
 test('a mark with a blank is found by the ps commands of illumos, which Linux knows', async () => {

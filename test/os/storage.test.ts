@@ -5,7 +5,7 @@ import {fileURLToPath} from 'node:url';
 import {describe, expect, test, vi} from 'vitest';
 import type {DiskReport} from '../../src/heartbeat/io/disk-messages.ts';
 import type {Query} from '../../src/base/os/parts/storage.ts';
-import {systemOf} from '../../src/base/os/system.ts';
+import {systemOf} from './systems.ts';
 import {parse, twoLinks} from '../config/support.ts';
 import {makeFolder} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';

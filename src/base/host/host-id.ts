@@ -5,6 +5,6 @@ import {system, systemOf} from '../os/system.ts';
 import {query} from './query.ts';
 
 /** Returns the host id. Tests set `root`, a prefix for the Linux paths. */
-export function hostIdHere(root = '', platform?: string): Promise<HostId> {
-  return (platform === undefined ? system : systemOf(platform)).storage.hostId(root, query);
+export async function hostIdHere(root = '', platform?: string): Promise<HostId> {
+  return (platform === undefined ? system : await systemOf(platform)).storage.hostId(root, query);
 }

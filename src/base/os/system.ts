@@ -1,15 +1,13 @@
-/** The operating system on which this process runs. */
+/** The operating system on which this process runs. The code for the others is not loaded. */
 
-import {freebsd} from './freebsd/index.ts';
-import {illumos} from './illumos/index.ts';
 import {linux} from './linux/index.ts';
 import type {OperatingSystem} from './port.ts';
 import {platform} from './platform.ts';
 
 /** `name` is a value of `process.platform`. */
-export function systemOf(name: string): OperatingSystem {
-  if (name === 'freebsd') return freebsd;
-  return name === 'sunos' ? illumos : linux;
+export async function systemOf(name: string): Promise<OperatingSystem> {
+  if (name === 'freebsd') return (await import('./freebsd/index.ts')).freebsd;
+  return name === 'sunos' ? (await import('./illumos/index.ts')).illumos : linux;
 }
 
-export const system = systemOf(platform);
+export const system = await systemOf(platform);

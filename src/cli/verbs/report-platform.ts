@@ -18,7 +18,7 @@ const charsMax = 4_000;
 const callsMax = 4;
 
 export async function reportPlatform({world, paths, flags}: Invocation): Promise<number> {
-  const {name, title} = systemOf(world.platform);
+  const {name, title} = await systemOf(world.platform);
   const {config} = await loadConfiguration(paths);
   const node = config?.nodes.find((one) => isSameHost(one, paths.nodeName ?? hostname()));
   const configured =

@@ -6,19 +6,19 @@ import type {EngineView} from '../../engine/state/view.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {lazy} from '../../base/common/lazy.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {remedy} from '../config-files/load-code.ts';
 import type {End} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
-import {betweenGenerations, ofNodes} from './comparisons.ts';
 import {lastApplied, newId, viewOf} from './history.ts';
-import {lead, type Order} from './lead.ts';
+import type {Order} from './lead.ts';
 import {Member} from './member.ts';
 import {OwnFiles} from './own-files.ts';
 import {messageOf, type ApplyPorts} from './ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
 import {ownStep} from './steps.ts';
 import {Survey} from './survey.ts';
-import {editedFiles, formerFiles, generationNumbered} from './wish.ts';
 
 type Answer = End & {readonly data: unknown};
 type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
@@ -26,6 +26,13 @@ type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
 /** So many clients may be sending their edits at the same time. */
 const sendersMax = 4;
 const editsCharsMax = 2 * limits.files.appliedBytes.most;
+
+/** Only the node on which an operator types the command needs it. */
+const commandCode = lazy('the code for this command', async () => ({
+  ...(await import('./lead.ts')),
+  ...(await import('./wish.ts')),
+  ...(await import('./comparisons.ts')),
+}));
 
 const done = (data: unknown): Answer => ({exit: exitCodes.done, text: '', data});
 const failed = (exit: number, text: string): Answer => ({exit, text, data: null});
@@ -86,6 +93,11 @@ export class Applier {
     const {ports, files} = this.#parts;
     const peer = from.peer ?? ports.node;
     await this.#opened;
+    try {
+      if (request.op === 'apply' || request.op === 'config-diff') await commandCode.load();
+    } catch (error) {
+      return failed(exitCodes.failed, [messageOf(error), ...remedy].join('\n'));
+    }
     switch (request.op) {
       case 'apply':
         return this.#apply(request, from.actor);
@@ -175,6 +187,7 @@ export class Applier {
     order: Order,
     leading: {change: string; author: string; offer: Offer | null},
   ): Promise<Answer> {
+    const {lead, editedFiles, formerFiles, generationNumbered} = commandCode.get();
     const parts = this.#parts;
     const {history} = parts.files;
     const old = order.back === null ? undefined : generationNumbered(history, order.back);
@@ -199,6 +212,7 @@ export class Applier {
   }
 
   async #diff({from, to}: Of<'config-diff'>): Promise<Answer> {
+    const {betweenGenerations, ofNodes} = commandCode.get();
     if (to === null) return done(await ofNodes(this.#parts, await this.#survey.askAll(true)));
     const {history} = this.#parts.files;
     const [old, next] = [from, to].map((n) => history.generations.find(({number}) => number === n));

@@ -14,7 +14,7 @@ import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
 import type {StartFailure} from '../process/start-failure.ts';
 import {loadCopies} from '../sync/lazy.ts';
 
-const remedy = [
+export const remedy = [
   'If understudy was upgraded while this daemon ran, type "ha daemon stop --keep" and start it ' +
     'again. The services keep running.',
   'Otherwise install understudy again.',

@@ -13,7 +13,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {linesOfPlan} from './plan-calls.ts';
 import {tiesToChildren} from '../../config/service/order.ts';
-import {runningNodes} from '../../operator/status/model.ts';
+import {runningNodes} from '../../operator/status/running.ts';
 
 export interface PlanAnswer {
   readonly exit: number;

@@ -29,7 +29,7 @@ import {CommandRequests} from './command-requests.ts';
 import {OtherNodes} from './other-nodes.ts';
 import type {Lane} from './reader-turns.ts';
 import {nobody, type Answering, type Origin, type RequestPorts} from './request-ports.ts';
-import {runningNodes} from '../../operator/status/model.ts';
+import {runningNodes} from '../../operator/status/running.ts';
 
 /** Requests that only daemons send to each other. Clients have no reason to use them. */
 const peerOnly: readonly Request['op'][] = [

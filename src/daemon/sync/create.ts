@@ -18,7 +18,7 @@ import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import type {InstanceView} from '../../engine/state/view.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {isPresent} from '../../operator/status/model.ts';
+import {isPresent} from '../../operator/status/running.ts';
 import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {ArrayPorts} from './array-copies.ts';

@@ -96,7 +96,7 @@ const nfs: Trial = {
   name: 'showmount',
   expected: 'the exports of mountd, each on a file system that mount calls "NFS exported"',
   async attempt() {
-    const mountd = systemOf('freebsd').storage.mountd!;
+    const mountd = (await systemOf('freebsd')).storage.mountd!;
     const {code, stdout, stderr} = await ask(mountd.listCommand);
     if (code === 1 && stderr.includes('RPC: ')) return ['not-tried', 'mountd does not run'];
     const list = code === 0 ? mountd.parseExportList(stdout) : null;

@@ -10,10 +10,12 @@ import type {
   InstanceView,
   MediumPeerView,
   MediumView,
-  NodeView,
   ServiceView,
 } from '../../engine/state/view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
+import {isPresent, isRunning, runningNodes} from './running.ts';
+
+export {isPresent, isRunning, runningNodes};
 
 /** Information about a cached status view, which is shown when the daemon does not respond. */
 export interface Stale {
@@ -27,13 +29,7 @@ export interface Stale {
   readonly guard?: readonly string[];
 }
 
-/** The states in which a service runs on a node. */
-const runningStates: ReadonlySet<string> = new Set(['STARTED', 'FROZEN_START']);
 const movingStates: ReadonlySet<string> = new Set(['START_READY', 'STARTING', 'STOPPING']);
-
-export function isRunning(instance: InstanceView): boolean {
-  return runningStates.has(instance.state);
-}
 
 export function isMoving(instance: InstanceView): boolean {
   return movingStates.has(instance.state);
@@ -41,11 +37,6 @@ export function isMoving(instance: InstanceView): boolean {
 
 export function isFailed(instance: InstanceView): boolean {
   return instance.state === 'START_FAILED' || instance.state === 'STOP_FAILED';
-}
-
-/** The nodes on which the service runs as far as this node knows, in the configured order. */
-export function runningNodes(service: ServiceView): readonly string[] {
-  return service.instances.filter(isRunning).map((instance) => instance.node);
 }
 
 /** True if the service runs on several nodes although it is no clone. */
@@ -121,10 +112,6 @@ export function isDown(service: ServiceView): boolean {
   const kept = service.instances.some(({local}) => local?.waiting?.reason === 'peer-maintenance');
   if (kept) return false;
   return !isRestingOnPurpose(service) && !service.instances.some(isMoving);
-}
-
-export function isPresent(node: NodeView): boolean {
-  return node.state === 'alive' || node.state === 'degraded';
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {nameFault} from '../../../src/base/common/stored-values.ts';
-import {systemOf} from '../../../src/base/os/system.ts';
+import {systemOf} from '../../os/systems.ts';
 import {naming} from '../../naming.ts';
 import {parse, twoLinks} from '../support.ts';
 import {accepted, readService} from './read.ts';

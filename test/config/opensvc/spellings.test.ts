@@ -5,7 +5,7 @@ import {decodeText} from '../../../src/config/io/decode-text.ts';
 import {parse, render, twoLinks} from '../support.ts';
 import {rsyncArguments} from '../../../src/drivers/copy/rsync/driver.ts';
 import {accepted, readService} from './read.ts';
-import {systemOf} from '../../../src/base/os/system.ts';
+import {systemOf} from '../../os/systems.ts';
 
 const head = '[DEFAULT]\nnodes = node1 node2\n';
 const app = '[app#1]\nstart = /opt/mail start\nstop = /opt/mail stop\ncheck = /opt/mail status\n';

@@ -27,3 +27,15 @@ test('the built daemon loads few files, and has cached them even if it is killed
   expect(files.length).toBeGreaterThan(1);
   expect(files.length).toBeLessThan(100);
 });
+
+test.each(['freebsd', 'sunos'])('the built daemon loads its code for %s', (platform) => {
+  const pretend = `Object.defineProperty(process, 'platform', {value: '${platform}'})`;
+  const words = [
+    '--import',
+    `data:text/javascript,${pretend}`,
+    daemon,
+    'daemon',
+    '--no-such-option',
+  ];
+  expect(String(spawnSync(process.execPath, words).stderr)).toContain('--no-such-option');
+});

@@ -13,8 +13,8 @@ let folder: Folder;
 let programs: Record<string, string>;
 
 vi.mock('../../../src/base/os/system.ts', async (real) => {
-  const {systemOf} = await real<{systemOf: (platform: string) => unknown}>();
-  return {systemOf, system: systemOf('freebsd')};
+  const {systemOf} = await real<{systemOf: (platform: string) => Promise<unknown>}>();
+  return {systemOf, system: await systemOf('freebsd')};
 });
 vi.mock('../../../src/base/host/query.ts', () => ({
   query: async (argv: readonly string[]) => ({stdout: await folder.read(argv[0]!), fault: ''}),

@@ -31,7 +31,8 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   const fault = known ?? (isOurs || last === null ? null : hostIdFault(own, [last]));
   if (fault === null) return null;
   const {name} = resource;
-  const remedy = (host.platform === undefined ? system : systemOf(host.platform)).zfs.newHostId;
+  const remedy = (host.platform === undefined ? system : await systemOf(host.platform)).zfs
+    .newHostId;
   if (isOurs) {
     context.log(
       `${fault}. Importing ${name} is still allowed, because this host was the last to use ` +
