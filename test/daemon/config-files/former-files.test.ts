@@ -154,7 +154,6 @@ describe('a start is refused as ever', () => {
     const path = join(options.state, acceptedFileName);
     expect(existsSync(path)).toBe(true);
     chmodSync(path, 0o600);
-    const {truncateSync} = await import('node:fs');
     truncateSync(path, 200);
     expect(await start()).toContain('checksum');
   });
