@@ -216,6 +216,9 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, order: Order): A
       // The status that follows the command already says whether the way back is open.
       return service.ready.asked === null ? withCompanions(engine, order, peer.name) : null;
     }
+    if (claim?.state === 'FROZEN_START' && claim.epoch > order.epoch) {
+      return answer(exitCodes.done, `${name} runs on ${peer.name}, and was frozen meanwhile`);
+    }
     // The other node took the service over, but then failed to stop it. The service may still run
     // there, so this node will not start it again automatically. Report the switch as failed.
     if (claim?.state === 'STOP_FAILED' && claim.epoch > order.epoch) {
