@@ -65,6 +65,10 @@ export class SimEtcd {
     return this.#hasMajority && (this.#modes.get(node) ?? 'ok') === 'ok';
   }
 
+  isClaimed(node: NodeName): boolean {
+    return this.#row(node).mark !== null;
+  }
+
   setMode(node: NodeName, mode: ArbiterMode): void {
     this.#modes.set(node, mode);
   }

@@ -31,6 +31,8 @@ export interface Hiccup {
   readonly verbs: ReadonlySet<Action['verb']>;
   /** True if a node has begun to fence another. */
   readonly isFenced: boolean;
+  /** True if etcd had a takeover claim against the owner when its service was stopped. */
+  readonly isClaimed: boolean;
 }
 
 interface OutageExcuse {
@@ -120,6 +122,11 @@ export const outageExcuses: readonly OutageExcuse[] = [
     when: 'A node was silent for so long that another one has begun to fence it.',
     costs: 'reset',
     covers: ({isFenced}) => isFenced,
+  },
+  {
+    when: 'Another node has written a takeover claim into etcd.',
+    costs: 'restart',
+    covers: ({isClaimed}) => isClaimed,
   },
   {
     when: 'The class is `address`, and the daemon is away until the guard removes the addresses.',

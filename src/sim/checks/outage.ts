@@ -57,6 +57,7 @@ const bootMs = 10_000;
 interface Episode extends Hiccup {
   faultMs: number;
   isFenced: boolean;
+  isClaimed: boolean;
   readonly verbs: Set<Action['verb']>;
   readonly suffered: Set<Harm>;
 }
@@ -119,7 +120,9 @@ export class Outage implements Observer {
     if (node === episode.owner) {
       // An address goes with each suspension.
       const kept = machine.resourcesOf(service).filter((one) => one.behaviour.nature !== 'address');
-      if (kept.some(({up}) => !up)) episode.suffered.add('restart');
+      if (kept.every(({up}) => up)) return;
+      episode.suffered.add('restart');
+      episode.isClaimed ||= this.#ledger.world.etcd?.isClaimed(node) === true;
     } else if (machine.isActive(service)) {
       // A takeover that began during the fault may reach its first script just after it.
       const isInTime = atMs < this.#wholeSinceMs + resumeMs(this.#ledger.world.config);
@@ -145,6 +148,7 @@ export class Outage implements Observer {
         isAlone: service.nodes.every((node) => node === owner || this.#left.has(node)),
         faultMs: 0,
         isFenced: false,
+        isClaimed: false,
         verbs: new Set(),
         suffered: new Set(),
       });
