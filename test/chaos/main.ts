@@ -74,7 +74,9 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   await stage.prepare?.(cluster);
   const resources = [...(options.resources ?? []), ...writtenResources(cluster.shared)];
   // A link that fails in every round would soon count again only after a minute.
-  const settings = [...(options.settings ?? []), 'hold_down = 2s'];
+  // An older version delays its second takeover, and does not tell the node that promises it.
+  const undamped = old === null ? [] : ['damping = 0'];
+  const settings = [...(options.settings ?? []), 'hold_down = 2s', ...undamped];
   const pair = new Pair(cluster, {...options, resources, settings, behaviour: {hasPulse: true}});
   const hands = new Hands(pair, await Writes.begin(cluster), old);
   const found = await play(hands, {stage, chance: new Chance(seed), say});
