@@ -90,6 +90,7 @@ export const holds: readonly Hold[] = [
       'resource with `monitor_action = none` or `optional`',
     why: 'The configuration asks for that.',
     covers: (lasting) =>
+      lacksOnlyOptional(lasting) ||
       (lasting.services.some(isUntilCleared) && isIn(lasting, 'START_FAILED')) ||
       (lasting.world.config.stopFailed === 'latch' &&
         (isIn(lasting, 'STOP_FAILED') || isIn(lasting, 'START_FAILED'))),
@@ -131,3 +132,13 @@ export const holds: readonly Hold[] = [
     why: 'The service runs and is protected. Each further try would interrupt it.',
   },
 ];
+
+function lacksOnlyOptional({problem, services, own}: Lasting): boolean {
+  const isOptionalDown = ({name, resources}: Lasting['services'][number]): boolean => {
+    const running = own(name).filter(({state}) => state === 'STARTED');
+    const probes = running.flatMap(({local}) => local?.probe?.resources ?? []);
+    const down = probes.filter(({state}) => state === 'down').map(({rid}) => rid);
+    return down.length > 0 && resources.every(({rid, optional}) => optional || !down.includes(rid));
+  };
+  return problem?.code === 'RESOURCE_BROKEN' && services.some(isOptionalDown);
+}
