@@ -233,8 +233,11 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     await node1.command({verb: 'stop', service: flag});
     await order({plant: 'failover/run/', only: [method]});
     await order(then);
-    await node1.command({verb: 'start', service: flag});
-    await node1.says(`planted in ${method}`);
+    // After a stall a node that is alone refuses a start for a moment.
+    await eventually(async () => {
+      await node1.command({verb: 'start', service: flag});
+      expect(node1.stdout).toContain(`planted in ${method}`);
+    }, wellMsMax);
     await isWell();
   });
 
