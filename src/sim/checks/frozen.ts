@@ -48,6 +48,8 @@ export class FrozenSilence implements Observer {
    * stop, even if the service is frozen. So does a daemon whose stop has waited for children.
    */
   readonly #unfinished = new Set<string>();
+  /** The services that were just resumed, and may get their addresses back. */
+  readonly #resumed = new Set<string>();
   /** For `node/other`: `Ledger.turn` when `other` had first heard the node's freeze. */
   readonly #told = new Map<string, number>();
 
@@ -98,6 +100,8 @@ export class FrozenSilence implements Observer {
       if (data['to'] === 'STARTED' || data['to'] === 'FROZEN_START') this.#running.add(key);
       else this.#running.delete(key);
       const {reason} = cause;
+      if (reason === 'guard-resumed') this.#resumed.add(key);
+      else this.#resumed.delete(key);
       const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
       const mayStop = !this.#frozen.has(key) || stopVerbs.has(this.#lastVerb.get(key) ?? 'probe');
       if (data['to'] === 'STOPPING' && mayStop) this.#unfinished.add(key);
@@ -174,6 +178,7 @@ export class FrozenSilence implements Observer {
   #checkPlan(node: NodeName, {id, service, kind}: ActionPlan): void {
     const verb = this.#lastVerb.get(`${node}/${service}`);
     const key = `${node}/${service}`;
+    if (kind === 'start' && this.#resumed.delete(key)) return;
     const isRest = this.#unfinished.delete(key);
     const meant = kind === 'stop' && (isRest || stopVerbs.has(verb ?? 'probe'));
     if (this.#frozen.has(key) && !meant) {

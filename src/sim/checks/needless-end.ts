@@ -73,7 +73,7 @@ export class NeedlessEnd implements Observer {
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
     // An address of class `address` has no lease.
-    if (kind === 'stopped' || kind === 'unplugged') return;
+    if (kind === 'stopped' || kind === 'unplugged' || kind === 'resumed') return;
     const why = this.#whyMayRun(node, service, atMs);
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
