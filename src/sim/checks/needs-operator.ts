@@ -126,6 +126,12 @@ export const holds: readonly Hold[] = [
       '[CONFIG_SKEW](#config_skew) between files that differ, ' +
       '[NOT_CONFIGURED](#not_configured), [PATCH_STOPPED](#patch_stopped)',
     why: 'Only you know what is meant.',
+    covers: ({problem}) => problem?.code === 'NOT_CONFIGURED',
+  },
+  {
+    what: '[FENCE_LIED](#fence_lied)',
+    why: 'The device has said "off" of a node that ran. Only you can make it trustworthy again.',
+    covers: ({problem}) => problem?.code === 'FENCE_LIED',
   },
   {
     what: 'A [failback](reference/service-file.md#failback) that was given up',
