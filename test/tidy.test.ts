@@ -66,7 +66,7 @@ describe('imports', () => {
     ['a pure room nothing of node', 'src/engine/a.ts', "import {x} from 'node:fs/promises';"],
     ['the simulator no drivers', 'src/sim/a.ts', "import {x} from '../drivers/b.ts';"],
     ['the simulator no io', 'src/sim/a.ts', "import {x} from '../journal/io/b.ts';"],
-    ['a folder none above it', 'src/engine/state/a.ts', "import type {X} from '../turn/b.ts';"],
+    ['a folder none above it', 'src/state/a.ts', "import type {X} from '../turn/b.ts';"],
     ['a folder no file beside it', 'src/cli/verbs/a.ts', "import {run} from '../run.ts';"],
     ['no folder that the table lacks', 'src/engine/a.ts', "import {x} from './odd/b.ts';"],
     ['the client no daemon', 'src/cli/a.ts', "import {x} from '../daemon/b.ts';"],

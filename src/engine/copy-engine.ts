@@ -7,8 +7,8 @@ import {createActor} from 'xstate';
 import {serviceMachine} from '../fsm/service-machine.ts';
 import type {ServiceActor} from '../fsm/service-machine.ts';
 import type {ServiceIntent} from '../fsm/types.ts';
-import type {ServiceRuntime} from './state/service.ts';
-import type {Engine} from './state/state.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
 import {startActor} from './service/machine.ts';
 
 export function copyEngine(engine: Engine): Engine {

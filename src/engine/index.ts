@@ -4,34 +4,34 @@
  */
 
 import {buildEngine} from './create.ts';
-import type {EngineOptions} from './state/ports.ts';
-import type {Engine} from './state/state.ts';
+import type {EngineOptions} from '../state/ports.ts';
+import type {Engine} from '../state/state.ts';
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
-import {fromHost, hostConfigOf, serviceOnHost, toHost} from './state/host-names.ts';
+import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/host-names.ts';
 import type {LastRun} from '../base/common/copy-readiness.ts';
 import {isOutdated} from '../ownership/endings.ts';
 import {runnerOf} from './service/orders.ts';
 import {takeStep} from './step.ts';
-import type {Effect, Input} from './state/types.ts';
+import type {Effect, Input} from '../state/types.ts';
 import type {AgedCheck} from '../base/common/readiness.ts';
 import {readinessView} from './status/readiness-view.ts';
 import {roleChecks} from './status/role-view.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
-import type {EngineView} from './state/view.ts';
+import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 
 export {firstConfig} from './change/first-config.ts';
 export {waitText} from './status/change-view.ts';
-export {engineName} from './state/host-names.ts';
+export {engineName} from '../state/host-names.ts';
 export {rehearse} from './rehearse.ts';
 export {reloadBarrier} from './reload.ts';
-export type {Engine} from './state/state.ts';
-export type * from './state/ports.ts';
-export type * from './state/saved-state.ts';
-export type * from './state/types.ts';
-export type * from './state/view.ts';
+export type {Engine} from '../state/state.ts';
+export type * from '../state/ports.ts';
+export type * from '../state/saved-state.ts';
+export type * from '../state/types.ts';
+export type * from '../state/view.ts';
 
 /**
  * Creates an engine. Also returns its first effects: probes, the first heartbeat, and the journal

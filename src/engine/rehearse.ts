@@ -20,11 +20,11 @@ import {lookAt} from './turn/decide-service.ts';
 import {onPlanResult} from './turn/plan-results.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {isUpState} from './placement/relations.ts';
-import type {ServiceRuntime} from './state/service.ts';
-import {markDirty} from './state/state.ts';
-import type {Engine} from './state/state.ts';
-import type {Answer, Command, Effect} from './state/types.ts';
-import {activeStates} from './state/types.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {markDirty} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
+import type {Answer, Command, Effect} from '../state/types.ts';
+import {activeStates} from '../state/types.ts';
 
 export interface Rehearsal {
   /** The response that the command would get. Null if this depends on other nodes. */

@@ -9,9 +9,9 @@ import {deadlineOf, type BothRights} from '../ownership/deadline.ts';
 import {Rights} from '../ownership/rights.ts';
 import {willSuspend} from './proof/guard.ts';
 import {runnerOf} from './service/orders.ts';
-import {ordersAbout} from './state/order-record.ts';
-import type {ServiceRuntime} from './state/service.ts';
-import type {Engine} from './state/state.ts';
+import {ordersAbout} from '../state/order-record.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
 import {keepingMsMax} from './turn/peer-memory.ts';
 import {isInGrace, isReviewing} from './turn/stall.ts';
 

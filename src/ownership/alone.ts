@@ -1,7 +1,7 @@
 /** When a service may outlive its daemon, because all other nodes are off (docs/safety.md). */
 
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {Engine} from '../engine/state/state.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {Engine} from '../state/state.ts';
 import {leaseOf} from './arbiter-right.ts';
 import {isCountedOut} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';

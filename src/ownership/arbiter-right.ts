@@ -3,10 +3,10 @@
  * has a lease or is marked as dead.
  */
 
-import type {Engine} from '../engine/state/state.ts';
-import type {Mark} from '../engine/state/own-rights.ts';
+import type {Engine} from '../state/state.ts';
+import type {Mark} from '../state/own-rights.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 
 /** True if this node has a valid lease, by its own clock. */
 export function isHeld({arbiter, nowMs}: Engine): boolean {

@@ -8,11 +8,11 @@
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {Cause} from '../base/common/words.ts';
-import {announceService, copiesLack, hasHeard, isCopyScript} from '../engine/state/claims.ts';
-import {cause} from '../engine/state/emit.ts';
-import {isAlive, type PeerClaim, type PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import type {Engine} from '../engine/state/state.ts';
+import {announceService, copiesLack, hasHeard, isCopyScript} from '../state/claims.ts';
+import {cause} from '../state/emit.ts';
+import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
 import {kindOf} from '../drivers/types.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** The times that the guard enforces: no other node starts the service before they have passed. */
 
 import {addressHoldMs, guardStopMs} from '../config/check/guard.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import type {Engine} from '../engine/state/state.ts';
-import {isAlive} from '../engine/state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {isAlive} from '../state/peer.ts';
 import type {Rights} from './rights.ts';
 
 export interface BothRights {

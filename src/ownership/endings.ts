@@ -4,12 +4,12 @@
  * all three when a later life shows itself, and says when one could exist unseen.
  */
 
-import type {Engine} from '../engine/state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
 import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
-import {heardAgeMs, markAllDirty} from '../engine/state/state.ts';
+import {heardAgeMs, markAllDirty} from '../state/state.ts';
 import {
   isBoundByLease,
   isLeasedByMajority,
@@ -17,11 +17,11 @@ import {
   promiseMs,
 } from '../config/times/inequalities.ts';
 import {isHeld, leaseLives} from './arbiter-right.ts';
-import {isOff} from '../engine/state/peer.ts';
+import {isOff} from '../state/peer.ts';
 import {mayAttestP3} from './rights.ts';
 import {remember} from './title.ts';
 import {slotDoubt} from './slot-trust.ts';
-import type {Confirmation} from '../engine/state/saved-state.ts';
+import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';
 
 /** Returns how a peer begins in a new daemon: dead if a saved confirmation says so. */

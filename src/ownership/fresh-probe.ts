@@ -4,11 +4,11 @@
  * for the probes.
  */
 
-import type {Engine} from '../engine/state/state.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {Engine} from '../state/state.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 import type {Refusal} from './refusal.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {cause} from '../engine/state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {isAwaitedByTime} from './older-probe-freshness.ts';
 

@@ -4,12 +4,12 @@
  */
 
 import type {ServiceState} from '../base/common/words.ts';
-import {hasHeard} from '../engine/state/claims.ts';
-import {cause} from '../engine/state/emit.ts';
-import {unguardedOn} from '../engine/state/guard.ts';
-import {isAlive, isOff, type PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {claimOf, type Engine} from '../engine/state/state.ts';
+import {hasHeard} from '../state/claims.ts';
+import {cause} from '../state/emit.ts';
+import {unguardedOn} from '../state/guard.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import type {Reading} from './evidence.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 import {passPeer, passPeers, wayIfOff} from './pass-peers.ts';

@@ -12,10 +12,10 @@
 import type {Frame} from '../heartbeat/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import {claimsToRun} from '../engine/state/claims.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import type {Engine} from '../engine/state/state.ts';
+import {claimsToRun} from '../state/claims.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
 
 type Kind = 'unknown' | 'down' | 'frozen' | 'up';
 

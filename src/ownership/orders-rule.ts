@@ -1,11 +1,11 @@
 /** What the orders of the cluster forbid: a start before they are known, and a takeover. */
 
-import {isDown} from '../engine/state/claims.ts';
-import {isNodeFrozen} from '../engine/state/order-record.ts';
-import {isAlive, type PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {hasOrdersOf} from '../engine/state/standing.ts';
-import {claimOf, type Engine} from '../engine/state/state.ts';
+import {isDown} from '../state/claims.ts';
+import {isNodeFrozen} from '../state/order-record.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {hasOrdersOf} from '../state/standing.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import {no, type Refusal} from './refusal.ts';
 
 /** Refuses while a living node, of whichever service, has orders that are not merged here. */

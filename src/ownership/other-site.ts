@@ -12,10 +12,10 @@ import {proofNeeded, proofRank} from '../arbitration/types.ts';
 import type {Verdict} from '../arbitration/types.ts';
 import {isAcross, isDisasterNode} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isDown} from '../engine/state/claims.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {claimOf, type Engine} from '../engine/state/state.ts';
+import {isDown} from '../state/claims.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {handedBy, lastOwner} from './title.ts';
 

@@ -1,11 +1,11 @@
 /** The conditions of a start that concern this node alone. Each returns a refusal, or null. */
 
 import type {Cause} from '../base/common/words.ts';
-import type {Engine} from '../engine/state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {Refusal} from './refusal.ts';
 import {Rights} from './rights.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {cause} from '../engine/state/emit.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {no, ours} from './refusal.ts';
 

@@ -4,21 +4,21 @@
  */
 
 import type {ActionPlan} from '../failover/types.ts';
-import type {Engine} from '../engine/state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {Grounds} from '../failover/grounds.ts';
 import type {Over} from './refusal.ts';
 import type {PermitScope} from '../fsm/types.ts';
 import {Petition} from './petition.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import type {Verdict} from '../arbitration/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {epochsUnheard} from './other-site.ts';
-import {isAlive} from '../engine/state/peer.ts';
+import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/question.ts';
 import {lastOwner, takeTitle} from './title.ts';
 import {markOf} from './arbiter-right.ts';
 import {proofRank} from '../base/common/proof.ts';
-import {record} from '../engine/state/emit.ts';
+import {record} from '../state/emit.ts';
 
 /**
  * The right to run one plan that starts resources. The private field keeps it from being forged.

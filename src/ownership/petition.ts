@@ -4,18 +4,18 @@
  * when the machine asks for it, and at most once.
  */
 
-import type {Engine} from '../engine/state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {Over, Refusal} from './refusal.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
 import {Reading} from './evidence.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import {awaitedLook, owedLook} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
-import {claimsToRun, hasHeard} from '../engine/state/claims.ts';
+import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutRight} from './own-conditions.ts';
-import {isAlive} from '../engine/state/peer.ts';
+import {isAlive} from '../state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';

@@ -6,8 +6,8 @@
  */
 
 import type {PeerEvidence} from '../arbitration/types.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {Engine} from '../engine/state/state.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
 /**

@@ -3,9 +3,9 @@
 import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Cause} from '../base/common/words.ts';
-import {cause} from '../engine/state/emit.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {Engine} from '../engine/state/state.ts';
+import {cause} from '../state/emit.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {Engine} from '../state/state.ts';
 
 /** A node that does not run the service any more, with the proof of this. */
 export interface Over {

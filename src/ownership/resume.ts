@@ -4,10 +4,10 @@
  */
 
 import {promiseMs} from '../config/times/inequalities.ts';
-import {claimsToRun, hasHeard} from '../engine/state/claims.ts';
-import {isAlive, type PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
-import {claimOf, type Engine} from '../engine/state/state.ts';
+import {claimsToRun, hasHeard} from '../state/claims.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter-right.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';

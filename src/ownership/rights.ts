@@ -25,11 +25,11 @@ import {arbiterLeadMs, promiseSlackMs} from '../config/check/guard.ts';
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {Leases, RightsLeft} from '../engine/state/own-rights.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {Leases, RightsLeft} from '../state/own-rights.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import {arbiterRightMs} from './arbiter-right.ts';
 import {quorumRightMs, isCountedOut} from './quorum.ts';
-import type {Engine} from '../engine/state/state.ts';
+import type {Engine} from '../state/state.ts';
 
 /**
  * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat

@@ -3,8 +3,8 @@
  * nothing, because they may have other links, disks, times or classes (rule D18).
  */
 
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import {markAllDirty, type Engine} from '../engine/state/state.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import {markAllDirty, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './title.ts';
 

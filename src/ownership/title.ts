@@ -3,15 +3,15 @@
  * fields are read-only everywhere else, so this file has every way in which they change.
  */
 
-import type {Engine} from '../engine/state/state.ts';
-import type {FreezeInfo, NodeFacts} from '../engine/state/saved-state.ts';
+import type {Engine} from '../state/state.ts';
+import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {PeerRuntime} from '../engine/state/peer.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import {assert} from '../base/common/assert.ts';
-import {claimOf, markAllDirty} from '../engine/state/state.ts';
-import {isAlive} from '../engine/state/peer.ts';
-import {isDown} from '../engine/state/claims.ts';
+import {claimOf, markAllDirty} from '../state/state.ts';
+import {isAlive} from '../state/peer.ts';
+import {isDown} from '../state/claims.ts';
 
 type Title = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
 

@@ -1,10 +1,10 @@
 /** A service of class `data` starts only when the watchdog is armed, or is known to have failed. */
 
 import type {Cause} from '../base/common/words.ts';
-import type {Engine} from '../engine/state/state.ts';
-import type {ServiceRuntime} from '../engine/state/service.ts';
+import type {Engine} from '../state/state.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import type {WatchdogConfig} from '../config/types.ts';
-import {cause} from '../engine/state/emit.ts';
+import {cause} from '../state/emit.ts';
 import {proofNeeded, proofRank} from '../base/common/proof.ts';
 
 /**

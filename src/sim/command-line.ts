@@ -1,7 +1,7 @@
 /** Parses the operator's commands in a scenario into engine commands, as `ha` does. */
 
-import type {FreezeInfo} from '../engine/state/saved-state.ts';
-import type {Command, Scope} from '../engine/state/types.ts';
+import type {FreezeInfo} from '../state/saved-state.ts';
+import type {Command, Scope} from '../state/types.ts';
 import {nodeName, serviceName} from '../base/common/ids.ts';
 
 const freeze: FreezeInfo = {

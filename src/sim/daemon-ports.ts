@@ -1,7 +1,7 @@
 /** What a simulated daemon needs from its machine and from the simulation. */
 
 import type {Engine} from '../engine/index.ts';
-import type {Answer, Effect, Input} from '../engine/state/types.ts';
+import type {Answer, Effect, Input} from '../state/types.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
 import type {Chance} from '../base/common/chance.ts';

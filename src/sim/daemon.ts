@@ -7,7 +7,7 @@
 import {WriteAheadExecutor} from '../engine/executor.ts';
 import {createEngine, engineName, onHost, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
-import type {Command, Effect, Input} from '../engine/state/types.ts';
+import type {Command, Effect, Input} from '../state/types.ts';
 import {isPlacedByLoad} from '../config/service/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {GuardReport} from '../guard/types.ts';

@@ -8,7 +8,7 @@
 import {SeenOn} from '../config/cluster/fence-seen.ts';
 import {powerPollMs} from '../base/common/fence-agent.ts';
 import type {FenceConfig} from '../config/types.ts';
-import type {Effect, Input} from '../engine/state/types.ts';
+import type {Effect, Input} from '../state/types.ts';
 import type {FenceReport, PowerState} from '../failover/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {BmcAction, BmcAnswer, SimBmc} from './bmc.ts';

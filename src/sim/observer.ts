@@ -1,6 +1,6 @@
 /** Events of the simulation, for the rules and the transcript. */
 
-import type {Command, Effect, Input} from '../engine/state/types.ts';
+import type {Command, Effect, Input} from '../state/types.ts';
 import type {Engine} from '../engine/index.ts';
 import type {ActionPlan, FenceReport} from '../failover/types.ts';
 import type {GuardNews} from '../guard/types.ts';

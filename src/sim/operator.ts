@@ -6,7 +6,7 @@
 import {view} from '../engine/index.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Daemon} from './daemon.ts';
-import type {Answer, Command} from '../engine/state/types.ts';
+import type {Answer, Command} from '../state/types.ts';
 import {assert} from '../base/common/assert.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';

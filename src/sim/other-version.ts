@@ -5,8 +5,8 @@
  */
 
 import type {step as engineStep} from '../engine/index.ts';
-import type {Engine} from '../engine/state/state.ts';
-import type {Effect} from '../engine/state/types.ts';
+import type {Engine} from '../state/state.ts';
+import type {Effect} from '../state/types.ts';
 import {decodeFrame, peekHeader, verifyTag} from '../heartbeat/decode-frame.ts';
 import {encodeFrame} from '../heartbeat/encode-frame.ts';
 import {

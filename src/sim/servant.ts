@@ -4,7 +4,7 @@
  * daemon checks how old the helper's last report is, and so also notices a hanging disk.
  */
 
-import type {Input} from '../engine/state/types.ts';
+import type {Input} from '../state/types.ts';
 import type {Chance} from '../base/common/chance.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {SharedDisk} from './disk.ts';

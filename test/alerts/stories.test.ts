@@ -9,7 +9,7 @@ import {Watch} from '../../src/operator/alerts/io/watch.ts';
 import {textOf, titleOf, type Message} from '../../src/operator/alerts/message.ts';
 import {untold} from '../../src/operator/alerts/book.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
-import type {AlarmView} from '../../src/engine/state/view.ts';
+import type {AlarmView} from '../../src/state/view.ts';
 import {incidentsOf} from '../../src/operator/status/history/incidents.ts';
 import {Stage} from '../sim/stage.ts';
 import {alertOf, causeOf} from './support.ts';

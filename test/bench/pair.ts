@@ -4,7 +4,7 @@
  */
 
 import {createEngine, nextDueMs, step, view, type Engine} from '../../src/engine/index.ts';
-import type {Command, Effect, Input} from '../../src/engine/state/types.ts';
+import type {Command, Effect, Input} from '../../src/state/types.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import type {Authenticator} from '../../src/heartbeat/types.ts';
 import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';

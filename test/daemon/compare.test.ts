@@ -6,7 +6,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
-import type {AlarmView} from '../../src/engine/state/view.ts';
+import type {AlarmView} from '../../src/state/view.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';

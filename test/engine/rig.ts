@@ -5,7 +5,7 @@
 import {plainPlacement} from '../../src/config/service/placement.ts';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../src/config/types.ts';
-import type {LeftoverKind} from '../../src/engine/state/ports.ts';
+import type {LeftoverKind} from '../../src/state/ports.ts';
 import {createEngine, nextDueMs, step, view} from '../../src/engine/index.ts';
 import type {
   Command,
@@ -15,7 +15,7 @@ import type {
   NodeFacts,
   ServiceFacts,
 } from '../../src/engine/index.ts';
-import type {FenceFact} from '../../src/engine/state/saved-state.ts';
+import type {FenceFact} from '../../src/state/saved-state.ts';
 import type {PlanOutcome, ProbeOutcome} from '../../src/failover/types.ts';
 import type {GuardReport} from '../../src/guard/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';

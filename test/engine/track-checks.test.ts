@@ -5,7 +5,7 @@ import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TrackCheck} from '../../src/config/service/track-checks.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
-import type {RunCommand} from '../../src/engine/state/types.ts';
+import type {RunCommand} from '../../src/state/types.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
 
 const check: TrackCheck = {

@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
 import type {ClusterConfig, ServiceConfig} from '../../src/config/types.ts';
 import {reloadBarrier} from '../../src/engine/index.ts';
-import type {Command, Effect, Input, Scope} from '../../src/engine/state/types.ts';
+import type {Command, Effect, Input, Scope} from '../../src/state/types.ts';
 import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {clusterConfig, Desk, freeze, link, node1, node2, serviceConfig} from '../engine/rig.ts';

@@ -6,7 +6,7 @@ import {retries} from './retries.ts';
 export const starts: readonly Defect[] = [
   {
     name: 'the grace is skipped: nobody is asked before a start',
-    file: 'engine/state/claims.ts',
+    file: 'state/claims.ts',
     find: 'return sequence > 0 && peer.ackSequence >= sequence;',
     replace: 'return sequence >= 0 || peer.ackSequence >= sequence;',
     by: {scenario: 'unfrozen-at-once'},
@@ -14,7 +14,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'an acknowledgement of anything counts',
-    file: 'engine/state/claims.ts',
+    file: 'state/claims.ts',
     find: 'return sequence > 0 && peer.ackSequence >= sequence;',
     replace: 'return sequence > 0 && peer.ackSequence > 0;',
     by: {scenario: 'unfrozen-at-once'},
@@ -49,7 +49,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'who is not able does not say so',
-    file: 'engine/state/claims.ts',
+    file: 'state/claims.ts',
     find: 'return nowMs - unableSinceMs >= config.timing.graceMs;',
     replace: 'return nowMs < 0 && config.timing.graceMs > 0;',
     by: {scenario: 'three-owner-half-cut'},

@@ -47,7 +47,7 @@ export const words: readonly Defect[] = [
   },
   {
     name: 'a freeze does not survive a restart',
-    file: 'engine/state/facts.ts',
+    file: 'state/facts.ts',
     find: "if (service.state === 'FROZEN_START') return 'start';",
     replace: "if (service.state === 'FROZEN_START') return null;",
     by: {scenario: 'unfreeze-probes'},

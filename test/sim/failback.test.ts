@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
-import type {ServiceRuntime} from '../../src/engine/state/service.ts';
+import type {ServiceRuntime} from '../../src/state/service.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';

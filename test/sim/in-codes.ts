@@ -1,6 +1,6 @@
 /** The wording of the transcripts in test/scenarios: codes and values, and no sentence. */
 
-import type {RecordEntry} from '../../src/engine/state/types.ts';
+import type {RecordEntry} from '../../src/state/types.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
 import type {Turn} from '../../src/sim/observer.ts';
 import type {Wording} from '../../src/sim/transcript.ts';

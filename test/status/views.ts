@@ -8,7 +8,7 @@ import type {
   MediumView,
   NodeView,
   ServiceView,
-} from '../../src/engine/state/view.ts';
+} from '../../src/state/view.ts';
 import type {PlanProgress} from '../../src/failover/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';

@@ -266,7 +266,7 @@ function roomAllowed(from: string, to: string, one: Import): boolean {
 
 /** Ownership knows no placement, retry, alarm or driver: of the engine it sees only the state. */
 const readsState = (from: string, target: string): boolean =>
-  from === 'ownership' && target.startsWith('src/engine/state/');
+  from === 'ownership' && target.startsWith('src/state/');
 
 /** `ha invite` gives a new node the files that `ha apply` carries, also where no daemon runs. */
 const listsCarried = (file: string, target: string): boolean =>

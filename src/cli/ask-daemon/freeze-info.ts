@@ -2,7 +2,7 @@
  * Reads the reason and the duration of a freeze from the flags, and adds the name of the operator.
  */
 
-import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
 import {parseDuration} from '../../base/common/duration.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';

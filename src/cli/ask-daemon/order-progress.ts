@@ -3,7 +3,7 @@
  * shows this while the user waits.
  */
 
-import type {Command} from '../../engine/state/types.ts';
+import type {Command} from '../../state/types.ts';
 import {formatWait, isMoving} from '../../operator/status/model.ts';
 import {askPart, viewOf} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';

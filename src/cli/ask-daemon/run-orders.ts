@@ -4,7 +4,7 @@
  * running, and the daemon continues with it.
  */
 
-import type {Command} from '../../engine/state/types.ts';
+import type {Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';

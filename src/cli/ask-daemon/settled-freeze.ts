@@ -5,8 +5,8 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {Scope} from '../../engine/state/types.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {Scope} from '../../state/types.ts';
+import type {ServiceView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {

@@ -1,6 +1,6 @@
 /** Draws the demo as lines of at most 80 characters. The result depends only on the given data. */
 
-import type {MediumPeerView} from '../../engine/state/view.ts';
+import type {MediumPeerView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 import {instanceOf, peerOf, type NodeSight, type Sight} from './sight.ts';

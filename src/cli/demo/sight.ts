@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {InstanceView, NodeView} from '../../engine/state/view.ts';
+import type {InstanceView, NodeView} from '../../state/view.ts';
 import type {HttpSeen} from './http-watch.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 

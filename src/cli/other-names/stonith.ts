@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {EngineView, InstanceView, NodeView} from '../../engine/state/view.ts';
+import type {EngineView, InstanceView, NodeView} from '../../state/view.ts';
 import {isMoving, isRunning} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';

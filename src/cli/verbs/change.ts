@@ -1,7 +1,7 @@
 /** The commands start, stop, restart, switch, takeover and clear. */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {ServiceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
@@ -18,8 +18,8 @@ import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
-import type {Command} from '../../engine/state/types.ts';
-import type {InstanceView} from '../../engine/state/view.ts';
+import type {Command} from '../../state/types.ts';
+import type {InstanceView} from '../../state/view.ts';
 import {cloneSteps} from './clone-steps.ts';
 import {misuse} from '../command-line/usage.ts';
 

@@ -1,8 +1,8 @@
 /** The steps of a command for all instances of a clone. */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import type {Command} from '../../engine/state/types.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {Command} from '../../state/types.ts';
+import type {ServiceView} from '../../state/view.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {runningNodes} from '../../operator/status/model.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -13,7 +13,7 @@ import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {misuse} from '../command-line/usage.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
-import type {Command} from '../../engine/state/types.ts';
+import type {Command} from '../../state/types.ts';
 
 interface NodeTarget {
   readonly view: DaemonView;

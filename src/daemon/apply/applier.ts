@@ -2,7 +2,7 @@
 
 import type {ApplyRequest, Edits} from '../../operator/control/apply-types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
-import type {EngineView} from '../../engine/state/view.ts';
+import type {EngineView} from '../../state/view.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';

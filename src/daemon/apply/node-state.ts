@@ -1,6 +1,6 @@
 /** What the nodes tell each other about their files, and what they conclude from it. */
 
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {filesOf, headOf, lastApplied, type Generation} from './history.ts';
 import {changesBetween, digestOf, pathsOf, somePaths, sumOf, type Marks} from './marks.ts';

@@ -2,7 +2,7 @@
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {ApplyCode} from '../../operator/control/apply-types.ts';
-import type {NodeState} from '../../engine/state/view.ts';
+import type {NodeState} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Conf} from '../config-files/read-conf.ts';

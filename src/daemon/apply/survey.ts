@@ -4,7 +4,7 @@
  */
 
 import {settled} from '../../base/host/faults.ts';
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';

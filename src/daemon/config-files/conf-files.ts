@@ -3,7 +3,7 @@
  * for errors after each change. It also saves accepted files for the next start.
  */
 
-import type {EngineView} from '../../engine/state/view.ts';
+import type {EngineView} from '../../state/view.ts';
 import {AcceptedKeeper} from './accepted-keeper.ts';
 import {apart} from '../../base/host/faults.ts';
 import type {Conf} from './read-conf.ts';

@@ -1,6 +1,6 @@
 /** Builds the alarm for configuration files that have errors, or that the daemon does not use. */
 
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 
 export interface FilesState {
   /** The first error in the files on disk, with its line. Null if they have no errors. */

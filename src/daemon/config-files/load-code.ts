@@ -8,7 +8,7 @@
 import {fromText} from '../../config/as-text.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {loadDrivers} from '../../drivers/load.ts';
-import type {ServiceFacts} from '../../engine/state/saved-state.ts';
+import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
 import type {StartFailure} from '../process/start-failure.ts';

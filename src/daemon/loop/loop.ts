@@ -10,7 +10,7 @@
  * of packets has been read. It does the same if other inputs have waited for too long.
  */
 
-import type {Effect, Input} from '../../engine/state/types.ts';
+import type {Effect, Input} from '../../state/types.ts';
 import {BoundedQueue} from '../../base/common/bounded-queue.ts';
 import {inCore} from '../process/core-fault.ts';
 import {LagMeter} from './lag.ts';

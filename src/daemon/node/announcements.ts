@@ -8,7 +8,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {Announcer} from '../../drivers/ip/announce.ts';
 import {engineName, type Engine} from '../../engine/index.ts';
-import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';

@@ -7,7 +7,7 @@ import {createSeal} from '../../arbitration/io/seal.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {Input} from '../../engine/state/types.ts';
+import type {Input} from '../../state/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {etcdCode} from '../process/optional-code.ts';
 

@@ -5,7 +5,7 @@ import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Fenced, FencePorts} from '../../drivers/fence/fence.ts';
 import {apart, settled} from '../../base/host/faults.ts';
-import type {Effect, Input} from '../../engine/state/types.ts';
+import type {Effect, Input} from '../../state/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {fenceCode} from '../process/optional-code.ts';

@@ -4,8 +4,8 @@
  * action can not be killed or checked, the daemon retries.
  */
 
-import type {LeftoverKind} from '../../engine/state/ports.ts';
-import type {Input} from '../../engine/state/types.ts';
+import type {LeftoverKind} from '../../state/ports.ts';
+import type {Input} from '../../state/types.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import type {ActionRecords} from '../../base/host/action-records.ts';
 import {endLeftover, type EndingPorts, type LeftoverEnd} from '../../base/host/end-leftover.ts';

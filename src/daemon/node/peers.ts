@@ -11,8 +11,8 @@ import type {PeerServer, PeerServerOptions} from '../../operator/control/io/peer
 import type {PeerIdentity} from '../../operator/control/io/peer-tls.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
-import {isAlive, type PeerRuntime} from '../../engine/state/peer.ts';
-import type {AlarmView, EngineView} from '../../engine/state/view.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {AlarmView, EngineView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {withScope} from '../../base/common/ip-address.ts';
 import type {Log} from '../log/log.ts';

@@ -3,7 +3,7 @@
 import type {DriverHost} from '../../drivers/kit/call.ts';
 import {settled} from '../../base/host/faults.ts';
 import {runServiceCommand} from '../../drivers/service/command.ts';
-import type {Input, RunCommand} from '../../engine/state/types.ts';
+import type {Input, RunCommand} from '../../state/types.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {KnownServices} from './known-services.ts';

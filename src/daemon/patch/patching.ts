@@ -10,7 +10,7 @@ import {LastingCommand} from '../../base/host/lasting-command.ts';
 import {run} from '../../base/host/run.ts';
 import {view, type Command, type Engine} from '../../engine/index.ts';
 import type {Job} from '../../engine/orders/patch-steps.ts';
-import {isAlive} from '../../engine/state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {recordLine, type Patch, type PatchView} from '../../base/common/patch.ts';

@@ -9,7 +9,7 @@ import {checkedServicesMax, readChecks, withinLimits} from '../../operator/contr
 import {protocolVersion} from '../../operator/control/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {ownChecks} from '../../engine/index.ts';
-import {isAlive} from '../../engine/state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';

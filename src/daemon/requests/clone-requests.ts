@@ -7,11 +7,11 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {placedNodes} from '../../engine/placement/relations.ts';
-import {countInstances, instanceOn} from '../../engine/state/instances.ts';
-import {isAlive} from '../../engine/state/peer.ts';
-import type {ServiceRuntime} from '../../engine/state/service.ts';
-import type {Engine} from '../../engine/state/state.ts';
-import type {Command} from '../../engine/state/types.ts';
+import {countInstances, instanceOn} from '../../state/instances.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Command} from '../../state/types.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
 import {dependentsOn} from '../../engine/clones/number.ts';
 

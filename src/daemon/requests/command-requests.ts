@@ -4,7 +4,7 @@
  */
 
 import type {Exchange} from '../../operator/control/io/session.ts';
-import type {Answer, Command} from '../../engine/state/types.ts';
+import type {Answer, Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {dateFreeze} from './date-freeze.ts';
@@ -14,7 +14,7 @@ import {followPeers} from './follow-peers.ts';
 import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 import {cloneOf, leadRound, roundRefusal} from './clone-requests.ts';
-import type {ServiceRuntime} from '../../engine/state/service.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {restartedWithStandbys, restartStandbysFirst, standbysRefusal} from './standby-restart.ts';
 
 /**

@@ -4,7 +4,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {readFileSync} from 'node:fs';
 import {gradeOf} from '../../config/times/takeover.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import type {AlarmView, EngineView} from '../../engine/state/view.ts';
+import type {AlarmView, EngineView} from '../../state/view.ts';
 import {isPresent} from '../../operator/status/running.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';

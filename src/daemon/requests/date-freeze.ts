@@ -3,8 +3,8 @@
  * end times. The times come from the daemon's clocks, because the client's clock could be wrong.
  */
 
-import type {FreezeInfo} from '../../engine/state/saved-state.ts';
-import type {Command} from '../../engine/state/types.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
+import type {Command} from '../../state/types.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 
 /**

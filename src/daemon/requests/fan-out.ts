@@ -3,8 +3,8 @@
  * service. A freeze is an order of the cluster, and goes only to the nodes that take no orders.
  */
 
-import {activeStates, type Command} from '../../engine/state/types.ts';
-import type {EngineView, NodeState, ServiceView} from '../../engine/state/view.ts';
+import {activeStates, type Command} from '../../state/types.ts';
+import type {EngineView, NodeState, ServiceView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 

@@ -5,8 +5,8 @@
 
 import type {FenceConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Rehearsal} from '../../engine/rehearse.ts';
-import type {Command} from '../../engine/state/types.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {Command} from '../../state/types.ts';
+import type {ServiceView} from '../../state/view.ts';
 import type {ActionPlan, Driver, ResourceProbe} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

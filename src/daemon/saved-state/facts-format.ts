@@ -13,7 +13,7 @@ import type {
   PeerLatch,
   ServiceFacts,
   Confirmation,
-} from '../../engine/state/saved-state.ts';
+} from '../../state/saved-state.ts';
 import {err, ok} from '../../base/common/result.ts';
 import {nodeName, resourceId, serviceName, diskId} from '../../base/common/ids.ts';
 import {resourcesMax} from '../../config/read/limits.ts';

@@ -10,7 +10,7 @@
  * not yet acted on the change. A complete line with a wrong checksum means that the log is corrupt.
  */
 
-import type {NodeFacts, ServiceFacts} from '../../engine/state/saved-state.ts';
+import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';

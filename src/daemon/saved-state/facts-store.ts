@@ -15,7 +15,7 @@ import type {FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {err, ok} from '../../base/common/result.ts';
-import type {NodeFacts, ServiceFacts} from '../../engine/state/saved-state.ts';
+import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
 import {openNew, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';

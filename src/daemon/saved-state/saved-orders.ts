@@ -3,8 +3,8 @@
  * only those that have changed, because there may be thousands.
  */
 
-import {readRow} from '../../engine/state/order-row.ts';
-import type {OrderRow} from '../../engine/state/saved-state.ts';
+import {readRow} from '../../state/order-row.ts';
+import type {OrderRow} from '../../state/saved-state.ts';
 
 interface Clocks {
   readonly nowMs: number;

@@ -17,7 +17,7 @@ import {mapBounded} from '../../config/io/bounded.ts';
 import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import {digestText} from '../../base/common/hash.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

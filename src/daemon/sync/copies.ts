@@ -10,7 +10,7 @@ import {isDataCopy} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Request} from '../../operator/control/types.ts';
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {isSelected, unknownWord, type Named} from '../../failover/selection.ts';
 import {unreachable} from '../../base/common/assert.ts';

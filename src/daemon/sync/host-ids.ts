@@ -9,7 +9,7 @@
 
 import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {hostIdFault, type HostId} from '../../base/common/host-id.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {system} from '../../base/os/system.ts';

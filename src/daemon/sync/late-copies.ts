@@ -4,7 +4,7 @@
  * alarm only after a transfer has failed. A refused transfer raises an alarm of its own at once.
  */
 
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {oldestOf, type CopyLag, type CopyView} from '../../base/common/copy-view.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
 

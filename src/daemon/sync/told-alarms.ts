@@ -3,7 +3,7 @@
  * status on every node.
  */
 
-import type {AlarmView} from '../../engine/state/view.ts';
+import type {AlarmView} from '../../state/view.ts';
 import {serviceName} from '../../base/common/ids.ts';
 
 /**

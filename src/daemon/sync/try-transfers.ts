@@ -5,7 +5,7 @@
 
 import {mainNodes} from '../../config/service/sites.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {Effect, Input} from '../../engine/state/types.ts';
+import type {Effect, Input} from '../../state/types.ts';
 import type {CopyLag} from '../../base/common/copy-view.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import type {Progress} from '../../base/common/progress.ts';

@@ -5,7 +5,7 @@ import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts'
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';
-import {isAlive} from '../../engine/state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import type {ServiceState} from '../../base/common/words.ts';

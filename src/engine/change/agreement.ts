@@ -16,11 +16,11 @@ import {isWritten} from '../../ownership/deadline.ts';
 import {isOutdated} from '../../ownership/endings.ts';
 import {hasQuorum, isCountedOut} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/arbiter.ts';
-import type {Proposal} from '../state/change.ts';
-import {isDown} from '../state/claims.ts';
-import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
-import {claimOf, type Engine} from '../state/state.ts';
-import type {Awaited} from '../state/view.ts';
+import type {Proposal} from '../../state/change.ts';
+import {isDown} from '../../state/claims.ts';
+import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
+import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
 export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalWord['step'] {

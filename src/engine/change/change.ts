@@ -11,10 +11,10 @@ import {mediaMax} from '../../base/common/limits.ts';
 import {noteIncarnation} from '../../ownership/endings.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 import {remember} from '../../ownership/title.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
-import {activeStates} from '../state/types.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+import {activeStates} from '../../state/types.ts';
 import {awaited, stepOf} from './agreement.ts';
 
 /** The pause before the daemon is asked again to put a configuration in force, ms. */

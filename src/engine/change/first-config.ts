@@ -1,7 +1,7 @@
 /** Chooses the configuration with which a daemon starts if its files were changed meanwhile. */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import type {DurableFacts} from '../state/saved-state.ts';
+import type {DurableFacts} from '../../state/saved-state.ts';
 
 interface Start {
   readonly files: Pick<ClusterConfig, 'digest'>;

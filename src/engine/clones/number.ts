@@ -15,10 +15,10 @@ import {handedBy} from '../../ownership/title.ts';
 import {isUpState, placedNodes, stateOn} from '../placement/relations.ts';
 import {preferences, proposeStart} from '../service/propose-start.ts';
 import {orderNow} from '../service/rank.ts';
-import {countInstances, instanceOn} from '../state/instances.ts';
-import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {countInstances, instanceOn} from '../../state/instances.ts';
+import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 
 /** For so many dead times a node waits for the probe, or the start, of another one. */
 const patienceDeads = 2;

@@ -15,12 +15,12 @@ import {moveAway} from '../service/companions.ts';
 import {chooseTarget, endHandOver, firstObstacle, handOver} from '../service/hand-over.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
-import {announceService} from '../state/claims.ts';
-import {cause} from '../state/emit.ts';
-import {instanceOn} from '../state/instances.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, markDirty, type Engine} from '../state/state.ts';
+import {announceService} from '../../state/claims.ts';
+import {cause} from '../../state/emit.ts';
+import {instanceOn} from '../../state/instances.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {dependentsOn, isSurplus, stayingOthers} from './number.ts';
 
 /** Called for each service that is STARTED here. */

@@ -1,9 +1,9 @@
 /** A clone becomes a failover service only while at most one instance may run. */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {isDown} from '../state/claims.ts';
-import {instanceOn} from '../state/instances.ts';
-import type {Engine} from '../state/state.ts';
+import {isDown} from '../../state/claims.ts';
+import {instanceOn} from '../../state/instances.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** Returns an error and a hint, or null if the new configuration may be used. */
 export function topologyBarrier(

@@ -22,11 +22,11 @@ import {giveOrder, liftOrders, makeRoom, type Subject} from '../orders/write.ts'
 import {sendEvent} from '../service/machine.ts';
 import {openOrder} from '../service/orders.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
-import {answer, cause, persistChanged, reply} from '../state/emit.ts';
-import type {FreezeInfo} from '../state/saved-state.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
-import type {Answer, Asked, Command, On} from '../state/types.ts';
+import {answer, cause, persistChanged, reply} from '../../state/emit.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Answer, Asked, Command, On} from '../../state/types.ts';
 import {drainRefusal, beginDrain} from './drain.ts';
 
 type Of<Verb> = Command & {readonly verb: Verb};

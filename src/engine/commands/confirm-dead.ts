@@ -3,21 +3,21 @@
  * a takeover (rule D23 in docs/safety.md). The command is refused if the node shows a sign of life.
  */
 
-import type {Asked, Command} from '../state/types.ts';
-import {dateOf, heardAgeMs, type Engine} from '../state/state.ts';
-import type {Confirmation, StandingOrder} from '../state/saved-state.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import type {Asked, Command} from '../../state/types.ts';
+import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
+import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import {Rights} from '../../ownership/rights.ts';
-import {answer, reply} from '../state/emit.ts';
+import {answer, reply} from '../../state/emit.ts';
 import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {isAlive} from '../state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../ownership/signs-of-life.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';
-import {nodeOrders, ordersAbout} from '../state/order-record.ts';
+import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
 
 export function confirmDead(
   engine: Engine,

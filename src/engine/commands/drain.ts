@@ -6,20 +6,20 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ordersMax} from '../../base/common/limits.ts';
-import type {Answer, Asked} from '../state/types.ts';
-import {answer, cause, reply} from '../state/emit.ts';
+import type {Answer, Asked} from '../../state/types.ts';
+import {answer, cause, reply} from '../../state/emit.ts';
 import {orderDelayMs} from '../service/children-first.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
 import {isOnItsWay, orderBudgetMs, runnerOf, tooManyOrders} from '../service/orders.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine, Drain} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine, Drain} from '../../state/state.ts';
 import {prepare} from './prepare-move.ts';
 import {isDryRun, whyStays} from '../clones/retire.ts';
-import {countInstances} from '../state/instances.ts';
-import {isDown} from '../state/claims.ts';
+import {countInstances} from '../../state/instances.ts';
+import {isDown} from '../../state/claims.ts';
 
 /**
  * When all moves have ended but a moved service does not run on any node yet, the drain command

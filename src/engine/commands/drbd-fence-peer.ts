@@ -7,13 +7,13 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {staleCopy} from '../../ownership/copies.ts';
-import {answer, record, reply} from '../state/emit.ts';
+import {answer, record, reply} from '../../state/emit.ts';
 import {Reading, noteJudged} from '../../ownership/evidence.ts';
 import {withdrawHandOver} from '../service/hand-over.ts';
 import {lookAgain} from '../service/plans.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {Command, Asked} from '../state/types.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Command, Asked} from '../../state/types.ts';
 
 export type Vouch = Command & {readonly verb: 'vouch'};
 

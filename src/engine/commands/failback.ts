@@ -7,10 +7,10 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {moveAway} from '../service/companions.ts';
 import {failbackTriesMax, tendFailback} from '../service/failback.ts';
 import {chooseTarget} from '../service/hand-over.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
-import type {Command} from '../state/types.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+import type {Command} from '../../state/types.ts';
 import {prepare} from './prepare-move.ts';
 
 const actor = 'understudy';

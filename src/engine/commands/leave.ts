@@ -9,19 +9,19 @@ import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isLeaseGiven, isMemberWritten} from '../proof/arbiter.ts';
-import {answer, cause, notice, record, reply} from '../state/emit.ts';
+import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
 import {isTellingRole} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/long-lease.ts';
-import {dateOf, markAllDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {dateOf, markAllDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {guardHoldsLeave, sayLeftGuarded} from '../proof/guard.ts';
 import {holdsLeave, sayLeftArmed} from '../proof/watchdog.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Command, Asked} from '../state/types.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Command, Asked} from '../../state/types.ts';
 
 /**
  * How many times the final heartbeat is sent, in case a copy gets lost. If no copy arrived, the

@@ -10,11 +10,11 @@ import {lacksCopy} from '../../ownership/copies.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';
-import {answer, cause, notice} from '../state/emit.ts';
-import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, markDirty, type Engine, type Preparation} from '../state/state.ts';
-import type {Answer, Input} from '../state/types.ts';
+import {answer, cause, notice} from '../../state/emit.ts';
+import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
+import type {Answer, Input} from '../../state/types.ts';
 import {stayingOthers} from '../clones/number.ts';
 
 /** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */

@@ -3,10 +3,10 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {neededBy} from '../placement/relations.ts';
 import {runnerOf} from '../service/orders.ts';
-import {answer, reply} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {Asked} from '../state/types.ts';
+import {answer, reply} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Asked} from '../../state/types.ts';
 
 /**
  * Refuses the command if other services need this one and must be stopped first. Returns true if it

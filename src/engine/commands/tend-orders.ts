@@ -6,17 +6,17 @@ import {lacking, noteAgreed, takeParcel} from '../orders/exchange.ts';
 import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';
 import {obeyOrders, thawSilentPeers} from '../orders/obey-service.ts';
 import {liftOf, releaseOlderNodes, writeRows} from '../orders/write.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import {ordersAbout, standingOrders, type OrderChange} from '../state/order-record.ts';
-import {binds} from '../state/order-row.ts';
-import type {StandingOrder} from '../state/saved-state.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {dateOf, markAllDirty, markDirty, type Engine} from '../state/state.ts';
-import type {Command} from '../state/types.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
+import {ordersAbout, standingOrders, type OrderChange} from '../../state/order-record.ts';
+import {binds} from '../../state/order-row.ts';
+import type {StandingOrder} from '../../state/saved-state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {dateOf, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Command} from '../../state/types.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
 import {resumeLifts} from './command-freeze.ts';
 import {beginDrain} from './drain.ts';
-import {isAlive} from '../state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
 
 /** Called once per turn, but after a stall only when all services have been checked. */
 export function tendOrders(engine: Engine): void {

@@ -6,14 +6,14 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 
 import {orderBudgetMs, stopOutcome} from '../service/orders.ts';
-import {isDown} from '../state/claims.ts';
-import {answer, reply} from '../state/emit.ts';
-import {ordersAbout} from '../state/order-record.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Awaited} from '../state/standing.ts';
-import {claimOf, type Engine} from '../state/state.ts';
-import type {Answer, Asked} from '../state/types.ts';
+import {isDown} from '../../state/claims.ts';
+import {answer, reply} from '../../state/emit.ts';
+import {ordersAbout} from '../../state/order-record.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Awaited} from '../../state/standing.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
+import type {Answer, Asked} from '../../state/types.ts';
 import {lacking} from './exchange.ts';
 import {keepOffMs} from './obey-service.ts';
 

@@ -7,12 +7,12 @@
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {orderParcelBytesMax} from '../../base/common/limits.ts';
-import {markOfDigest, rowsSince} from '../state/order-record.ts';
-import {readRow, stands} from '../state/order-row.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {OrderRow, StandingOrder} from '../state/saved-state.ts';
-import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../state/standing.ts';
-import {dateOf, markAllDirty, type Engine} from '../state/state.ts';
+import {markOfDigest, rowsSince} from '../../state/order-record.ts';
+import {readRow, stands} from '../../state/order-row.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
+import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../../state/standing.ts';
+import {dateOf, markAllDirty, type Engine} from '../../state/state.ts';
 import {withOwnName} from './follow-renames.ts';
 
 const nothing = {mark: 0, digest: 0} as const;

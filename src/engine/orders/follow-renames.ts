@@ -6,9 +6,9 @@
 
 import type {ServiceName} from '../../base/common/ids.ts';
 import {remember} from '../../ownership/title.ts';
-import {noteName, ordersAbout, rowsSince, standingOrders} from '../state/order-record.ts';
-import type {StandingOrder} from '../state/saved-state.ts';
-import type {Engine} from '../state/state.ts';
+import {noteName, ordersAbout, rowsSince, standingOrders} from '../../state/order-record.ts';
+import type {StandingOrder} from '../../state/saved-state.ts';
+import type {Engine} from '../../state/state.ts';
 import {writeRows} from './write.ts';
 
 export function renameOrders(engine: Engine, from: ServiceName, to: ServiceName): void {

@@ -2,9 +2,9 @@
 
 import {setNodeFreezes, type NodeFreezes} from '../../ownership/title.ts';
 import {noteLift} from '../service/probe-freshness.ts';
-import {longestOf, nodeOrders, ordersAbout} from '../state/order-record.ts';
-import type {StandingOrder} from '../state/saved-state.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import {longestOf, nodeOrders, ordersAbout} from '../../state/order-record.ts';
+import type {StandingOrder} from '../../state/saved-state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 import {giveOrder, liftOf, writeRows, type Subject} from './write.ts';
 
 const fields = ['frozen', 'drained', 'clusterFrozen'] as const;

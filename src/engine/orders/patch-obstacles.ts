@@ -2,7 +2,7 @@
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {PatchStop} from '../../base/common/patch.ts';
-import type {EngineView, InstanceView, NodeView, ServiceView} from '../state/view.ts';
+import type {EngineView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
 
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
 export type Surprise = Omit<PatchStop, 'lines'>;

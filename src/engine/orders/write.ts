@@ -12,11 +12,11 @@ import {
   rowsSince,
   standingOrders,
   type OrderChange,
-} from '../state/order-record.ts';
-import {binds} from '../state/order-row.ts';
-import type {OrderRow, StandingOrder} from '../state/saved-state.ts';
-import type {Engine} from '../state/state.ts';
-import {isAlive} from '../state/peer.ts';
+} from '../../state/order-record.ts';
+import {binds} from '../../state/order-row.ts';
+import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
+import type {Engine} from '../../state/state.ts';
+import {isAlive} from '../../state/peer.ts';
 
 /** What an order is about. Without `node` it is about all nodes. */
 export type Subject = Pick<StandingOrder, 'kind' | 'service' | 'node'>;

@@ -5,10 +5,10 @@
  */
 
 import {isDisasterNode} from '../../config/service/sites.ts';
-import {isShut, isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {isShut, isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {withReady} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/title.ts';

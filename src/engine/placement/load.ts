@@ -7,7 +7,7 @@ import type {PlacementPolicy} from '../../config/service/placement.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {averageOf} from '../../base/common/node-load.ts';
 import type {NodeLoad} from '../../base/common/node-load.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 export function loadsOf(engine: Engine): ReadonlyMap<NodeName, NodeLoad> {
   const loads = new Map<NodeName, NodeLoad>();

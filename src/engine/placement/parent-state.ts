@@ -5,9 +5,9 @@ import type {Tie} from '../../config/service/order.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {passPeer} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/title.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {isUpState, presentState, stateOn} from './relations.ts';
 
 /** The state of the parent for a child on the node `on`. One that starts or stops is down. */

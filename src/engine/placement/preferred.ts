@@ -5,9 +5,9 @@
 
 import {isAcross, isDisasterNode} from '../../config/service/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {isAble} from './candidates.ts';
 import {placementOrder} from './placement.ts';
 import {reachOn} from './reach.ts';

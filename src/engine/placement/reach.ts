@@ -8,15 +8,15 @@ import {pingIntervalsKept} from '../../config/cluster/ping.ts';
 import type {TrackConfig} from '../../config/service/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
-import {announceService} from '../state/claims.ts';
+import {announceService} from '../../state/claims.ts';
 import {pingText} from '../proof/ping.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {ReachRuntime, ServiceRuntime} from '../state/service.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
-import {trackFault, unansweredCheck} from '../state/tracking.ts';
-import type {Input} from '../state/types.ts';
-import {pingReachable} from '../state/ping.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {ReachRuntime, ServiceRuntime} from '../../state/service.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
+import {trackFault, unansweredCheck} from '../../state/tracking.ts';
+import type {Input} from '../../state/types.ts';
+import {pingReachable} from '../../state/ping.ts';
 
 export function createReach(): ReachRuntime {
   return {

@@ -9,9 +9,9 @@ import {
   type ReadyWord,
 } from '../../base/common/readiness.ts';
 import {lastOwner} from '../../ownership/title.ts';
-import {heardChecks} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {heardChecks} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** Null if the node does not check, or was not heard yet. */
 export function readyOn(

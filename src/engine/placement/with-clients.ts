@@ -1,10 +1,10 @@
 /** When a node is chosen for a service, prefers the nodes that clients can reach. */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {reachOn} from './reach.ts';
 import {parentElsewhere, unfitFor} from './relations.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * Filters the nodes that could start the service. If at least one of them is known to be reachable

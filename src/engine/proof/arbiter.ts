@@ -20,13 +20,13 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './long-lease.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import type {ArbiterRuntime} from '../state/own-rights.ts';
-import {markAllDirty, markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {ArbiterRuntime} from '../../state/own-rights.ts';
+import {markAllDirty, markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {mayRun} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
-import {needsNoProof} from '../state/instances.ts';
+import {needsNoProof} from '../../state/instances.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;

@@ -10,10 +10,10 @@ import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {Check} from '../../base/common/readiness.ts';
-import {fencesOf} from '../state/fences.ts';
-import {isAlive, type FenceTest, type PeerRuntime} from '../state/peer.ts';
-import {answered} from '../state/readiness.ts';
-import {heardAgeMs, type Engine} from '../state/state.ts';
+import {fencesOf} from '../../state/fences.ts';
+import {isAlive, type FenceTest, type PeerRuntime} from '../../state/peer.ts';
+import {answered} from '../../state/readiness.ts';
+import {heardAgeMs, type Engine} from '../../state/state.ts';
 
 /** The pause between two tests of a device without the key `test_interval`. */
 const usualMs = 300_000;

@@ -18,11 +18,11 @@ import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {isLeased, mayAttestP3, Rights} from '../../ownership/rights.ts';
-import {announceService, isDown} from '../state/claims.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {dateOf, markDirty, type Engine} from '../state/state.ts';
+import {announceService, isDown} from '../../state/claims.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import {allHeedFreeze, isKnown, isOnMedium, noteTold} from './spared.ts';
 import {isKeepKnown, mayRun} from './watchdog.ts';
 

@@ -11,10 +11,10 @@ import type {DiskId} from '../../base/common/ids.ts';
 import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
 import {isLeased, Rights} from '../../ownership/rights.ts';
 import {remember} from '../../ownership/title.ts';
-import {isDown} from '../state/claims.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import {isDown} from '../../state/claims.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** Begins or ends the long lease. Called in each turn, before anything reads this node's rights. */
 export function tendLongLease(engine: Engine): void {

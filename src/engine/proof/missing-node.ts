@@ -9,8 +9,8 @@
  * links would fence each other.
  */
 
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
 import {majorityOf, nodesCounted} from '../../ownership/quorum.ts';
 
 export function isMissing(engine: Engine, peer: PeerRuntime): boolean {

@@ -14,10 +14,10 @@ import {deviceMark} from '../../config/cluster/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import type {FenceTest, PowerLook, PeerRuntime} from '../state/peer.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {FenceTest, PowerLook, PeerRuntime} from '../../state/peer.ts';
 import {onTested} from './fence-test.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 
 /** The pause between two readings, ms: short for the first `eagerMax` of them. */
 const eagerMs = 3_000;

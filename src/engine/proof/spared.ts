@@ -5,11 +5,11 @@
 
 import {isWritten} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
-import {hasHeard, isDown} from '../state/claims.ts';
-import {persistChanged} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {hasHeard, isDown} from '../../state/claims.ts';
+import {persistChanged} from '../../state/emit.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
 
 /** Notes when our heartbeats began to say that this node is frozen, or leaves with `--keep`. */

@@ -9,9 +9,9 @@
 import type {Frame, OffWord} from '../../heartbeat/types.ts';
 import {offWordsMax} from '../../heartbeat/layout.ts';
 import {lastLife} from '../../ownership/endings.ts';
-import {cause, notice, record} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
 import {whyNotSilent} from './fencing.ts';
 import {lacksProof, noteOff} from './power-check.ts';
 

@@ -9,9 +9,9 @@ import {keepQuestion} from '../../arbitration/question.ts';
 import type {Verdict} from '../../arbitration/types.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {judgedBurst, judgedEveryMs, judgedNamesMax} from '../../base/common/limits.ts';
-import {record} from '../state/emit.ts';
-import type {Judged, JudgedRuntime, PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
+import {record} from '../../state/emit.ts';
+import type {Judged, JudgedRuntime, PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** Call this when a node becomes silent, so that the next verdict about it is always recorded. */
 export function forgetJudged(peer: PeerRuntime): void {

@@ -10,13 +10,13 @@ import {standbyOf} from '../resources/resource-plans.ts';
 import {runnerOf} from '../service/orders.ts';
 import {requestProbe} from '../service/plans.ts';
 import {onObstacle} from '../service/retry.ts';
-import {claimsToRun, isDown} from '../state/claims.ts';
-import {persistChanged} from '../state/emit.ts';
-import {isUntilCleared} from '../state/facts.ts';
-import {isAlive} from '../state/peer.ts';
-import {answered, type Question} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
+import {claimsToRun, isDown} from '../../state/claims.ts';
+import {persistChanged} from '../../state/emit.ts';
+import {isUntilCleared} from '../../state/facts.ts';
+import {isAlive} from '../../state/peer.ts';
+import {answered, type Question} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
 
 /** Without the key `ready_interval`, a check is as frequent as the probe of a stopped service. */

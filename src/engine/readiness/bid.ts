@@ -10,11 +10,11 @@ import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/repair.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {lookAgain} from '../service/plans.ts';
-import {announceService} from '../state/claims.ts';
-import type {Election} from '../state/readiness.ts';
-import {rolesOf} from '../state/roles.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
+import {announceService} from '../../state/claims.ts';
+import type {Election} from '../../state/readiness.ts';
+import {rolesOf} from '../../state/roles.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 
 /** Call it BEFORE a start is proposed: a bid from other roles must not count. */
 export function tendBid(engine: Engine, service: ServiceRuntime): void {

@@ -6,9 +6,9 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import type {Answered} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import type {Answered} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {overdueMs} from './ask.ts';
 
 /** A check flaps if it has changed its mind so often among its remembered answers. */

@@ -6,10 +6,10 @@
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {Expectation} from '../../failover/types.ts';
 import {handedBy} from '../../ownership/title.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {claimsToRun} from '../../state/claims.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {isPlainAddress} from '../../drivers/ip/address/type.ts';
 
 /** The search begins so long before the dead time ends. It takes 600 ms. */

@@ -7,10 +7,10 @@ import {isHeld} from '../../ownership/arbiter-right.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
 import {pingText} from '../proof/ping.ts';
-import {fencesOf} from '../state/fences.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import {pingReachable} from '../state/ping.ts';
-import type {Engine} from '../state/state.ts';
+import {fencesOf} from '../../state/fences.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import {pingReachable} from '../../state/ping.ts';
+import type {Engine} from '../../state/state.ts';
 import {believed} from './checks.ts';
 
 /** One check for each level. A device without `status` can not be tested: it is `n/a`. */

@@ -9,11 +9,11 @@ import {isAcross} from '../../config/service/sites.ts';
 import {takeoverOf, type Takeover} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {unguardedOn} from '../state/guard.ts';
-import {isOff, type Means, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {heardAgeMs, markDirty, type Engine} from '../state/state.ts';
+import {claimsToRun} from '../../state/claims.ts';
+import {unguardedOn} from '../../state/guard.ts';
+import {isOff, type Means, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {arbiterChecks, diskChecks, fenceChecks, memberChecks, pingChecks} from './proof-checks.ts';
 
 export const allMeans: Means = {isConnected: true, hasLease: true, hasFence: true};

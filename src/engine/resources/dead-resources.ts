@@ -2,7 +2,7 @@
 
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 
 /** True if the resource must be repaired: it is down, or it reports that it is broken. */
 export function isDead(probe: ResourceProbe): boolean {

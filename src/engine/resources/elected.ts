@@ -8,9 +8,9 @@ import {Reading} from '../../ownership/evidence.ts';
 import {Petition} from '../../ownership/petition.ts';
 import {askPermit} from '../service/machine.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
-import {cause, notice} from '../state/emit.ts';
-import type {ServiceRuntime, SidePlan} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice} from '../../state/emit.ts';
+import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {lookAgainAt, takeTurn, those} from './passive-copies.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 

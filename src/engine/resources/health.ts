@@ -8,11 +8,11 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {isAlive} from '../state/peer.ts';
-import type {FaultKind, ResourceFault, ServiceRuntime} from '../state/service.ts';
+import {claimsToRun} from '../../state/claims.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * An alarm is raised after this many consecutive probes without a clear result, over at least two

@@ -9,15 +9,15 @@ import type {PlanOutcome} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {HaError} from '../../base/common/result.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {persistChanged, record, reply} from '../state/emit.ts';
+import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {lookAnew, runPlan} from '../service/plans.ts';
-import type {ServiceRuntime, SidePlan} from '../state/service.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
-import type {Answer} from '../state/types.ts';
+import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Answer} from '../../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {toldRoles} from '../state/roles.ts';
+import {toldRoles} from '../../state/roles.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;

@@ -9,14 +9,14 @@
 import type {PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
-import {answer, cause, notice} from '../state/emit.ts';
+import {answer, cause, notice} from '../../state/emit.ts';
 import {runnerOf} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';
-import type {ServiceRuntime, SidePlan} from '../state/service.ts';
+import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {countRestart, restartsOf} from './repair.ts';
 import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
-import type {Engine} from '../state/state.ts';
-import {isAlive} from '../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+import {isAlive} from '../../state/peer.ts';
 import {isDead} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {Petition} from '../../ownership/petition.ts';

@@ -11,9 +11,9 @@ import {sendEvent} from '../service/machine.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
 import {runnerOf} from '../service/orders.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
-import {cause, notice} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 
 export function probesOfPart(
   {probe, config}: ServiceRuntime,

@@ -10,9 +10,9 @@ import type {Reading} from '../../ownership/evidence.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {Petition} from '../../ownership/petition.ts';
 import {beginSide, endSide} from './resource-plans.ts';
-import {cause, notice, persistChanged} from '../state/emit.ts';
-import type {ServiceRuntime, SidePlan} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
 import {abortPlan, abortSide, lookAnew} from '../service/plans.ts';
 

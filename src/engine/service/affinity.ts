@@ -6,14 +6,14 @@
 import {plainPlacement} from '../../config/service/placement.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
-import {cause, notice} from '../state/emit.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, notice} from '../../state/emit.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
-import {markDirty} from '../state/state.ts';
+import {markDirty} from '../../state/state.ts';
 import {no} from '../../ownership/refusal.ts';
 
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {

@@ -17,22 +17,22 @@ import {isAcross} from '../../config/service/sites.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import {cause, notice} from '../state/emit.ts';
+import {cause, notice} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {beginFence, lookAgain, rememberFences, whyNotSilent} from '../proof/fencing.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
-import {claimOf} from '../state/state.ts';
+import {claimOf} from '../../state/state.ts';
 import {lookAtPower} from '../proof/power-check.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import {activeStates} from '../state/types.ts';
-import {fencesOf, isSpent} from '../state/fences.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {activeStates} from '../../state/types.ts';
+import {fencesOf, isSpent} from '../../state/fences.ts';
 import {noteJudged} from '../../ownership/evidence.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
-import {needsNoProof} from '../state/instances.ts';
+import {needsNoProof} from '../../state/instances.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services

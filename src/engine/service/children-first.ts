@@ -19,10 +19,10 @@ import type {Reading} from '../../ownership/evidence.ts';
 import {findRival} from '../../ownership/rival.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {isUpState, presentState} from '../placement/relations.ts';
-import {isCopyScript} from '../state/claims.ts';
-import {cause, notice, persistChanged} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {isCopyScript} from '../../state/claims.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {abortSide, requestProbe, startPlan} from './plans.ts';
 
 const safetyReasons: ReadonlySet<ReasonCode> = new Set([

@@ -8,15 +8,15 @@ import {isDisasterNode} from '../../config/service/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {announceService} from '../state/claims.ts';
-import {answer, cause, reply} from '../state/emit.ts';
+import {announceService} from '../../state/claims.ts';
+import {answer, cause, reply} from '../../state/emit.ts';
 import {endHandOver, handOver, withdrawHandOver} from './hand-over.ts';
 import {sendEvent} from './machine.ts';
 import {isOnItsWay, orderBudgetMs, runnerOf} from './orders.ts';
 import {companionsOf} from '../placement/relations.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine, GroupMove} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine, GroupMove} from '../../state/state.ts';
 
 /**
  * Moves a service to the node `to`, together with the services that must run on the same node.

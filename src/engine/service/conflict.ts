@@ -4,15 +4,15 @@
  * because the copies of the data may differ and only an operator can choose one.
  */
 
-import {announceService} from '../state/claims.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import {announceService} from '../../state/claims.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import {abortPlan} from './plans.ts';
-import {dateOf} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {dateOf} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {patienceMs} from '../../ownership/fresh-probe.ts';
 import {cedeTitle, setFreeze} from '../../ownership/title.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';

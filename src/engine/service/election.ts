@@ -8,9 +8,9 @@ import {livingPeers} from '../../ownership/petition.ts';
 import {no, ours, type Refusal} from '../../ownership/refusal.ts';
 import {handedBy, lastOwner} from '../../ownership/title.ts';
 import {isCandidate} from '../placement/candidates.ts';
-import type {Election} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import type {Election} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 
 export function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {ready, ordered, startForced, state, handTo} = service;

@@ -16,11 +16,11 @@ import {handedBy} from '../../ownership/title.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';
 import {reachOn} from '../placement/reach.ts';
 import {companionsOf, isUpState, parentElsewhere, stateOn} from '../placement/relations.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import {createFailback, type FailbackWord} from '../state/failback.ts';
-import {isAlive, isShut, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
+import {createFailback, type FailbackWord} from '../../state/failback.ts';
+import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
 import {heldBy, isBusy} from './held.ts';
 

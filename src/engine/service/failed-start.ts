@@ -10,12 +10,12 @@ import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import type {FailedStop, ServiceRuntime, RetryRuntime} from '../state/service.ts';
+import type {FailedStop, ServiceRuntime, RetryRuntime} from '../../state/service.ts';
 import {afterFailure, afterRestart} from './retry-pace.ts';
-import {isUntilCleared, type Pace} from '../state/facts.ts';
-import {isOff} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
-import type {ServiceFacts} from '../state/saved-state.ts';
+import {isUntilCleared, type Pace} from '../../state/facts.ts';
+import {isOff} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+import type {ServiceFacts} from '../../state/saved-state.ts';
 import {handedBy} from '../../ownership/title.ts';
 
 /**

@@ -7,9 +7,9 @@
 
 import type {Cause} from '../../base/common/words.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import {cause} from '../state/emit.ts';
-import type {FailedStop, ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {cause} from '../../state/emit.ts';
+import type {FailedStop, ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {firstObstacle, handOver} from './hand-over.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';

@@ -8,16 +8,16 @@
 import {backoff} from '../../base/common/backoff.ts';
 import {isAcross} from '../../config/service/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {cause, notice, record} from '../state/emit.ts';
+import {cause, notice, record} from '../../state/emit.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';
 import {abortPlan} from './plans.ts';
 import {movesKept, noteMove, reachOn} from '../placement/reach.ts';
 import {parentElsewhere, placedNodes} from '../placement/relations.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {heldBy, isBusy} from './held.ts';
-import {trackFault} from '../state/tracking.ts';
+import {trackFault} from '../../state/tracking.ts';
 
 /** The longest wait before a move, ms. */
 const patienceMsMax = 3_600_000;

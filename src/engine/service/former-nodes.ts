@@ -8,11 +8,11 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {ranHere} from './machine.ts';
-import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
-import {activeStates} from '../state/types.ts';
+import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
+import {activeStates} from '../../state/types.ts';
 
 /**
  * Recomputes `config.nodes` of a service: the configured nodes, followed by removed nodes that may

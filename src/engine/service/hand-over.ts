@@ -7,7 +7,7 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/service/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {announceService} from '../state/claims.ts';
+import {announceService} from '../../state/claims.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
@@ -20,12 +20,12 @@ import {
   stateOn,
   unfitFor,
 } from '../placement/relations.ts';
-import {answer} from '../state/emit.ts';
-import {claimOf} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {answer} from '../../state/emit.ts';
+import {claimOf} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {clientsFirst} from '../placement/with-clients.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
 import {passOthers} from '../../ownership/instance.ts';

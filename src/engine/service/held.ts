@@ -1,8 +1,8 @@
 /** What keeps a running service from a move that no operator has ordered. */
 
 import {neededBy} from '../placement/relations.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 import {stopRefusal} from './stop-conditions.ts';
 
 /** Returns why the service must not move to any other node. Null if it may, unless it is busy. */

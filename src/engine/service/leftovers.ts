@@ -8,14 +8,14 @@
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {sendEvent} from './machine.ts';
 import {requestProbe} from './plans.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
-import type {LeftoverKind} from '../state/ports.ts';
-import type {LeftoverRuntime, ServiceRuntime} from '../state/service.ts';
-import type {Input} from '../state/types.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
+import type {LeftoverKind} from '../../state/ports.ts';
+import type {LeftoverRuntime, ServiceRuntime} from '../../state/service.ts';
+import type {Input} from '../../state/types.ts';
 
 /**
  * Called when an engine is created. Notes on each service which action the previous daemon left

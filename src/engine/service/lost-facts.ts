@@ -5,7 +5,7 @@
  * saved data may be lost as well.
  */
 
-import type {FreezeInfo, ServiceFacts} from '../state/saved-state.ts';
+import type {FreezeInfo, ServiceFacts} from '../../state/saved-state.ts';
 import {serviceName} from '../../base/common/ids.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {JournalRecord} from '../../journal/types.ts';

@@ -9,15 +9,15 @@
 
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {cause, notice} from '../state/emit.ts';
+import {claimsToRun} from '../../state/claims.ts';
+import {cause, notice} from '../../state/emit.ts';
 import {ask} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {owesStop, wasStartedHere} from './owed-stop.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {hasLooked} from '../../ownership/fresh-probe.ts';
 import {takeTitle} from '../../ownership/title.ts';
 

@@ -10,13 +10,13 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {answer, reply} from '../state/emit.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, markDirty} from '../state/state.ts';
-import type {Engine, Order} from '../state/state.ts';
-import type {Answer, Command} from '../state/types.ts';
-import {instanceOn} from '../state/instances.ts';
+import {answer, reply} from '../../state/emit.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, markDirty} from '../../state/state.ts';
+import type {Engine, Order} from '../../state/state.ts';
+import type {Answer, Command} from '../../state/types.ts';
+import {instanceOn} from '../../state/instances.ts';
 import {orderDelayMs} from './children-first.ts';
 
 /** A command's deadline is the sum of its actions' timeouts, plus this many ms. */

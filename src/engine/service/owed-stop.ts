@@ -4,8 +4,8 @@
  */
 
 import {mayLiveUnseen} from '../../failover/plan.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * True if this node has started or adopted the service since the last boot, and has not stopped it.

@@ -7,15 +7,15 @@ import {buildPlan, type PlanIntent} from '../../failover/plan.ts';
 import {groundsOf} from '../../failover/grounds.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {cause, persistChanged, record} from '../state/emit.ts';
-import type {Engine} from '../state/state.ts';
+import {cause, persistChanged, record} from '../../state/emit.ts';
+import type {Engine} from '../../state/state.ts';
 import {wasStartedHere} from './owed-stop.ts';
-import type {ServiceRuntime} from '../state/service.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {mayWriteAlone} from '../../ownership/copies.ts';
 import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {toldRoles} from '../state/roles.ts';
+import {toldRoles} from '../../state/roles.ts';
 
 type Action =
   | {

@@ -14,14 +14,14 @@
 import type {Frame, LookNumber} from '../../heartbeat/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {announceService} from '../state/claims.ts';
-import {persistChanged} from '../state/emit.ts';
-import type {LookRuntime, ServiceRuntime} from '../state/service.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {announceService} from '../../state/claims.ts';
+import {persistChanged} from '../../state/emit.ts';
+import type {LookRuntime, ServiceRuntime} from '../../state/service.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import {hasLookedUnasked} from '../../ownership/older-probe-freshness.ts';
 import {requestProbe} from './plans.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * The id of a probe request consists of two one-byte counters: `lifts` counts the freezes that have

@@ -7,10 +7,10 @@ import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.t
 import {isReadyThere, placedAmong, placementText, unfitFor} from '../placement/relations.ts';
 import {withReady} from '../placement/ready-nodes.ts';
 import {withClients} from '../placement/with-clients.ts';
-import {cause} from '../state/emit.ts';
-import {isAlive} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {cause} from '../../state/emit.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {lastOwner} from '../../ownership/title.ts';
 

@@ -12,10 +12,10 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {isUpState} from '../placement/relations.ts';
-import {cause, notice, persistChanged} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import {activeStates} from '../state/types.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {activeStates} from '../../state/types.ts';
 import {ranHere, sendEvent} from './machine.ts';
 
 /**

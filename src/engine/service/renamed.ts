@@ -12,12 +12,12 @@ import {
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {serviceName, type ServiceName} from '../../base/common/ids.ts';
-import {announceService, forgetClaim, isDown, keepClaim} from '../state/claims.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
-import {hostConfigOf} from '../state/host-names.ts';
-import type {ServiceRuntime, StartedAs} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import {noFacts} from '../state/facts.ts';
+import {announceService, forgetClaim, isDown, keepClaim} from '../../state/claims.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
+import {hostConfigOf} from '../../state/host-names.ts';
+import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {noFacts} from '../../state/facts.ts';
 
 /** Makes `service` the service `next`, and saves that. Its orders need `renameOrders`. */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {

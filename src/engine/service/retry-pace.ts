@@ -7,8 +7,8 @@
 import {backoff} from '../../base/common/backoff.ts';
 import {retryDefaults} from '../../config/service/deadlines.ts';
 import type {StartRetries} from '../../config/types.ts';
-import type {Pace} from '../state/facts.ts';
-import type {Failures} from '../state/service.ts';
+import type {Pace} from '../../state/facts.ts';
+import type {Failures} from '../../state/service.ts';
 
 export interface Failure {
   readonly nowMs: number;

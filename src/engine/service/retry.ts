@@ -8,13 +8,13 @@
 
 import type {Check} from '../../base/common/readiness.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {cause} from '../state/emit.ts';
-import type {Obstacle, ServiceRuntime} from '../state/service.ts';
+import {cause} from '../../state/emit.ts';
+import type {Obstacle, ServiceRuntime} from '../../state/service.ts';
 import {countOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
-import type {Engine} from '../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
 /** The time between two checks of an obstacle, ms. */

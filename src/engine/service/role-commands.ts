@@ -9,11 +9,11 @@ import type {Role} from '../../config/service/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
-import {cause, notice} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
-import {trackFault, unansweredCheck} from '../state/tracking.ts';
-import type {Input} from '../state/types.ts';
+import {cause, notice} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+import {trackFault, unansweredCheck} from '../../state/tracking.ts';
+import type {Input} from '../../state/types.ts';
 import {onCheckResult, runCommand} from './track-checks.ts';
 
 export function tendRole(engine: Engine, service: ServiceRuntime): void {

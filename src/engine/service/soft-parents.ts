@@ -4,9 +4,9 @@ import {beginWaitMs, startsMs, tiesToParents, withAncestors} from '../../config/
 import type {ServiceConfig} from '../../config/types.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {upNode} from '../placement/relations.ts';
-import {isAlive, isShut} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {isAlive, isShut} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** For a service in START_READY that nothing else holds back. A dry run lets no time pass. */
 export function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | null {

@@ -9,9 +9,9 @@ import {seenState, unmetText} from '../../failover/conditions.ts';
 import {buildPlan} from '../../failover/plan.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {answer} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Answer} from '../state/types.ts';
+import {answer} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Answer} from '../../state/types.ts';
 
 /**
  * Checks the `stop_requires` conditions before the whole service is stopped. Returns a refusal if

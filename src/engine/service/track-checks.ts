@@ -9,12 +9,12 @@ import {actionMsMax} from '../../base/common/ending.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {tendReachOf} from '../placement/reach.ts';
-import {announceService} from '../state/claims.ts';
-import {cause, notice} from '../state/emit.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty, type Engine} from '../state/state.ts';
-import {trackFault, unansweredCheck, type CheckRuntime, type Run} from '../state/tracking.ts';
-import type {RunCommand} from '../state/types.ts';
+import {announceService} from '../../state/claims.ts';
+import {cause, notice} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+import {trackFault, unansweredCheck, type CheckRuntime, type Run} from '../../state/tracking.ts';
+import type {RunCommand} from '../../state/types.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 

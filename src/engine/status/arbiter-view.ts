@@ -2,8 +2,8 @@
 
 import type {ArbiterRow} from '../../arbitration/arbiter.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
-import type {Engine} from '../state/state.ts';
-import type {ArbiterView} from '../state/view.ts';
+import type {Engine} from '../../state/state.ts';
+import type {ArbiterView} from '../../state/view.ts';
 
 export function arbiterView(engine: Engine): ArbiterView | null {
   const {arbiter, config, nowMs} = engine;

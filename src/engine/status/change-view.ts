@@ -1,9 +1,9 @@
 /** What the status says of a change of the configuration that is not in force yet. */
 
 import {awaited} from '../change/agreement.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
-import type {AlarmView, Awaited, EngineView} from '../state/view.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {Engine} from '../../state/state.ts';
+import type {AlarmView, Awaited, EngineView} from '../../state/view.ts';
 
 export function proposalView(engine: Engine): Pick<EngineView, 'proposal'> {
   const {proposal} = engine.change;

@@ -2,9 +2,9 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {preferredTo} from '../placement/preferred.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {ServiceView} from '../state/view.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {ServiceView} from '../../state/view.ts';
 
 /** `runner` is the node that runs the service. */
 export function failbackView(

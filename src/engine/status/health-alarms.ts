@@ -1,9 +1,9 @@
 /** Converts the faults that probes have found to alarms, one for each type of fault. */
 
 import {atRest} from '../resources/health.ts';
-import type {FaultKind, ResourceFault, ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {Alarm, AlarmCode} from '../state/alarm.ts';
+import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Alarm, AlarmCode} from '../../state/alarm.ts';
 import {isUpState} from '../placement/relations.ts';
 
 interface KindOfAlarm {

@@ -6,9 +6,9 @@
  */
 
 import {isUpState} from '../placement/relations.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {Alarm} from '../state/alarm.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {Alarm} from '../../state/alarm.ts';
 
 export function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
   if (reach.word !== 'unreachable' || !isUpState(state)) return null;

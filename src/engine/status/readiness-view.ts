@@ -6,11 +6,11 @@ import {readyOn} from '../placement/ready-nodes.ts';
 import {startChecks} from '../readiness/checks.ts';
 import {lacksProof, meansAgainst, proofChecks} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/tell.ts';
-import {isAlive} from '../state/peer.ts';
-import {heardChecks} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
-import type {InstanceView} from '../state/view.ts';
+import {isAlive} from '../../state/peer.ts';
+import {heardChecks} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
+import type {InstanceView} from '../../state/view.ts';
 import {isRoleCheck} from './role-view.ts';
 
 /** Checks that have all passed are only listed `inFull`, to keep a large status small. */

@@ -7,11 +7,11 @@ import type {AgedCheck} from '../../base/common/readiness.ts';
 import {hasRoles, type Part} from '../../base/common/roles.ts';
 import {isUpState} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
-import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
-import {heardChecks} from '../state/readiness.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {InstanceView, RoleView} from '../state/view.ts';
+import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import {heardChecks} from '../../state/readiness.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {InstanceView, RoleView} from '../../state/view.ts';
 
 const about = 'role';
 /** The checks are fetched every few seconds. Older ones say nothing about now. */

@@ -13,12 +13,12 @@ import {lastOwner} from '../../ownership/title.ts';
 import {allMeans, isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/tell.ts';
 import {isDamped} from '../service/propose-start.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {spentMs} from '../state/fences.ts';
-import {isAlive, isShut, type Means, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import type {TakeoverView} from '../state/view.ts';
+import {claimsToRun} from '../../state/claims.ts';
+import {spentMs} from '../../state/fences.ts';
+import {isAlive, isShut, type Means, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import type {TakeoverView} from '../../state/view.ts';
 import {kindOf} from '../../drivers/types.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};

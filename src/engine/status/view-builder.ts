@@ -4,7 +4,7 @@ import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import {cause} from '../state/emit.ts';
+import {cause} from '../../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {
   guardKeepRisk,
@@ -14,14 +14,14 @@ import {
   suspendMsOf,
   willSuspend,
 } from '../proof/guard.ts';
-import {unguardedOn} from '../state/guard.ts';
+import {unguardedOn} from '../../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
 import {placementSummary} from '../placement/relations.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, heardAgeMs} from '../state/state.ts';
-import type {Engine, MediumRuntime} from '../state/state.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, heardAgeMs} from '../../state/state.ts';
+import type {Engine, MediumRuntime} from '../../state/state.ts';
 import {failbackView} from './failback-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
@@ -35,13 +35,13 @@ import type {
   ResourceFaultView,
   ServiceView,
   WatchdogView,
-} from '../state/view.ts';
+} from '../../state/view.ts';
 import {lastOwner} from '../../ownership/title.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
-import {isNodeFrozen, nodeOrders, ordersAbout} from '../state/order-record.ts';
-import {hasOrdersOf} from '../state/standing.ts';
+import {isNodeFrozen, nodeOrders, ordersAbout} from '../../state/order-record.ts';
+import {hasOrdersOf} from '../../state/standing.ts';
 import {byAddition} from '../../base/common/proof.ts';
-import {countInstances} from '../state/instances.ts';
+import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {

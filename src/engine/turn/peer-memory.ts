@@ -10,10 +10,10 @@
 
 import type {Frame} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import {dateOf} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
-import type {NodeFacts, PeerFacts} from '../state/saved-state.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import {dateOf} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
+import type {NodeFacts, PeerFacts} from '../../state/saved-state.ts';
 import {remember} from '../../ownership/title.ts';
 import {isConfigNews} from '../change/change.ts';
 

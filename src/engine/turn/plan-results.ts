@@ -4,7 +4,7 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
 import type {ServiceEvent} from '../../fsm/types.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
-import {cause, notice, persistChanged, record} from '../state/emit.ts';
+import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';
@@ -13,9 +13,9 @@ import {resumeEnded} from '../resources/suspension.ts';
 import {claimEnded} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);

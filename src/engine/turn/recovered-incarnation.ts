@@ -7,9 +7,9 @@
  * the higher number has exited.
  */
 
-import {cause, notice, record} from '../state/emit.ts';
-import type {Engine} from '../state/state.ts';
-import {markAllDirty} from '../state/state.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {Engine} from '../../state/state.ts';
+import {markAllDirty} from '../../state/state.ts';
 import {remember} from '../../ownership/title.ts';
 
 /**

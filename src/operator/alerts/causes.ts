@@ -1,7 +1,7 @@
 /** The problems of the status, as alerts tell them. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {NodeView} from '../../engine/state/view.ts';
+import type {NodeView} from '../../state/view.ts';
 import {settleMs} from '../status/hidden.ts';
 import {bySeverity, type Item} from '../status/item.ts';
 import {isFailed, isFrozenInstance, isPresent, isRunning} from '../status/model.ts';

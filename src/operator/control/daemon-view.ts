@@ -3,7 +3,7 @@
  * of the daemon. A field is optional if older daemons do not send it.
  */
 
-import type {EngineView} from '../../engine/state/view.ts';
+import type {EngineView} from '../../state/view.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {PatchView} from '../../base/common/patch.ts';
 import type {TaskView} from '../../base/common/schedule/types.ts';

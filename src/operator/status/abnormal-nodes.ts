@@ -1,7 +1,7 @@
 /** The abnormal states of nodes, links and the whole cluster, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../engine/state/view.ts';
+import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
 import {guardlessNodes, unguardedInstance} from './guard.ts';
@@ -11,7 +11,7 @@ import {isPresent, isRunning, movesByItself} from './model.ts';
 import {unreadyNodes} from './readiness.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {isProtected, unguarded} from './unguarded.ts';
-import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
 
 export function nodeItems(view: DaemonView): readonly Item[] {
   const living = new Set<string>(

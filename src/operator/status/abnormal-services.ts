@@ -1,12 +1,7 @@
 /** The abnormal states of services, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {
-  AlarmView,
-  InstanceView,
-  LocalInstanceView,
-  ServiceView,
-} from '../../engine/state/view.ts';
+import type {AlarmView, InstanceView, LocalInstanceView, ServiceView} from '../../state/view.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';

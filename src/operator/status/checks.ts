@@ -1,6 +1,6 @@
 /** The readiness checks of each node, for `ha status SVC` and `ha explain`. */
 
-import type {InstanceView, ReadinessView} from '../../engine/state/view.ts';
+import type {InstanceView, ReadinessView} from '../../state/view.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf, type AgedCheck, type CopyOrigin} from '../../base/common/readiness.ts';

@@ -6,12 +6,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {arbiterText} from './arbiter.ts';
-import type {
-  InstanceView,
-  LocalInstanceView,
-  ServiceView,
-  VerdictView,
-} from '../../engine/state/view.ts';
+import type {InstanceView, LocalInstanceView, ServiceView, VerdictView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
 import {reasons} from '../../base/common/reasons.ts';

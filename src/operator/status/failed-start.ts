@@ -1,7 +1,7 @@
 /** Describes what happens after a failed start: an automatic retry, or a wait for the operator. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {LocalInstanceView} from '../../engine/state/view.ts';
+import type {LocalInstanceView} from '../../state/view.ts';
 import {timeOfDay} from './log-line.ts';
 import {instantBefore} from './model.ts';
 

@@ -1,13 +1,7 @@
 /** Describes the guard of a node, and how it holds a service. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {
-  GuardView,
-  HoldView,
-  InstanceView,
-  NodeView,
-  ServiceView,
-} from '../../engine/state/view.ts';
+import type {GuardView, HoldView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';

@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {guardlessNodes} from './guard.ts';

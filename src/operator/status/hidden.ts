@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {FlexView, ServiceView} from '../../engine/state/view.ts';
+import type {FlexView, ServiceView} from '../../state/view.ts';
 import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
 import {wordFor} from './readiness.ts';
 import {isProtected} from './unguarded.ts';

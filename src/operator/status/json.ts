@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, NodeView, ServiceView} from '../../engine/state/view.ts';
+import type {InstanceView, NodeView, ServiceView} from '../../state/view.ts';
 import {abnormal, type Shown} from './abnormal.ts';
 import {conditionOf} from './condition.ts';
 import {nextTryAt} from './failed-start.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {Direction, MediumPeerView, MediumView} from '../../engine/state/view.ts';
+import type {Direction, MediumPeerView, MediumView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {bad, blank, dim, strong, warn} from './lines.ts';

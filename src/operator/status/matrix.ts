@@ -1,7 +1,7 @@
 /** The table in the middle of `ha status`. It shows the state of each service on each node. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, NodeState, NodeView, ServiceView} from '../../engine/state/view.ts';
+import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/view.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';

@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {FlexView, ReadinessView} from '../../engine/state/view.ts';
+import type {FlexView, ReadinessView} from '../../state/view.ts';
 import {unguardedInstance} from './guard.ts';
 import {isRunning} from './model.ts';
 import {problemsOf} from './problems.ts';

@@ -11,7 +11,7 @@ import type {
   MediumPeerView,
   MediumView,
   ServiceView,
-} from '../../engine/state/view.ts';
+} from '../../state/view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {isPresent, isRunning, runningNodes} from './running.ts';
 

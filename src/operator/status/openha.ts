@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {MediumView, ServiceView} from '../../engine/state/view.ts';
+import type {MediumView, ServiceView} from '../../state/view.ts';
 import {padTo, printable} from './text.ts';
 
 /**

@@ -3,7 +3,7 @@
  * shown while a command waits, and in the status.
  */
 
-import type {InstanceView} from '../../engine/state/view.ts';
+import type {InstanceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 
 /**

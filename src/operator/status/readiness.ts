@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../engine/state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view.ts';
 import {plural} from '../../base/common/plural.ts';
 import {
   holdsMove,

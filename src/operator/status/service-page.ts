@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../engine/state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {ServiceProcesses} from '../../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';

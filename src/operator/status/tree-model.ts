@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
-import type {LocalInstanceView, MediumView, ServiceView} from '../../engine/state/view.ts';
+import type {LocalInstanceView, MediumView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {mergeStates, overallState} from './merge.ts';
 import type {TreeState} from './merge.ts';

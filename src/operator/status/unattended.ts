@@ -1,7 +1,7 @@
 /** Says what the guard has done, and will do, on a node whose daemon does not answer. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {GuardView, ServiceView} from '../../engine/state/view.ts';
+import type {GuardView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {isPresent} from './model.ts';

@@ -6,7 +6,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {AlarmView, ServiceView} from '../../engine/state/view.ts';
+import type {AlarmView, ServiceView} from '../../state/view.ts';
 import {runningNodes} from './model.ts';
 
 /**

@@ -18,8 +18,8 @@ import type {
   TakeoverView,
   GuardView,
   WatchdogView,
-} from '../../engine/state/view.ts';
-import type {FreezeInfo} from '../../engine/state/saved-state.ts';
+} from '../../state/view.ts';
+import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {LagTrace} from '../../base/common/lag-trace.ts';

@@ -10,7 +10,7 @@ import {Teller} from '../../operator/alerts/teller.ts';
 import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
-import type {ServiceView} from '../../engine/state/view.ts';
+import type {ServiceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {aged, isPresent} from '../../operator/status/model.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';

@@ -8,7 +8,7 @@
  * known of it started the service on another node.
  */
 
-import type {Effect} from '../../engine/state/types.ts';
+import type {Effect} from '../../state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';

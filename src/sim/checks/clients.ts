@@ -6,7 +6,7 @@
  */
 
 import {view} from '../../engine/index.ts';
-import type {RecordEntry} from '../../engine/state/types.ts';
+import type {RecordEntry} from '../../state/types.ts';
 import {isPlain} from '../../config/service/placement.ts';
 import {siteNodes} from '../../config/service/sites.ts';
 import type {ServiceConfig} from '../../config/types.ts';

@@ -4,7 +4,7 @@
  * twice as long, and there are at most three.
  */
 
-import type {Command, RecordEntry} from '../../engine/state/types.ts';
+import type {Command, RecordEntry} from '../../state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';

@@ -8,15 +8,15 @@
  * orders that or lifts the freeze.
  */
 
-import type {Command, RecordEntry} from '../../engine/state/types.ts';
+import type {Command, RecordEntry} from '../../state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
-import {binds, stands} from '../../engine/state/order-row.ts';
-import type {OrderRow} from '../../engine/state/saved-state.ts';
+import {binds, stands} from '../../state/order-row.ts';
+import type {OrderRow} from '../../state/saved-state.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
 const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);

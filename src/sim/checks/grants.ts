@@ -12,7 +12,7 @@
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
 import type {ProofClass} from '../../arbitration/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {Command, Effect, RecordEntry} from '../../engine/state/types.ts';
+import type {Command, Effect, RecordEntry} from '../../state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';

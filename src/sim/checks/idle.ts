@@ -9,7 +9,7 @@
  */
 
 import {view} from '../../engine/index.ts';
-import {activeStates} from '../../engine/state/types.ts';
+import {activeStates} from '../../state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {isPlain} from '../../config/service/placement.ts';
 import type {NodeName} from '../../base/common/ids.ts';

@@ -5,8 +5,8 @@
  */
 
 import {sharesMachine} from '../../config/check/guard.ts';
-import type {ServiceFacts} from '../../engine/state/saved-state.ts';
-import type {RecordEntry} from '../../engine/state/types.ts';
+import type {ServiceFacts} from '../../state/saved-state.ts';
+import type {RecordEntry} from '../../state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';

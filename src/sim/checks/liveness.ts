@@ -5,7 +5,7 @@
  */
 
 import {view} from '../../engine/index.ts';
-import type {EngineView, InstanceView} from '../../engine/state/view.ts';
+import type {EngineView, InstanceView} from '../../state/view.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {World} from '../world.ts';

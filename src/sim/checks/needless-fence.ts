@@ -5,7 +5,7 @@
  * that the operator is not told.
  */
 
-import type {Command} from '../../engine/state/types.ts';
+import type {Command} from '../../state/types.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {OffOrder} from '../bmc.ts';

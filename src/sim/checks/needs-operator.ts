@@ -4,8 +4,8 @@
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import {isUntilCleared} from '../../engine/state/facts.ts';
-import type {InstanceView, OrderView} from '../../engine/state/view.ts';
+import {isUntilCleared} from '../../state/facts.ts';
+import type {InstanceView, OrderView} from '../../state/view.ts';
 import type {Problem} from '../../operator/status/problems.ts';
 import type {World} from '../world.ts';
 

@@ -6,8 +6,8 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import {parentOf} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {isDown} from '../../engine/state/claims.ts';
-import type {Command} from '../../engine/state/types.ts';
+import {isDown} from '../../state/claims.ts';
+import type {Command} from '../../state/types.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
 import {areInStep, Duties, type Duty} from './duties.ts';

@@ -6,7 +6,7 @@
  *   failback.
  */
 
-import type {Effect, RecordEntry} from '../../engine/state/types.ts';
+import type {Effect, RecordEntry} from '../../state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';

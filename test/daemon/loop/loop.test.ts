@@ -5,7 +5,7 @@ import {afterEach, describe, expect, onTestFinished, test} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
 import {linkId} from '../../../src/base/common/ids.ts';
-import type {Effect, Input} from '../../../src/engine/state/types.ts';
+import type {Effect, Input} from '../../../src/state/types.ts';
 import {eventually} from '../../eventually.ts';
 
 const packet = (byte: number): Input => ({

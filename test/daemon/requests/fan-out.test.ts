@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest';
 import {fanOutOf, mergeAnswers} from '../../../src/daemon/requests/fan-out.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
-import type {Command} from '../../../src/engine/state/types.ts';
-import type {EngineView, NodeState} from '../../../src/engine/state/view.ts';
+import type {Command} from '../../../src/state/types.ts';
+import type {EngineView, NodeState} from '../../../src/state/view.ts';
 
 const web = serviceName('web');
 const freeze = {by: '', why: '', since: '', untilMs: null, until: null};

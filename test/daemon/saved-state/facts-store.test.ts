@@ -12,7 +12,7 @@ import {nextIncarnation} from '../../../src/heartbeat/next-life.ts';
 import {sha256Text} from '../../../src/journal/io/journal-directory.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';
-import type {FreezeInfo, ServiceFacts} from '../../../src/engine/state/saved-state.ts';
+import type {FreezeInfo, ServiceFacts} from '../../../src/state/saved-state.ts';
 import {canMount, smallDisk} from '../small-disk.ts';
 import {naming} from '../../naming.ts';
 

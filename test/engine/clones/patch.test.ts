@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import {patchRefusal, whyNotBack, whyNotLeave} from '../../../src/engine/orders/patch-obstacles.ts';
-import type {ServiceView} from '../../../src/engine/state/view.ts';
+import type {ServiceView} from '../../../src/state/view.ts';
 import {sceneOf, type Given} from '../orders/patch-scene.ts';
 
 function scene(

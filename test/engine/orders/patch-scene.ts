@@ -1,7 +1,7 @@
 /** The status of a cluster, as far as `ha patch` reads it. */
 
 import type {PatchScene} from '../../../src/engine/orders/patch-obstacles.ts';
-import type {InstanceView, NodeView, ServiceView} from '../../../src/engine/state/view.ts';
+import type {InstanceView, NodeView, ServiceView} from '../../../src/state/view.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {ReadyWord} from '../../../src/base/common/readiness.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';

@@ -3,8 +3,8 @@
 import {describe, expect, it} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
 import type {Command} from '../../../src/engine/index.ts';
-import {createRecord, mergeRows, rowsSince} from '../../../src/engine/state/order-record.ts';
-import type {OrderRow} from '../../../src/engine/state/saved-state.ts';
+import {createRecord, mergeRows, rowsSince} from '../../../src/state/order-record.ts';
+import type {OrderRow} from '../../../src/state/saved-state.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   clusterConfig,

@@ -1,7 +1,7 @@
 /** Acting on a part of a service. */
 
 import {describe, expect, it} from 'vitest';
-import type {ServiceFacts} from '../../../src/engine/state/saved-state.ts';
+import type {ServiceFacts} from '../../../src/state/saved-state.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {resourceId, type ServiceName} from '../../../src/base/common/ids.ts';
 import {startedHere, web} from '../rig.ts';

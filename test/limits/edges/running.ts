@@ -29,7 +29,7 @@ import {inFolder, repeat, type Edge} from '../edge.ts';
 import {collect} from '../../../src/daemon/wake/lists.ts';
 import {alertEdges} from './alerts.ts';
 import {webEdges} from './web.ts';
-import {createRecord, mergeRows} from '../../../src/engine/state/order-record.ts';
+import {createRecord, mergeRows} from '../../../src/state/order-record.ts';
 
 const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const numbers = (count: number): readonly number[] =>

@@ -1,10 +1,10 @@
 /** The data from which an engine is created. */
 
-import type {ClusterConfig} from '../../config/types.ts';
-import type {GuardReport} from '../../guard/types.ts';
-import type {Authenticator} from '../../heartbeat/types.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
+import type {ClusterConfig} from '../config/types.ts';
+import type {GuardReport} from '../guard/types.ts';
+import type {Authenticator} from '../heartbeat/types.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
 import type {DurableFacts} from './saved-state.ts';
 
 /** What the previous daemon was still running when it exited: a start, a stop or a task. */

@@ -1,7 +1,7 @@
 /** The state of services and nodes that the engine saves to disk, and loads after a restart. */
 
-import type {NodeName, ResourceId, ServiceName, DiskId} from '../../base/common/ids.ts';
-import type {OwnLink} from '../../config/cluster/own-link.ts';
+import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {

@@ -1,9 +1,9 @@
 /** What this node has measured about its readiness for a service, and what the others say. */
 
-import type {NodeName, ResourceId} from '../../base/common/ids.ts';
-import {holdsMove, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
-import type {AgedCheck, Check, ReadyClaim, Transfers} from '../../base/common/readiness.ts';
-import type {Bid, Roles} from '../../base/common/roles.ts';
+import type {NodeName, ResourceId} from '../base/common/ids.ts';
+import {holdsMove, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
+import type {AgedCheck, Check, ReadyClaim, Transfers} from '../base/common/readiness.ts';
+import type {Bid, Roles} from '../base/common/roles.ts';
 
 export interface ReadyRuntime {
   /** The last answer of each resource since the last start or stop. */

@@ -1,10 +1,10 @@
 /** What the engine knows about another node. */
 
-import type {JudgeQuestion, Verdict} from '../../arbitration/types.ts';
-import type {FenceConfig, ServiceClass} from '../../config/types.ts';
-import type {LinkId, NodeName, ServiceName, DiskId} from '../../base/common/ids.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
-import type {ServiceState} from '../../base/common/words.ts';
+import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
+import type {FenceConfig, ServiceClass} from '../config/types.ts';
+import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigWord} from './change.ts';

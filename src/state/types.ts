@@ -3,9 +3,9 @@
  * decisions (effects). The daemon and the simulator both use this function.
  */
 
-import type {ArbiterAnswer, ArbiterQuestion} from '../../arbitration/arbiter.ts';
-import type {WatchdogReport} from '../../arbitration/watchdog.ts';
-import type {ClusterConfig, WatchdogConfig} from '../../config/types.ts';
+import type {ArbiterAnswer, ArbiterQuestion} from '../arbitration/arbiter.ts';
+import type {WatchdogReport} from '../arbitration/watchdog.ts';
+import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import type {
   ActionPlan,
   Expectation,
@@ -15,17 +15,17 @@ import type {
   PlanProgress,
   PowerReport,
   ServiceProbe,
-} from '../../failover/types.ts';
-import type {GuardOrder, GuardReport} from '../../guard/types.ts';
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
-import type {AgedCheck, Check, Transfers} from '../../base/common/readiness.ts';
-import type {RunAs} from '../../base/common/run-as.ts';
-import type {Selection} from '../../base/common/selection.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
+} from '../failover/types.ts';
+import type {GuardOrder, GuardReport} from '../guard/types.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
+import type {RunAs} from '../base/common/run-as.ts';
+import type {Selection} from '../base/common/selection.ts';
+import type {Cause, ServiceState} from '../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
-import type {OwnLink} from '../../config/cluster/own-link.ts';
-import type {Roles} from '../../base/common/roles.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
+import type {Roles} from '../base/common/roles.ts';
 
 /**
  * A command from an operator, another node or a system event. The input that carries the command

@@ -3,13 +3,13 @@
  * `step` runs. Other code gets a copy from `view`.
  */
 
-import type {ClusterConfig} from '../../config/types.ts';
-import type {ServiceEvent, ServiceIntent} from '../../fsm/types.ts';
-import type {Authenticator} from '../../heartbeat/types.ts';
-import type {PeerView} from '../../heartbeat/peer-view.ts';
-import type {DiskId, LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
-import type {Cause} from '../../base/common/words.ts';
+import type {ClusterConfig} from '../config/types.ts';
+import type {ServiceEvent, ServiceIntent} from '../fsm/types.ts';
+import type {Authenticator} from '../heartbeat/types.ts';
+import type {PeerView} from '../heartbeat/peer-view.ts';
+import type {DiskId, LinkId, NodeName, ServiceName} from '../base/common/ids.ts';
+import type {NodeLoad} from '../base/common/node-load.ts';
+import type {Cause} from '../base/common/words.ts';
 import type {
   ArbiterRuntime,
   WatchdogRuntime,

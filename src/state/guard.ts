@@ -1,7 +1,7 @@
 /** What the engine knows about the guard of this node, and about that of its peers. */
 
-import type {GuardNews, Measured} from '../../guard/types.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import type {GuardNews, Measured} from '../guard/types.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 import type {Outliving} from './saved-state.ts';
 import type {ServiceRuntime} from './service.ts';

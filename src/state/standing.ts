@@ -1,6 +1,6 @@
 /** The record of orders in the engine, and what is known about the records of the other nodes. */
 
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
 import type {OrderRow} from './saved-state.ts';
 import type {Answer, Asked, Command} from './types.ts';

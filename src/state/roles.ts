@@ -1,8 +1,8 @@
 /** Which node is the primary of a service with a promotable resource, as this node sees it. */
 
-import type {NodeName} from '../../base/common/ids.ts';
-import {hasRoles, type Roles} from '../../base/common/roles.ts';
-import type {ServiceState} from '../../base/common/words.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {hasRoles, type Roles} from '../base/common/roles.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import {isAlive} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import {claimOf, type Engine} from './state.ts';

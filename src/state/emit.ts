@@ -3,8 +3,8 @@
  * in list order, so a journal record must be added BEFORE the decision that it describes.
  */
 
-import type {Cause, ServiceState} from '../../base/common/words.ts';
-import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {Cause, ServiceState} from '../base/common/words.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 import {factsOf} from './facts.ts';
 import {countInstances} from './instances.ts';
 import type {ServiceRuntime} from './service.ts';

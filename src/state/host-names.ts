@@ -7,9 +7,9 @@
  * only the old one. Inputs and effects are translated on their way.
  */
 
-import type {ServiceConfig} from '../../config/types.ts';
-import type {GuardReport} from '../../guard/types.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import type {ServiceConfig} from '../config/types.ts';
+import type {GuardReport} from '../guard/types.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
 import type {Effect, Input} from './types.ts';

@@ -6,8 +6,8 @@
  * unseen outlives the lift, and an old copy of a lifted order stays lifted.
  */
 
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {liftedOrdersMax} from '../../base/common/limits.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import {liftedOrdersMax} from '../base/common/limits.ts';
 import {binds, digestOfRow, mergeRow, stands} from './order-row.ts';
 import type {OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
 

@@ -1,14 +1,14 @@
 /** What the engine knows about a service on its own node. */
 
-import type {Verdict} from '../../arbitration/types.ts';
-import type {MonitorAction, ServiceConfig} from '../../config/types.ts';
-import type {Grounds} from '../../failover/grounds.ts';
-import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
-import type {ServiceActor} from '../../fsm/service-machine.ts';
-import type {LookNumber, ServiceClaim} from '../../heartbeat/types.ts';
-import type {ResourceId, NodeName} from '../../base/common/ids.ts';
-import type {Reach} from '../../base/common/reach.ts';
-import type {ServiceState, Cause} from '../../base/common/words.ts';
+import type {Verdict} from '../arbitration/types.ts';
+import type {MonitorAction, ServiceConfig} from '../config/types.ts';
+import type {Grounds} from '../failover/grounds.ts';
+import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
+import type {ServiceActor} from '../fsm/service-machine.ts';
+import type {LookNumber, ServiceClaim} from '../heartbeat/types.ts';
+import type {ResourceId, NodeName} from '../base/common/ids.ts';
+import type {Reach} from '../base/common/reach.ts';
+import type {ServiceState, Cause} from '../base/common/words.ts';
 import type {FailbackRuntime} from './failback.ts';
 import type {LeftoverKind} from './ports.ts';
 import type {TrackingRuntime} from './tracking.ts';

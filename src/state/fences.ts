@@ -1,8 +1,8 @@
 /** Which fence devices a node has, and when it may be fenced automatically again. */
 
 import type {Engine} from './state.ts';
-import type {FenceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {FenceConfig} from '../config/types.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 
 /** The fence devices of a node, in the order in which they are tried. */

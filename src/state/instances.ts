@@ -1,7 +1,7 @@
 /** Counts the instances of a clone, as far as this node knows them. */
 
-import type {NodeName} from '../../base/common/ids.ts';
-import type {ServiceState} from '../../base/common/words.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {ServiceState} from '../base/common/words.ts';
 import {isDown} from './claims.ts';
 import {isAlive, isOff} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';

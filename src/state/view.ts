@@ -3,13 +3,13 @@
  * JSON. All ages are in ms.
  */
 
-import type {ServiceClass} from '../../config/types.ts';
-import type {ProofClass, Verdict} from '../../arbitration/types.ts';
-import type {PlanProgress, ServiceProbe} from '../../failover/types.ts';
-import type {GuardNews} from '../../guard/types.ts';
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
-import type {AgedCheck, CopyOrigin, ReadyWord} from '../../base/common/readiness.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
+import type {ServiceClass} from '../config/types.ts';
+import type {ProofClass, Verdict} from '../arbitration/types.ts';
+import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
+import type {GuardNews} from '../guard/types.ts';
+import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
+import type {AgedCheck, CopyOrigin, ReadyWord} from '../base/common/readiness.ts';
+import type {Cause, ServiceState} from '../base/common/words.ts';
 import type {FaultKind} from './service.ts';
 import type {FreezeInfo, OrderKind} from './saved-state.ts';
 

@@ -1,7 +1,7 @@
 /** Converts the state of a service to the data that is saved for the next daemon. */
 
-import {asText} from '../../config/as-text.ts';
-import type {ServiceConfig} from '../../config/types.ts';
+import {asText} from '../config/as-text.ts';
+import type {ServiceConfig} from '../config/types.ts';
 import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';

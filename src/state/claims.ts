@@ -4,17 +4,17 @@
  * same way.
  */
 
-import type {ResourceConfig} from '../../config/types.ts';
-import type {ServiceClaim} from '../../heartbeat/types.ts';
-import {mix32} from '../../base/common/hash.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
-import type {Reach} from '../../base/common/reach.ts';
-import {serviceStates, type ServiceState} from '../../base/common/words.ts';
+import type {ResourceConfig} from '../config/types.ts';
+import type {ServiceClaim} from '../heartbeat/types.ts';
+import {mix32} from '../base/common/hash.ts';
+import type {ServiceName} from '../base/common/ids.ts';
+import type {Reach} from '../base/common/reach.ts';
+import {serviceStates, type ServiceState} from '../base/common/words.ts';
 import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {OwnClaim, ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf, type Engine} from './state.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {kindOf} from '../drivers/types.ts';
 
 /** The parts of a report that the checksum covers. */
 export type Said = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;

@@ -3,8 +3,8 @@
  * was lifted. Rows are saved and sent as JSON, and this file reads both.
  */
 
-import {hashName, mix32} from '../../base/common/hash.ts';
-import {nodeName, serviceName, type NodeName} from '../../base/common/ids.ts';
+import {hashName, mix32} from '../base/common/hash.ts';
+import {nodeName, serviceName, type NodeName} from '../base/common/ids.ts';
 import type {FreezeInfo, OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
 
 const orderKinds: readonly OrderKind[] = ['freeze', 'stop', 'drain', 'keep', 'confirm-dead'];

@@ -10,10 +10,10 @@ import type {
   MemberEntry,
   WitnessWarnings,
   WriteFault,
-} from '../../arbitration/arbiter.ts';
-import type {leasesOf} from '../../config/times/inequalities.ts';
-import type {WatchdogConfig} from '../../config/types.ts';
-import type {NodeName, DiskId} from '../../base/common/ids.ts';
+} from '../arbitration/arbiter.ts';
+import type {leasesOf} from '../config/times/inequalities.ts';
+import type {WatchdogConfig} from '../config/types.ts';
+import type {NodeName, DiskId} from '../base/common/ids.ts';
 
 /** The lease of this node in the arbiter, and what the arbiter reports about the other nodes. */
 export interface ArbiterRuntime {

@@ -3,7 +3,7 @@
  * in this table.
  */
 
-import type {ReasonCode} from '../../base/common/reasons.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 import type {AlarmView} from './view.ts';
 
 /** The code of each alarm, with its reason code in the journal. */

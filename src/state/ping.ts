@@ -5,8 +5,8 @@
  */
 
 import type {Engine} from './state.ts';
-import type {PingConfig} from '../../config/types.ts';
-import {pingIntervalsKept} from '../../config/cluster/ping.ts';
+import type {PingConfig} from '../config/types.ts';
+import {pingIntervalsKept} from '../config/cluster/ping.ts';
 
 /**
  * True if enough ping targets answer. False if they do not, or if nothing is known yet. Null if

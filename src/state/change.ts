@@ -1,8 +1,8 @@
 /** The state of a change of the configuration (docs/safety.md). */
 
-import type {OwnLink} from '../../config/cluster/own-link.ts';
-import type {ClusterConfig} from '../../config/types.ts';
-import type {ProposalWord} from '../../heartbeat/types.ts';
+import type {OwnLink} from '../config/cluster/own-link.ts';
+import type {ClusterConfig} from '../config/types.ts';
+import type {ProposalWord} from '../heartbeat/types.ts';
 
 export interface ChangeRuntime {
   proposal: Proposal | null;

@@ -1,7 +1,7 @@
 /** What this node knows about the return of a service to a node that it prefers. */
 
-import type {NodeName} from '../../base/common/ids.ts';
-import type {Cause} from '../../base/common/words.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {Cause} from '../base/common/words.ts';
 import type {FailbackFacts} from './saved-state.ts';
 
 export interface FailbackRuntime {
