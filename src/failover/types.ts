@@ -6,7 +6,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
-import type {Grip} from '../base/common/grip.ts';
+import type {KillTarget} from '../base/common/kill-target.ts';
 import type {Hint} from '../base/common/hint.ts';
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Grounds} from './grounds.ts';
@@ -358,7 +358,7 @@ export interface Driver<Config extends ResourceConfig = ResourceConfig> {
    * Returns how the guard can end the resource as it is now, also before and during its start.
    * Changes nothing. Without this function, only the resource's own stop or a reset ends it.
    */
-  grip?(resource: Config, context: DriverContext): Promise<Grip>;
+  killTarget?(resource: Config, context: DriverContext): Promise<KillTarget>;
   start(resource: Config, context: DriverContext): Promise<StepOutcome>;
   stop(resource: Config, context: DriverContext): Promise<StepOutcome>;
   /**

@@ -6,10 +6,10 @@
  * It has no clock and no operating system, so the simulator runs it too.
  */
 
-import type {Grip} from '../base/common/grip.ts';
+import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {Hold, lookMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
-import type {FoundHold, Grips, GuardNews, GuardOrder, Term} from './types.ts';
+import type {FoundHold, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
 
 export interface GuardPorts extends HoldPorts {
   /** The service is not held any more. Cancels its ordinary stop. */
@@ -22,7 +22,7 @@ const stallsMax = 3;
 export class Guard {
   readonly #ports: GuardPorts;
   readonly #holds = new Map<ServiceName, Hold>();
-  readonly #grips = new Map<ServiceName, Map<string, Grip>>();
+  readonly #killTargets = new Map<ServiceName, Map<string, KillTarget>>();
   readonly #now: {-readonly [Field in keyof Situation]: Situation[Field]};
   #dueMs = Infinity;
   #resettableMs = Infinity;
@@ -33,7 +33,7 @@ export class Guard {
     this.#ports = ports;
     const never = {absentMs: -Infinity, keptMs: -Infinity, wokeMs: -Infinity};
     const unset = {isExpecting: false, mayReset: false, isAlone: false};
-    this.#now = {ports, lagMs, grips: this.#grips, ...never, ...unset};
+    this.#now = {ports, lagMs, killTargets: this.#killTargets, ...never, ...unset};
   }
 
   /** True if no deadline is pending. */
@@ -98,7 +98,7 @@ export class Guard {
 
   #forget(service: ServiceName): void {
     this.#holds.delete(service);
-    this.#grips.delete(service);
+    this.#killTargets.delete(service);
     this.#ports.release(service);
   }
 
@@ -112,23 +112,23 @@ export class Guard {
   }
 
   /** The guard's own stop empties the cgroups, as if they had never held the service. */
-  grip(service: ServiceName, grips: Grips): void {
+  killTarget(service: ServiceName, killTargets: KillTargets): void {
     const isInStop = this.#holds.get(service)?.isInStop === true;
-    const before = isInStop ? this.#grips.get(service) : undefined;
+    const before = isInStop ? this.#killTargets.get(service) : undefined;
     if (before !== undefined) {
       for (const [rid, {isWhole}] of before) {
-        const grip = grips[rid];
-        if (grip === undefined) before.delete(rid);
-        else if (grip.isWhole || !isWhole) before.set(rid, grip);
+        const killTarget = killTargets[rid];
+        if (killTarget === undefined) before.delete(rid);
+        else if (killTarget.isWhole || !isWhole) before.set(rid, killTarget);
       }
       return;
     }
-    this.#grips.set(service, new Map(Object.entries(grips)));
+    this.#killTargets.set(service, new Map(Object.entries(killTargets)));
   }
 
   /** The guard's own stop has stopped a resource. */
   stepDone(service: ServiceName, rid: string): void {
-    this.#grips.get(service)?.delete(rid);
+    this.#killTargets.get(service)?.delete(rid);
   }
 
   stopEnded(service: ServiceName, isClean: boolean): void {

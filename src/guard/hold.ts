@@ -7,7 +7,7 @@
  */
 
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
-import {noGrip, type Grip} from '../base/common/grip.ts';
+import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
 import type {FoundHold, GuardNews, Term} from './types.ts';
@@ -28,7 +28,7 @@ export interface Situation {
   readonly ports: HoldPorts;
   /** The clock of a guard that stands in for another one is this much behind. */
   readonly lagMs: number;
-  readonly grips: ReadonlyMap<ServiceName, ReadonlyMap<string, Grip>>;
+  readonly killTargets: ReadonlyMap<ServiceName, ReadonlyMap<string, KillTarget>>;
   /** From this time on the daemon counts as absent. */
   readonly absentMs: number;
   /** True from the start of a daemon until its first order. */
@@ -49,7 +49,7 @@ export const lookMs = 1_000;
 const graceMs = 500;
 /** After a missed deadline the daemon gets this time to ask the other nodes and the disk. */
 const secondLookMs = 2_000;
-/** A new daemon has asked its drivers for the grips within this time. */
+/** A new daemon has asked its drivers for the kill targets within this time. */
 const describeMs = 6_000;
 /** Of the time until the reset, this much is kept for the kill of what does not freeze. */
 const killMsMin = 300;
@@ -67,7 +67,7 @@ export class Hold {
   #phase: 'held' | 'stopping' | 'tried' | 'suspended' | 'ending' | 'over' = 'held';
   /** After a stall of the guard: nothing is done until this time, whatever the term says. */
   #sparedMs = 0;
-  /** For a service that was found suspended: until when the guard waits for its grips. */
+  /** For a service that was found suspended: until when the guard waits for its kill targets. */
   #describedMs: number;
   /** Set from the freeze until the thaw. */
   #suspension: Suspension | null = null;
@@ -126,8 +126,8 @@ export class Hold {
     return this.#phase === 'held' && !this.#isOvertime;
   }
 
-  get #grips(): ReadonlyMap<string, Grip> {
-    return this.#guard.grips.get(this.#service) ?? new Map([['all', noGrip]]);
+  get #killTargets(): ReadonlyMap<string, KillTarget> {
+    return this.#guard.killTargets.get(this.#service) ?? new Map([['all', noKillTarget]]);
   }
 
   /** Takes the term of an order that was decided at `atMs`. */
@@ -212,7 +212,7 @@ export class Hold {
     if (nowMs < this.#sparedMs) return this.#sparedMs;
     if (this.#isOvertime && (isTaken === true || this.#phase === 'tried'))
       return this.#strike(nowMs);
-    const isAble = canSuspend(this.#grips.values());
+    const isAble = canSuspend(this.#killTargets.values());
     if (!isAble && nowMs < this.#describedMs) return this.#describedMs;
     const suspends = isAble && suspendMs !== undefined;
     if (nowMs >= endMs) return this.#atDeadline(nowMs, suspends);
@@ -245,10 +245,10 @@ export class Hold {
     const isIdle = this.#isWaiting && !isStopping && isTaken !== true;
     if (!isIdle || !(suspends || hasWoken)) return this.#giveUp(nowMs);
     this.#phase = 'suspended';
-    this.#suspension = new Suspension(this.#guard.ports, this.#grips);
+    this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
     // The time that the daemon would need to stand in for this guard is free for the freeze.
     this.#resetMs = nowMs + checkMs + Math.max(0, backupMs - spareMs - lateMs);
-    const killMs = hasLoose(this.#grips) ? this.#resetMs : this.#resetMs - killMsMin;
+    const killMs = hasLoose(this.#killTargets) ? this.#resetMs : this.#resetMs - killMsMin;
     this.#lookEndMs = this.#isMissed ? nowMs + secondLookMs : killMs;
     const limitMs = Math.max(this.#lookEndMs, suspends ? nowMs + suspendMs : 0);
     this.#giveUpMs = Math.min(this.#giveUpMs, limitMs);
@@ -272,8 +272,8 @@ export class Hold {
 
   /** It also thaws what an earlier guard has frozen. */
   #resume(lateMs: number): void {
-    for (const grip of (this.#suspension?.grips ?? this.#grips).values()) {
-      if (grip.suspend === 'freeze') this.#guard.ports.thaw(grip);
+    for (const killTarget of (this.#suspension?.killTargets ?? this.#killTargets).values()) {
+      if (killTarget.suspend === 'freeze') this.#guard.ports.thaw(killTarget);
     }
     this.#beginAnew();
     this.#tell('resumed', lateMs);
@@ -294,11 +294,11 @@ export class Hold {
   #giveUp(nowMs: number): number {
     const {stopMs, endMs, isTaken} = this.#term;
     const phase = this.#phase;
-    if (!this.#isMissed || isTaken === true || phase === 'tried' || !hasLoose(this.#grips)) {
+    if (!this.#isMissed || isTaken === true || phase === 'tried' || !hasLoose(this.#killTargets)) {
       return this.#strike(nowMs);
     }
     this.#suspension?.killFrozen();
-    for (const grip of this.#grips.values()) removalOf(this.#guard.ports, grip)();
+    for (const killTarget of this.#killTargets.values()) removalOf(this.#guard.ports, killTarget)();
     this.#beginAnew();
     if (phase === 'stopping') this.#phase = phase;
     this.#isOvertime = true;
@@ -315,13 +315,15 @@ export class Hold {
     this.#struckMs = nowMs;
     // A freeze that has failed has used up a part of the time.
     if (suspension?.isSettled !== false || this.#isMissed) this.#resetMs = nowMs + checkMs;
-    else if (!hasLoose(suspension.grips))
+    else if (!hasLoose(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
     const isAll = this.#term.scope === 'service';
-    for (const [rid, grip] of suspension?.grips ?? this.#guard.grips.get(this.#service) ?? []) {
-      const rest = isAll ? ports.strike({...grip, addresses: []}) : () => null;
-      const unheld = isAll && !grip.isWhole ? 'only its own stop ends it' : null;
-      const removal = removalOf(ports, grip);
+    for (const [rid, killTarget] of suspension?.killTargets ??
+      this.#guard.killTargets.get(this.#service) ??
+      []) {
+      const rest = isAll ? ports.strike({...killTarget, addresses: []}) : () => null;
+      const unheld = isAll && !killTarget.isWhole ? 'only its own stop ends it' : null;
+      const removal = removalOf(ports, killTarget);
       this.#checks.set(rid, () => {
         const address = removal();
         return rest() ?? address ?? unheld;
@@ -334,12 +336,12 @@ export class Hold {
   check(nowMs: number): number {
     if (this.#phase !== 'ending') return Infinity;
     const {ports, mayReset} = this.#guard;
-    const grips = this.#guard.grips.get(this.#service);
+    const killTargets = this.#guard.killTargets.get(this.#service);
     const remains = [...this.#checks].flatMap(([rid, check]) => {
-      const left = grips?.has(rid) === true ? check() : null;
+      const left = killTargets?.has(rid) === true ? check() : null;
       return left === null ? [] : [`${rid}: ${left}`];
     });
-    if (grips === undefined) remains.push('the daemon has not described its resources');
+    if (killTargets === undefined) remains.push('the daemon has not described its resources');
     if (remains.length > 0 && nowMs < this.#resetMs) return Math.min(this.#resetMs, nowMs + pollMs);
     this.#phase = 'over';
     const isService = this.#term.scope === 'service';
@@ -356,6 +358,6 @@ export class Hold {
   }
 }
 
-function hasLoose(grips: ReadonlyMap<string, Grip>): boolean {
-  return [...grips.values()].some(({isWhole}) => !isWhole);
+function hasLoose(killTargets: ReadonlyMap<string, KillTarget>): boolean {
+  return [...killTargets.values()].some(({isWhole}) => !isWhole);
 }

@@ -1,34 +1,37 @@
 /** What the guard has done to suspend one service, so that it can check that, and undo it. */
 
-import type {Grip} from '../base/common/grip.ts';
+import type {KillTarget} from '../base/common/kill-target.ts';
 
 type Check = () => string | null;
 
 /** None of these functions may throw or wait. A check says what is left to do, or null. */
 export interface ResourcePorts {
-  /** Applies a grip. Frozen processes end without running again. */
-  strike(grip: Grip): Check;
-  freeze(grip: Grip): Check;
-  thaw(grip: Grip): void;
+  /** Applies a kill target. Frozen processes end without running again. */
+  strike(killTarget: KillTarget): Check;
+  freeze(killTarget: KillTarget): Check;
+  thaw(killTarget: KillTarget): void;
 }
 
 export class Suspension {
-  /** The grips as they were then. A later answer of a driver may be about other processes. */
-  readonly grips: ReadonlyMap<string, Grip>;
+  /**
+   * The kill targets as they were then. A later answer of a driver may be about other processes.
+   */
+  readonly killTargets: ReadonlyMap<string, KillTarget>;
   /** True once all resources were seen to be suspended. */
   isSettled = false;
   readonly #ports: ResourcePorts;
   readonly #checks: Check[] = [];
 
   /** Suspends what can be suspended. The addresses go at the first call of `isWhole`. */
-  constructor(ports: ResourcePorts, grips: ReadonlyMap<string, Grip>) {
+  constructor(ports: ResourcePorts, killTargets: ReadonlyMap<string, KillTarget>) {
     this.#ports = ports;
-    this.grips = new Map(grips);
-    for (const grip of grips.values()) {
-      if (grip.suspend === 'freeze') this.#checks.push(ports.freeze(grip));
-      else if (grip.suspend === 'end') this.#checks.push(ports.strike({...grip, addresses: []}));
+    this.killTargets = new Map(killTargets);
+    for (const killTarget of killTargets.values()) {
+      if (killTarget.suspend === 'freeze') this.#checks.push(ports.freeze(killTarget));
+      else if (killTarget.suspend === 'end')
+        this.#checks.push(ports.strike({...killTarget, addresses: []}));
       else this.#checks.push(() => 'it can not be suspended');
-      this.#checks.push(removalOf(ports, grip));
+      this.#checks.push(removalOf(ports, killTarget));
     }
   }
 
@@ -38,7 +41,8 @@ export class Suspension {
   }
 
   killFrozen(): void {
-    for (const grip of this.grips.values()) if (grip.suspend === 'freeze') this.#ports.strike(grip);
+    for (const killTarget of this.killTargets.values())
+      if (killTarget.suspend === 'freeze') this.#ports.strike(killTarget);
   }
 }
 
@@ -46,11 +50,11 @@ export class Suspension {
  * Returns a check that removes the addresses when it is first called. They go after the last kill
  * or freeze, because a network driver that hangs can block that.
  */
-export function removalOf(ports: ResourcePorts, {addresses = []}: Grip): Check {
+export function removalOf(ports: ResourcePorts, {addresses = []}: KillTarget): Check {
   let check: Check | undefined;
   return () => (check ??= ports.strike({addresses, isWhole: true}))();
 }
 
-export function canSuspend(grips: Iterable<Grip>): boolean {
-  return [...grips].every(({suspend}) => suspend !== undefined);
+export function canSuspend(killTargets: Iterable<KillTarget>): boolean {
+  return [...killTargets].every(({suspend}) => suspend !== undefined);
 }

@@ -1,6 +1,6 @@
 /** What the engine and the guard tell each other. All times are on a monotonic clock. */
 
-import type {Grip} from '../base/common/grip.ts';
+import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
 /** The deadline of one or more services. */
@@ -38,7 +38,7 @@ export interface GuardOrder {
 }
 
 /** How to end each resource of a service that is not known to have stopped, by resource id. */
-export type Grips = Readonly<Record<string, Grip>>;
+export type KillTargets = Readonly<Record<string, KillTarget>>;
 
 export const newsKinds = [
   'suspended',
@@ -80,7 +80,7 @@ export interface FoundHold {
   readonly isSuspended?: true;
 }
 
-/** What the grips on a running service say. */
+/** What the kill targets of a running service say. */
 export interface Measured {
   /** The resources that the guard could not end. */
   readonly loose: readonly string[];
@@ -99,7 +99,7 @@ export type GuardReport =
       readonly found: readonly FoundHold[];
     }
   | {readonly kind: 'failed'; readonly detail: string}
-  | ({readonly kind: 'grips'; readonly service: ServiceName} & Measured)
+  | ({readonly kind: 'kill-targets'; readonly service: ServiceName} & Measured)
   /** `date` is set if it happened before this daemon, `ageMs` if while this daemon hung. */
   | {
       readonly kind: 'news';

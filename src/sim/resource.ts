@@ -304,8 +304,8 @@ export class Resource {
   }
 
   /**
-   * Applies the guard's grip: SIGKILL, or the removal of an address. Returns true if the guard sees
-   * nothing of the resource afterwards.
+   * Applies the guard's kill target: SIGKILL, or the removal of an address. Returns true if the
+   * guard sees nothing of the resource afterwards.
    */
   strike(): boolean {
     const {nature} = this.behaviour;

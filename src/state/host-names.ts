@@ -50,7 +50,7 @@ export function fromHost(engine: Engine, input: Input): Input {
 }
 
 export function reportWithNames(report: GuardReport, names: Names): GuardReport {
-  if (report.kind === 'grips') return named(report, names);
+  if (report.kind === 'kill-targets') return named(report, names);
   if (report.kind === 'news') return {...report, news: named(report.news, names)};
   if (report.kind === 'failed') return report;
   return {...report, found: report.found.map((one) => named(one, names))};

@@ -140,7 +140,7 @@ async function lateness(line: GuardLine, parent: string, count: number): Promise
     const group = groupOf(service);
     mkdirSync(group);
     writeFileSync(`${group}/cgroup.procs`, pid);
-    line.send({service, grips: {'app#1': {processes: [{group}], isWhole: true}}});
+    line.send({service, killTargets: {'app#1': {processes: [{group}], isWhole: true}}});
   }
   const atMs = machineMs();
   const endMs = atMs + 1_000;

@@ -76,7 +76,7 @@ async function livesWithOthers(cluster: Cluster): Promise<void> {
   const story = ['start ip#0', 'seize ip#0', 'probe ip#0'];
   const [started, seized, after] = await drive(node1, conf, ...story);
   expect([started?.kind, seized?.kind, after?.state]).toEqual(['done', 'done', 'down']);
-  expect(seized?.grip?.isWhole).toBe(true);
+  expect(seized?.killTarget?.isWhole).toBe(true);
 }
 
 describe('CARP', () => {

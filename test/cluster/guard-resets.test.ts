@@ -9,7 +9,7 @@ import {waitFor} from './harness/wait-for.ts';
 import {cutOff, expectTakeover, guardDeeds, leases, runGuarded} from './kit/guarded.ts';
 import {pairTest, type Pair, type PairOptions} from './kit/pair.ts';
 
-/** The guard has no grip on such a resource, as on a mount. */
+/** The guard has no kill target of such a resource, as on a mount. */
 const unheld = {resources: ['leftovers = keep'], smallState: true};
 const loose = ['app#1'];
 

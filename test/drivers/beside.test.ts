@@ -121,9 +121,9 @@ test('the guard ends a task without its worker', async () => {
   const {resource, context, run} = task();
   const ran = run();
   const [, ...programs] = await family();
-  const grip = await createRegistry(host).driverFor(resource).grip!(resource, context);
+  const killTarget = await createRegistry(host).driverFor(resource).killTarget!(resource, context);
   send(worker(), 'SIGSTOP');
-  expect(await seize(grip)).toBe('done');
+  expect(await seize(killTarget)).toBe('done');
   await expect.poll(() => programs.filter(isAlive)).toEqual([]);
   send(worker(), 'SIGKILL');
   await ran;

@@ -76,7 +76,7 @@ describe.skipIf(!canRunImages)('a container of an image', {timeout: 120_000}, ()
     const conf = section(20, 'command = sleep 1000\n');
     const [, , seized] = await host.drive(conf, {}, ...steps(20, 'start', 'probe', 'seize'));
     expect(seized?.kind).toBe('done');
-    expect(seized?.grip).toEqual({
+    expect(seized?.killTarget).toEqual({
       processes: [{group: naming('libpod-')}],
       isWhole: true,
       suspend: 'freeze',

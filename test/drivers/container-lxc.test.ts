@@ -57,7 +57,7 @@ describe.skipIf(!canEmulate || !canContain)('a container of LXC', {timeout: 120_
     const answers = await host.drive(container, {}, ...story.map((one) => `${one} container#0`));
     const words = answers.map(({kind, state}) => kind ?? state);
     expect(words).toEqual(['done', 'done', 'down', 'done', 'up', 'done', 'down']);
-    expect(answers[5]?.grip).toMatchObject({
+    expect(answers[5]?.killTarget).toMatchObject({
       processes: [{group: naming('lxc.payload.c1')}],
       isWhole: true,
     });

@@ -16,7 +16,7 @@ import {createRegistry} from './all-drivers.ts';
 import {keyOf} from '../../src/drivers/kit/resource-groups.ts';
 import {createRunner} from '../../src/failover/io/runner.ts';
 import type {ActionPlan, PlanOutcome} from '../../src/failover/types.ts';
-import type {Grip} from '../../src/base/common/grip.ts';
+import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {freeze} from '../../src/guard/io/last-steps.ts';
 import {naming} from '../naming.ts';
@@ -87,12 +87,14 @@ function act(one: ResourceConfig, kind: 'start' | 'stop', {run = 'run', owesStop
   });
 }
 
-async function gripOf(one: ResourceConfig): Promise<Grip | undefined> {
-  return registry().driverFor(one).grip?.(one, contextFor(one));
+async function killTargetOf(one: ResourceConfig): Promise<KillTarget | undefined> {
+  return registry().driverFor(one).killTarget?.(one, contextFor(one));
 }
 
-const members = (grip?: Grip) => (grip?.processes ?? []).flatMap((set) => membersOf(set));
-const groupOf = (grip?: Grip) => (grip!.processes![0] as {readonly group: string}).group;
+const members = (killTarget?: KillTarget) =>
+  (killTarget?.processes ?? []).flatMap((set) => membersOf(set));
+const groupOf = (killTarget?: KillTarget) =>
+  (killTarget!.processes![0] as {readonly group: string}).group;
 
 /** Starts a process as a daemon without cgroups does. */
 async function startOutside(): Promise<void> {
@@ -107,7 +109,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   test('leaves no process and no group after its stop, and logs what was left', async () => {
     const one = await app(hide);
     expect((await act(one, 'start')).kind).toBe('done');
-    const group = groupOf(await gripOf(one));
+    const group = groupOf(await killTargetOf(one));
     expect(await folder.read('probed')).toBe(readFileSync('/proc/self/cgroup', 'utf8'));
     expect(await living()).toBe(1);
     const [pid] = await pids();
@@ -169,10 +171,10 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect(await living()).toBe(1);
   });
 
-  test('keeps everything with leftovers = keep, and gives the guard no grip', async () => {
+  test('keeps everything with leftovers = keep, and gives the guard no kill target', async () => {
     const one = await app(hide, 'rm up', {leftovers: 'keep'});
     await act(one, 'start');
-    expect(await gripOf(one)).toBeUndefined();
+    expect(await killTargetOf(one)).toBeUndefined();
     expect((await act(one, 'stop')).kind).toBe('done');
     expect(await living()).toBe(1);
   });
@@ -193,7 +195,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   test('is found from another cgroup by the record in the run directory', async () => {
     const one = await app(hide);
     await act(one, 'start');
-    const base = dirname(dirname(groupOf(await gripOf(one))));
+    const base = dirname(dirname(groupOf(await killTargetOf(one))));
     // Without the record, another state directory would give another place.
     expect(findBase({node, run: environment().HA_RUN, state: '/'})).toBe(base);
     expect(findBase({node: 'node2', run: environment().HA_RUN, state: folder.path})).not.toBe(base);
@@ -219,9 +221,12 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   test('is not whole once it has fewer trees of processes than its start left', async () => {
     const one = await app(`${plain}; ${plain}`);
     await act(one, 'start');
-    expect((await gripOf(one))?.isWhole).toBe(true);
+    expect((await killTargetOf(one))?.isWhole).toBe(true);
     process.kill((await pids())[0]!, 'SIGKILL');
-    await until('the grip is not whole', async () => (await gripOf(one))?.isWhole === false);
+    await until(
+      'the killTarget is not whole',
+      async () => (await killTargetOf(one))?.isWhole === false,
+    );
     expect(await living()).toBe(1);
     await act(one, 'stop');
   });
@@ -229,14 +234,14 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   test.each(['start', 'stop'] as const)('that was left frozen is killed by a %s', async (verb) => {
     const one = await app(`sh -c 'trap "touch ran" TERM; sleep 1000' >&- 2>&- & echo $! >>pids`);
     await act(one, 'start');
-    const grip = (await gripOf(one))!;
+    const killTarget = (await killTargetOf(one))!;
     const [pid] = await pids();
-    const unfrozen = freeze(grip);
+    const unfrozen = freeze(killTarget);
     await until('it is frozen', () => unfrozen() === null);
     rmSync(`${folder.path}/probed`);
     const driver = registry().driverFor(one);
     const seen = await driver.probe(one, contextFor(one));
-    expect([grip.suspend, seen.state, unfrozen()]).toEqual(['freeze', 'unknown', null]);
+    expect([killTarget.suspend, seen.state, unfrozen()]).toEqual(['freeze', 'unknown', null]);
     expect((await driver[verb](one, contextFor(one))).kind).toBe('done');
     expect(await isRunning(pid!)).toBe(false);
     expect(['probed', 'ran'].filter((name) => existsSync(`${folder.path}/${name}`))).toEqual([]);
@@ -250,23 +255,23 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     const server = `${await folder.script('server', 'sleep 60 & wait')} >&- 2>&- & echo $! >>pids`;
     const one = await app(server);
     const driver = registry().driverFor(one);
-    const gripAfterProbe = async (): Promise<Grip> => {
+    const killTargetAfterProbe = async (): Promise<KillTarget> => {
       await driver.probe(one, contextFor(one));
-      return driver.grip!(one, contextFor(one));
+      return driver.killTarget!(one, contextFor(one));
     };
     await driver.start(one, contextFor(one));
-    await until('it has a child', async () => members(await gripAfterProbe()).length === 2);
-    for (let round = 0; round < 3; round += 1) await gripAfterProbe();
-    const set = {group: groupOf(await gripAfterProbe())};
+    await until('it has a child', async () => members(await killTargetAfterProbe()).length === 2);
+    for (let round = 0; round < 3; round += 1) await killTargetAfterProbe();
+    const set = {group: groupOf(await killTargetAfterProbe())};
     killAll(set);
     await until('it has ended', () => membersOf(set).length === 0);
     const byHand = `${server}; `.repeat(count);
     execFileSync('sh', ['-c', byHand], {cwd: folder.path, stdio: 'ignore'});
     onTestFinished(() => killAll(set));
-    if (isFound) await until('it is whole', async () => (await gripAfterProbe()).isWhole);
-    else for (let round = 0; round < 20; round += 1) await gripAfterProbe();
+    if (isFound) await until('it is whole', async () => (await killTargetAfterProbe()).isWhole);
+    else for (let round = 0; round < 20; round += 1) await killTargetAfterProbe();
     await until('the group is as expected', () => membersOf(set).length === (isFound ? 2 : 0));
-    expect((await gripAfterProbe()).suspend).toBe(isFound ? 'freeze' : undefined);
+    expect((await killTargetAfterProbe()).suspend).toBe(isFound ? 'freeze' : undefined);
   });
 
   test('goes to the service that adopts it, whose stop then empties it', async () => {
@@ -275,7 +280,10 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     const context = contextFor(one);
     const heir = {...one, rid: resourceId('app#2')};
     await registry().pass({resource: one, context}, {resource: heir, context});
-    expect([members(await gripOf(one)), members(await gripOf(heir))]).toEqual([[], await pids()]);
+    expect([members(await killTargetOf(one)), members(await killTargetOf(heir))]).toEqual([
+      [],
+      await pids(),
+    ]);
     await act(heir, 'stop');
     expect(await living()).toBe(0);
   });
@@ -290,15 +298,15 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect(await living()).toBe(0);
   });
 
-  test('of a task is in the grip of the guard before a run begins', async () => {
+  test('of a task is in the kill target of the guard before a run begins', async () => {
     const command = ['/bin/sh', '-c', `cd ${folder.path}; ${hide}`];
     const own = {type: 'task', command, onError: null, neutral: true, starts: false};
     const one = {...appResource(), ...own} as unknown as TaskResource;
     const drivers = registry();
-    const grip = await drivers.driverFor(one).grip!(one, contextFor(one));
-    expect([leasedResources(serviceOf([one])), grip.isWhole]).toEqual([[one], true]);
+    const killTarget = await drivers.driverFor(one).killTarget!(one, contextFor(one));
+    expect([leasedResources(serviceOf([one])), killTarget.isWhole]).toEqual([[one], true]);
     await drivers.tasks.run(one, contextFor(one));
-    for (const set of grip.processes!) killAll(set);
+    for (const set of killTarget.processes!) killAll(set);
     await until('the task has ended', async () => (await living()) === 0);
     expect((await act(one, 'stop')).kind).toBe('done');
   });
@@ -312,11 +320,11 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     try {
       write(`echo ${pid} >cgroup.procs; echo FROZEN >freezer.state`);
       await until('frozen', () => readFileSync(`${ice}/freezer.state`, 'utf8') === 'FROZEN\n');
-      const grip = await gripOf(one);
+      const killTarget = await killTargetOf(one);
       const outcome = await act(one, 'stop');
       expect(outcome).toMatchObject({clean: false, detail: naming(String(pid))});
-      for (const set of grip!.processes!) killAll(set);
-      expect(members(grip)).toEqual([pid]);
+      for (const set of killTarget!.processes!) killAll(set);
+      expect(members(killTarget)).toEqual([pid]);
     } finally {
       write(`echo THAWED >freezer.state; kill -9 ${pid} || true`);
       write(`until rmdir ${ice} 2>&-; do sleep 0.01; done`);
@@ -324,17 +332,17 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
   });
 });
 
-describe.skipIf(!hasCgroups)('the grip', () => {
+describe.skipIf(!hasCgroups)('the kill target', () => {
   test('on a script is whole while its group has a process, and ends one that forks', async () => {
     const one = await app('env -i sh -c "while :; do sleep 5 & sleep 0.01; done" >&- 2>&- &');
-    expect((await gripOf(one))?.isWhole).toBe(false);
+    expect((await killTargetOf(one))?.isWhole).toBe(false);
     await act(one, 'start');
-    const grip = await gripOf(one);
-    expect(grip?.isWhole).toBe(true);
-    await until('it has forked', () => members(grip).length > 3);
-    for (const set of grip!.processes!) killAll(set);
-    await until('all have ended', () => members(grip).length === 0);
-    expect((await gripOf(one))?.isWhole).toBe(false);
+    const killTarget = await killTargetOf(one);
+    expect(killTarget?.isWhole).toBe(true);
+    await until('it has forked', () => members(killTarget).length > 3);
+    for (const set of killTarget!.processes!) killAll(set);
+    await until('all have ended', () => members(killTarget).length === 0);
+    expect((await killTargetOf(one))?.isWhole).toBe(false);
   });
 
   test('on a script is not whole by its start command or its trigger alone', async () => {
@@ -344,11 +352,11 @@ describe.skipIf(!hasCgroups)('the grip', () => {
     const driver = registry().driverFor(one);
     const starting = driver.start(one, contextFor(one));
     await until('the start runs', () => existsSync(`${folder.path}/up`));
-    expect((await driver.grip!(one, contextFor(one))).isWhole).toBe(false);
+    expect((await driver.killTarget!(one, contextFor(one))).isWhole).toBe(false);
     await folder.file('go', '');
     await starting;
-    const grip = await driver.grip!(one, contextFor(one));
-    expect([grip.isWhole, members(grip)]).toEqual([false, await pids()]);
+    const killTarget = await driver.killTarget!(one, contextFor(one));
+    expect([killTarget.isWhole, members(killTarget)]).toEqual([false, await pids()]);
     await act(one, 'stop');
     expect(await living()).toBe(0);
   });
@@ -368,26 +376,26 @@ describe.skipIf(!hasCgroups)('the grip', () => {
     await until('the program has ended', async () => (await living()) === 0);
     await writeFile(count, '1\n');
     rmSync(count);
-    const grip = await driver.grip!(one, contextFor(one));
-    expect(grip.isWhole).toBe(true);
-    for (const set of grip.processes!) killAll(set);
+    const killTarget = await driver.killTarget!(one, contextFor(one));
+    expect(killTarget.isWhole).toBe(true);
+    for (const set of killTarget.processes!) killAll(set);
     expect((await stopping).code).toBe('signalled');
     expect((await driver.probe(one, contextFor(one))).state).toBe('up');
-    expect((await driver.grip!(one, contextFor(one))).isWhole).toBe(false);
+    expect((await driver.killTarget!(one, contextFor(one))).isWhole).toBe(false);
   });
 
   test('on a program in the foreground is whole, and has what it hides', async () => {
     const start = [await folder.script('serve', `cd ${folder.path}; (${hide}); exec sleep 1000`)];
     const own = {type: 'app.simple', start, kill: 'parent', runAs: asDaemon} as const;
     const one = {...appResource(), ...own};
-    expect((await gripOf(one))?.isWhole).toBe(true);
+    expect((await killTargetOf(one))?.isWhole).toBe(true);
     await act(one, 'start');
     await until('it has forked', async () => (await pids()).length === 1);
-    const grip = await gripOf(one);
-    expect(grip?.isWhole).toBe(true);
-    expect(members(grip)).toContain((await pids())[0]);
+    const killTarget = await killTargetOf(one);
+    expect(killTarget?.isWhole).toBe(true);
+    expect(members(killTarget)).toContain((await pids())[0]);
     expect((await act(one, 'stop')).kind).toBe('done');
-    expect([members(grip), await living()]).toEqual([[], 0]);
+    expect([members(killTarget), await living()]).toEqual([[], 0]);
   });
 });
 
@@ -401,11 +409,11 @@ describe('a script that was started without a cgroup', () => {
     expect(await living()).toBe(0);
   });
 
-  test('has a grip that kills its processes, but is not whole', async () => {
+  test('has a kill target that kills its processes, but is not whole', async () => {
     await startOutside();
-    const grip = await gripOf(await app('true'));
-    expect([grip?.isWhole, members(grip)]).toEqual([false, await pids()]);
-    for (const set of grip!.processes!) killAll(set);
-    await until('it has ended', async () => members(grip).length + (await living()) === 0);
+    const killTarget = await killTargetOf(await app('true'));
+    expect([killTarget?.isWhole, members(killTarget)]).toEqual([false, await pids()]);
+    for (const set of killTarget!.processes!) killAll(set);
+    await until('it has ended', async () => members(killTarget).length + (await living()) === 0);
   });
 });

@@ -210,7 +210,7 @@ const kinds = {
       {kind: 'holding', pid: draw, resetFault: 'not root', found},
       {kind: 'failed', detail: 'as told'},
       {
-        kind: 'grips',
+        kind: 'kill-targets',
         service: name,
         loose: draw % 2 === 0 ? [] : ['script'],
         removed: draw % 3 === 0 ? ['script'] : [],

@@ -16,7 +16,7 @@ import {serviceName} from '../../src/base/common/ids.ts';
 const main = fileURLToPath(new URL('../../src/guard/io/main.ts', import.meta.url));
 const service = serviceName('web');
 
-/** Its grip is a group whose files are pipes, so that the first access never returns. */
+/** Its kill target is a group whose files are pipes, so that the first access never returns. */
 async function stuckGuard(mayReset: boolean) {
   const run = mkdtempSync(join(tmpdir(), 'ha-stuck-'));
   const setup = {run, state: run, version: '1', stopper: {url: 'file:///none', argument: ''}};
@@ -44,7 +44,7 @@ async function stuckGuard(mayReset: boolean) {
     released: [],
     terms: [{...term, isStopping: true}],
   };
-  socket.write(lineOf({service, grips: {app: {processes: [{group: run}], isWhole: true}}}));
+  socket.write(lineOf({service, killTargets: {app: {processes: [{group: run}], isWhole: true}}}));
   socket.write(lineOf({order}));
   return node;
 }

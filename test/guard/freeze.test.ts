@@ -2,7 +2,11 @@ import {spawn} from 'node:child_process';
 import {mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {emptyGrip, joinGrips, type Grip} from '../../src/base/common/grip.ts';
+import {
+  emptyKillTarget,
+  joinKillTargets,
+  type KillTarget,
+} from '../../src/base/common/kill-target.ts';
 import {hasFreezer, isToldToFreeze, setFrozen} from '../../src/base/host/freezer.ts';
 import {killAll, membersOf} from '../../src/base/host/process-set.ts';
 import {ownGroups} from '../../src/base/os/linux/cgroups.ts';
@@ -34,12 +38,12 @@ async function writerIn(home: string) {
     await until('it writes', () => written() > 0);
   };
   await start();
-  const grip: Grip = {processes: [set, {group: `${set.group}-none`}], isWhole: true};
-  return {set, grip, written, start};
+  const killTarget: KillTarget = {processes: [set, {group: `${set.group}-none`}], isWhole: true};
+  return {set, killTarget, written, start};
 }
 
-async function frozen(grip: Grip): Promise<() => string | null> {
-  const check = freeze(grip);
+async function frozen(killTarget: KillTarget): Promise<() => string | null> {
+  const check = freeze(killTarget);
   await until('it is frozen', () => check() === null);
   return check;
 }
@@ -49,28 +53,28 @@ describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
   const test_ = test.skipIf(home === undefined);
 
   test_('goes on with the same processes when it is thawed', async () => {
-    const {set, grip, written} = await writerIn(home!);
+    const {set, killTarget, written} = await writerIn(home!);
     const pids = membersOf(set);
-    await frozen(grip);
+    await frozen(killTarget);
     const size = written();
-    thaw(grip);
+    thaw(killTarget);
     await until('it writes again', () => written() > size);
     expect([hasFreezer(set.group), membersOf(set)]).toEqual([true, pids]);
   });
 
   test_('is killed without running again, and takes the next start', async () => {
-    const {set, grip, written, start} = await writerIn(home!);
-    await frozen(grip);
+    const {set, killTarget, written, start} = await writerIn(home!);
+    await frozen(killTarget);
     const size = written();
-    const left = strike(grip);
+    const left = strike(killTarget);
     await until('nothing is left', () => left() === null);
     expect([written(), isToldToFreeze(set.group)]).toEqual([size, false]);
     await start();
   });
 
   test_('is missed if somebody thaws it, or makes it anew', async () => {
-    const {set, grip, start} = await writerIn(home!);
-    const check = await frozen(grip);
+    const {set, killTarget, start} = await writerIn(home!);
+    const check = await frozen(killTarget);
     setFrozen(set.group, false);
     expect(check()).toContain(`${membersOf(set)[0]}`);
     killAll(set);
@@ -85,15 +89,15 @@ describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
 test.skipIf(!unified || !freezer)(
   'a process is not frozen while it sleeps in the kernel',
   async () => {
-    const {set, grip, written} = await writerIn(unified!);
+    const {set, killTarget, written} = await writerIn(unified!);
     const device = {group: mkdtempSync(`${freezer}/ha-freeze-`)};
     const [pid] = membersOf(set);
     writeFileSync(`${device.group}/cgroup.procs`, `${pid}`);
     try {
       await frozen({processes: [device], isWhole: true});
       const size = written();
-      expect(freeze(grip)()).toContain(`${pid}`);
-      const left = strike(grip);
+      expect(freeze(killTarget)()).toContain(`${pid}`);
+      const left = strike(killTarget);
       expect(left()).toContain(`${pid}`);
       setFrozen(device.group, false);
       await until('nothing is left', () => left() === null);
@@ -111,12 +115,12 @@ test('what can not be checked is not frozen', () => {
 
 describe('a resource of several parts is suspended', () => {
   const parts = {
-    nothing: emptyGrip,
+    nothing: emptyKillTarget,
     address: {addresses: [{address: '192.0.2.1'}], isWhole: true, suspend: 'end'},
     order: {commands: [['true']], isWhole: true, suspend: 'end'},
     server: {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'},
     other: {isWhole: true},
-  } satisfies Record<string, Grip>;
+  } satisfies Record<string, KillTarget>;
   test.each([
     ['nothing', 'nothing', 'freeze'],
     ['nothing', 'address', 'end'],
@@ -125,6 +129,6 @@ describe('a resource of several parts is suspended', () => {
     ['order', 'server', undefined],
     ['other', 'server', undefined],
   ] as const)('with %s and %s by %s', (one, other, way) => {
-    expect(joinGrips([parts[one], parts[other]]).suspend).toBe(way);
+    expect(joinKillTargets([parts[one], parts[other]]).suspend).toBe(way);
   });
 });

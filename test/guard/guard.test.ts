@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {checkMs} from '../../src/base/common/ending.ts';
-import {noGrip} from '../../src/base/common/grip.ts';
+import {noKillTarget} from '../../src/base/common/kill-target.ts';
 import {address, program, rig, web} from './rig.ts';
 
 describe('the guard', () => {
@@ -25,12 +25,12 @@ describe('the guard', () => {
     expect(guard.isIdle).toBe(true);
   });
 
-  it('keeps its grip when its own stop has emptied the cgroup', () => {
+  it('keeps its kill target when its own stop has emptied the cgroup', () => {
     const {guard, done, order, runTo} = rig();
     order({});
     runTo(5_000);
     guard.stepDone(web, 'ip#1');
-    guard.grip(web, {'app#1': {...program, isWhole: false}, 'ip#1': noGrip});
+    guard.killTarget(web, {'app#1': {...program, isWhole: false}, 'ip#1': noKillTarget});
     runTo(20_000);
     expect(done).toEqual(['4000 stopping', '8000 kill', '8000 ended']);
   });
@@ -79,9 +79,9 @@ describe('the guard', () => {
 
   it.each([
     ['a process survives', {'app#1': program}, 'app#1'],
-    ['it can not hold a resource', {'fs#1': noGrip}, 'fs#1'],
-  ])('resets the node if %s', (_, grips, left) => {
-    const {world, done, order, runTo} = rig(grips);
+    ['it can not hold a resource', {'fs#1': noKillTarget}, 'fs#1'],
+  ])('resets the node if %s', (_, killTargets, left) => {
+    const {world, done, order, runTo} = rig(killTargets);
     world.survives = true;
     order({});
     runTo(20_000);
@@ -96,7 +96,7 @@ describe('the guard', () => {
   });
 
   it('needs no reset for a resource whose stop is confirmed during the check', () => {
-    const {guard, done, order, runTo} = rig({'fs#1': noGrip, 'app#1': program});
+    const {guard, done, order, runTo} = rig({'fs#1': noKillTarget, 'app#1': program});
     order({});
     runTo(8_100);
     guard.stepDone(web, 'fs#1');
@@ -105,7 +105,7 @@ describe('the guard', () => {
   });
 
   it('needs no reset for a service that the daemon releases during the check', () => {
-    const {done, order, runTo} = rig({'fs#1': noGrip});
+    const {done, order, runTo} = rig({'fs#1': noKillTarget});
     order({});
     runTo(8_100);
     order(null);
@@ -149,7 +149,7 @@ describe('the guard of a service of class address', () => {
   const term = {scope: 'addresses', stopMs: 1_000, endMs: 1_000} as const;
 
   it('only removes the addresses', () => {
-    const {done, order, runTo} = rig({'ip#1': address, 'app#1': program, 'fs#1': noGrip});
+    const {done, order, runTo} = rig({'ip#1': address, 'app#1': program, 'fs#1': noKillTarget});
     order(term);
     runTo(20_000);
     expect(done).toEqual(['1000 remove', '1000 unplugged']);

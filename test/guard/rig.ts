@@ -1,15 +1,19 @@
 /** A guard with a clock and resources in memory. */
 
 import {Guard} from '../../src/guard/guard.ts';
-import type {Grips, GuardOrder, Term} from '../../src/guard/types.ts';
-import type {Grip} from '../../src/base/common/grip.ts';
+import type {KillTargets, GuardOrder, Term} from '../../src/guard/types.ts';
+import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 
 export const web = serviceName('web');
-export const address: Grip = {addresses: [{address: '192.0.2.1'}], isWhole: true, suspend: 'end'};
-export const program: Grip = {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'};
+export const address: KillTarget = {
+  addresses: [{address: '192.0.2.1'}],
+  isWhole: true,
+  suspend: 'end',
+};
+export const program: KillTarget = {processes: [{group: '/web'}], isWhole: true, suspend: 'freeze'};
 
-export function rig(grips: Grips | null = {'app#1': program, 'ip#1': address}) {
+export function rig(killTargets: KillTargets | null = {'app#1': program, 'ip#1': address}) {
   const done: string[] = [];
   const world = {nowMs: 0, dueMs: Infinity, canStop: true, survives: false};
   const note = (what: string): void => void done.push(`${world.nowMs} ${what}`);
@@ -29,7 +33,7 @@ export function rig(grips: Grips | null = {'app#1': program, 'ip#1': address}) {
     reset: ({remains}) => note(`reset ${remains.map((one) => one.split(':')[0]).join()}`),
     tell: ({kind}) => note(kind),
   });
-  if (grips !== null) guard.grip(web, grips);
+  if (killTargets !== null) guard.killTarget(web, killTargets);
   const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
   const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
     const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};

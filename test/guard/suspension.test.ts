@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {lastStepsMs} from '../../src/base/common/ending.ts';
-import {noGrip} from '../../src/base/common/grip.ts';
+import {noKillTarget} from '../../src/base/common/kill-target.ts';
 import {address, program, rig, web} from './rig.ts';
 
 const suspendMs = 60_000;
@@ -73,11 +73,11 @@ describe('a suspended service', () => {
     expect(done[0]).toBe('10500 kill');
   });
 
-  it('waits for its grips under a new guard, and causes no reset', () => {
-    const {guard, done, order, runTo, tick} = rig({'app#1': noGrip});
+  it('waits for its kill targets under a new guard, and causes no reset', () => {
+    const {guard, done, order, runTo, tick} = rig({'app#1': noKillTarget});
     order({suspendMs, stopMs: -9_000, endMs: -9_000, isSuspended: true});
     runTo(3_000);
-    guard.grip(web, {'app#1': program});
+    guard.killTarget(web, {'app#1': program});
     tick();
     runTo(30_000);
     expect(done).toEqual(['3000 freeze', '3000 suspended']);
@@ -104,7 +104,7 @@ describe('at its deadline', () => {
 
 describe('after a pause of the machine, what only its stop ends', () => {
   function woken(atMs = 30_000) {
-    const made = rig({'app#1': program, 'fs#1': noGrip, 'ip#1': address});
+    const made = rig({'app#1': program, 'fs#1': noKillTarget, 'ip#1': address});
     made.order({});
     made.world.nowMs = atMs;
     made.tick();

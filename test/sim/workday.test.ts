@@ -65,7 +65,7 @@ const planted: Readonly<Record<string, StepFunction>> = {
   L13: (engine, input, nowMs) => {
     for (const service of engine.services) {
       const {hardAffinity, hardAntiAffinity} = service.config.placement;
-      // Each new configuration has the grips measured again.
+      // Each new configuration has the kill targets measured again.
       if (hardAffinity.length + hardAntiAffinity.length === 0) continue;
       const placement = {...service.config.placement, hardAffinity: [], hardAntiAffinity: []};
       service.config = {...service.config, placement};

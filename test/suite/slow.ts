@@ -20,7 +20,7 @@ export const slow: readonly string[] = [
   'drivers/zfs/{copy,host-id,origin,zpool}',
   'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
   'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',
-  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-grip,share/tgt}',
+  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-killTarget,share/tgt}',
   'drivers/{fs/{unmount-share,volume},nginx,postgresql/driver,share-nfs,fence}',
   'host/spawn-lanes',
   'arbitration/io/etcd',

@@ -3,7 +3,7 @@
  * blocks, and it counts a process until that has released its files and ports.
  */
 
-import type {Leader, ProcessSet} from '../common/grip.ts';
+import type {Leader, ProcessSet} from '../common/kill-target.ts';
 import {err, ok, type Result} from '../common/result.ts';
 import {readEach} from '../os/read-each.ts';
 import type {ListedProcess, ProcessFacts} from '../os/parts/processes.ts';

@@ -5,7 +5,7 @@
 
 import {existsSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises';
-import type {Grip, ProcessSet} from '../common/grip.ts';
+import type {KillTarget, ProcessSet} from '../common/kill-target.ts';
 
 /** The file that orders it, and its words. Version 2 comes first. */
 const switches = [
@@ -17,8 +17,10 @@ export function hasFreezer(group: string): boolean {
   return switches.some(({file}) => existsSync(`${group}/${file}`));
 }
 
-/** For a whole grip whose processes are in this set: it is suspended if they can be frozen. */
-export function byFreezing(set: ProcessSet | undefined): Pick<Grip, 'suspend'> {
+/**
+ * For a whole kill target whose processes are in this set: it is suspended if they can be frozen.
+ */
+export function byFreezing(set: ProcessSet | undefined): Pick<KillTarget, 'suspend'> {
   return set !== undefined && 'group' in set && hasFreezer(set.group) ? {suspend: 'freeze'} : {};
 }
 

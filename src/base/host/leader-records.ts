@@ -7,7 +7,7 @@ import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';
 import {err, ok, type Result} from '../common/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
 import {isSame} from './process-facts.ts';
-import type {Leader} from '../common/grip.ts';
+import type {Leader} from '../common/kill-target.ts';
 
 export class LeaderRecords {
   readonly #folder: BootFolder;

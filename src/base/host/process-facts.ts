@@ -3,7 +3,7 @@
  * (find-processes.ts) follow the same rule.
  */
 
-import type {Leader, ProcessSet} from '../common/grip.ts';
+import type {Leader, ProcessSet} from '../common/kill-target.ts';
 import {isZombie, type ListedProcess, type ProcessFacts} from '../os/parts/processes.ts';
 import {system} from '../os/system.ts';
 

@@ -5,7 +5,7 @@
 
 import {existsSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
-import type {ProcessSet} from '../common/grip.ts';
+import type {ProcessSet} from '../common/kill-target.ts';
 import {meansGone, type ListedProcess, type ProcessFacts} from '../os/parts/processes.ts';
 import {system} from '../os/system.ts';
 import {isToldToFreeze, thawTree} from './freezer.ts';

@@ -1,6 +1,6 @@
 /** Removes an address of a service without its driver. The guard uses this at its deadline. */
 
-import type {HeldAddress} from '../common/grip.ts';
+import type {HeldAddress} from '../common/kill-target.ts';
 import {parseAddress, type IpAddress} from '../common/ip-address.ts';
 import {isListedByProgram, removeByProgram} from './address-programs.ts';
 import type {KernelAddress, KernelAddresses} from '../os/parts/sockets.ts';

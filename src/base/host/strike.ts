@@ -1,6 +1,6 @@
-/** Applies a grip. Only its commands need a disk, and nothing waits for one. */
+/** Applies a kill target. Only its commands need a disk, and nothing waits for one. */
 
-import type {Grip, ProcessSet} from '../common/grip.ts';
+import type {KillTarget, ProcessSet} from '../common/kill-target.ts';
 import {canShelter, isToldToFreeze, shelter} from './freezer.ts';
 import {killAll, membersOf} from './process-set.ts';
 import {hasAddress, removeAddress} from './remove-address.ts';
@@ -10,7 +10,7 @@ import {launch} from './reset.ts';
 export type Check = () => string | null;
 
 /** See `GuardPorts.strike`. What can not be checked counts as left. */
-export function strike({addresses = [], commands = [], processes = []}: Grip): Check {
+export function strike({addresses = [], commands = [], processes = []}: KillTarget): Check {
   const removals = addresses.map((one) =>
     begin(() => {
       removeAddress(one);
@@ -24,7 +24,10 @@ export function strike({addresses = [], commands = [], processes = []}: Grip): C
  * A manager must have its order before the kill, or it may start the program again. But it answers
  * that order by thawing. So frozen processes are sheltered from that, or else killed first.
  */
-function endPrograms(commands: NonNullable<Grip['commands']>, sets: readonly ProcessSet[]): Check {
+function endPrograms(
+  commands: NonNullable<KillTarget['commands']>,
+  sets: readonly ProcessSet[],
+): Check {
   const groups = sets.flatMap((set) => ('group' in set ? set.group : []));
   const frozen = commands.length > 0 ? groups.filter(isToldToFreeze) : [];
   const kill = (): Check => firstLeft(sets.map((set) => begin(() => killed(set))));
@@ -42,7 +45,7 @@ function endPrograms(commands: NonNullable<Grip['commands']>, sets: readonly Pro
 }
 
 /** Runs the commands side by side. `after` is called when all have ended, in whichever way. */
-function order(commands: NonNullable<Grip['commands']>, after = (): unknown => null): Check {
+function order(commands: NonNullable<KillTarget['commands']>, after = (): unknown => null): Check {
   const open = new Set(commands);
   const faults: string[] = [];
   for (const argv of commands) {

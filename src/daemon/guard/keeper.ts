@@ -11,16 +11,22 @@ import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
 import {resetFault} from '../../base/host/reset.ts';
 import {programUrl} from '../../base/host/start-servant.ts';
-import {againMs, GripBook, reportOf} from '../../engine/grip-book.ts';
+import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import {drive, freeze, reset, strike, thaw} from '../../guard/io/last-steps.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
-import type {FoundHold, Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
+import type {
+  FoundHold,
+  KillTargets,
+  GuardNews,
+  GuardOrder,
+  GuardReport,
+} from '../../guard/types.ts';
 import {backupMs} from '../../base/common/ending.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err} from '../../base/common/result.ts';
-import {askGrip} from './ask-grip.ts';
+import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
 import {packWatch, type WatchOrder} from './watch-order.ts';
 import {dropNotes, takeNotes} from './notes.ts';
@@ -48,7 +54,7 @@ export class GuardKeeper {
   readonly #ports: KeeperPorts;
   /** The machine's clock less the engine's. */
   readonly #offsetMs = machineMs() - performance.now();
-  readonly #book: GripBook;
+  readonly #book: KillTargetBook;
   readonly #backup: Guard;
   readonly #wakeBackup: () => void;
   /** The configuration of each service that the guard has for its stopper. */
@@ -68,11 +74,13 @@ export class GuardKeeper {
 
   constructor(ports: KeeperPorts) {
     this.#ports = ports;
-    this.#book = new GripBook({
+    this.#book = new KillTargetBook({
       service: (name) => ports.service(name)?.config,
       ask: (config, resources, done) => {
         const order = {config, epoch: ports.service(config.name)?.epoch ?? 0};
-        void Promise.all(resources.map((one) => askGrip(ports.driverFor, one, order))).then(done);
+        void Promise.all(resources.map((one) => askKillTarget(ports.driverFor, one, order))).then(
+          done,
+        );
       },
       changed: (...change) => this.#describe(...change),
     });
@@ -216,12 +224,12 @@ export class GuardKeeper {
     this.#ports.report({kind: 'holding', pid: line.pid, resetFault: resetFault(), found});
   }
 
-  #describe(service: ServiceName, grips: Grips, isMeasured: boolean): void {
+  #describe(service: ServiceName, killTargets: KillTargets, isMeasured: boolean): void {
     const known = this.#ports.service(service);
     const isNews = known !== undefined && this.#described.get(service) !== known.config;
     if (isNews) this.#described.set(service, known.config);
-    this.#line?.send({service, grips, ...(isNews ? {stop: packStop(known)} : {})});
-    this.#backup.grip(service, grips);
-    if (isMeasured) this.#ports.report(reportOf(service, grips));
+    this.#line?.send({service, killTargets, ...(isNews ? {stop: packStop(known)} : {})});
+    this.#backup.killTarget(service, killTargets);
+    if (isMeasured) this.#ports.report(reportOf(service, killTargets));
   }
 }

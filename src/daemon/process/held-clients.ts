@@ -165,8 +165,11 @@ class Holder {
     const all: Hold[] = [];
     for (const {resource, ...held} of this.#wanted) {
       const context = {...this.#context!, signal: AbortSignal.timeout(waitMsMax)};
-      const grip = resource.address ? null : this.#driverFor(resource).grip?.(resource, context);
-      const address = resource.address ?? parseAddress((await grip)?.addresses?.[0]?.address ?? '');
+      const killTarget = resource.address
+        ? null
+        : this.#driverFor(resource).killTarget?.(resource, context);
+      const address =
+        resource.address ?? parseAddress((await killTarget)?.addresses?.[0]?.address ?? '');
       if (address === null) return `${resource.name} has no address`;
       all.push({...held, address});
     }

@@ -9,7 +9,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {askGrip} from '../guard/ask-grip.ts';
+import {askKillTarget} from '../guard/ask-kill-target.ts';
 import type {Source} from './exchange.ts';
 import type {RoundPorts, Seat} from './rounds.ts';
 
@@ -81,8 +81,9 @@ export function factsOf({node, config, engine, driverFor}: Surroundings) {
       const service = engine()?.byName.get(name);
       const seats: Seat[] = [];
       for (const one of service?.config.resources.filter(isWoken) ?? []) {
-        const grip = one.address === null ? await askGrip(driverFor, one, service!) : null;
-        const address = one.address ?? parseAddress(grip?.addresses?.[0]?.address ?? '');
+        const killTarget =
+          one.address === null ? await askKillTarget(driverFor, one, service!) : null;
+        const address = one.address ?? parseAddress(killTarget?.addresses?.[0]?.address ?? '');
         if (address !== null) seats.push({address, device: one.device});
       }
       return seats;

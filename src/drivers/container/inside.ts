@@ -6,7 +6,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {emptyGrip} from '../../base/common/grip.ts';
+import {emptyKillTarget} from '../../base/common/kill-target.ts';
 import {withRest} from '../kit/call.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
@@ -34,7 +34,7 @@ export function insideContainer(
     // would require inspecting devices and files inside the container.
     foresee: async (resource, action) => describe(resource, action),
     // The resource ends with its container.
-    grip: async () => emptyGrip,
+    killTarget: async () => emptyKillTarget,
     ready: async () => unmeasured('it is inside the container of the service'),
     async probe(resource, context) {
       const sinceMs = performance.now();

@@ -13,7 +13,7 @@ import type {Result} from '../../base/common/result.ts';
 import type {TrialOrder} from '../../base/common/trial.ts';
 import {confirmEnd} from '../beside/beside.ts';
 import type {DriverHost} from '../kit/call.ts';
-import {callsGrip} from '../kit/calls-grip.ts';
+import {callsKillTarget} from '../kit/calls-kill-target.ts';
 import {Runs} from '../kit/runs.ts';
 import {neutral} from '../kit/verdict.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
@@ -133,7 +133,10 @@ export function createCopier<Config extends CopyConfig>(
     probe: async () => neutral('replication has no up or down state'),
     ready: async () => unmeasured('a start does not run it'),
     // The next transfer makes up for one that was ended.
-    grip: async (resource, context) => ({...callsGrip(host, resource, context), suspend: 'end'}),
+    killTarget: async (resource, context) => ({
+      ...callsKillTarget(host, resource, context),
+      suspend: 'end',
+    }),
     start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
     stop: async (resource, context) =>
       confirmEnd({host, resource, context}, await runs.end(keyOf(resource, context), context)),

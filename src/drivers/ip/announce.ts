@@ -207,9 +207,9 @@ export function withAdoption(
       const seen = await driver.probe(resource, context);
       if (seen.state !== 'up' || resource.encap) return seen;
       apart('noting an address to announce', async () => {
-        const gripped = async (): Promise<string> =>
-          (await driver.grip?.(resource, context))?.addresses?.[0]?.address ?? '';
-        const address = resource.address ?? parseAddress(await gripped());
+        const targeted = async (): Promise<string> =>
+          (await driver.killTarget?.(resource, context))?.addresses?.[0]?.address ?? '';
+        const address = resource.address ?? parseAddress(await targeted());
         if (address !== null) announcer.found(address, resource.device, context.service.name);
       });
       return seen;

@@ -3,7 +3,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import type {ProcessSet} from '../../base/common/grip.ts';
+import type {ProcessSet} from '../../base/common/kill-target.ts';
 import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.ts';
 import {printable} from '../../base/host/output.ts';

@@ -6,13 +6,13 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {unkillableMs} from '../../base/common/ending.ts';
-import type {Grip} from '../../base/common/grip.ts';
+import type {KillTarget} from '../../base/common/kill-target.ts';
 import {isToldToFreeze} from '../../base/host/freezer.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {strike} from '../../base/host/strike.ts';
 import {answer} from './verdict.ts';
 
-type Held = Pick<Grip, 'commands' | 'processes'>;
+type Held = Pick<KillTarget, 'commands' | 'processes'>;
 
 /** Longer than `strike` lets a command run. */
 const endMsMax = 3_000 + unkillableMs;

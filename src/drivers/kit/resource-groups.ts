@@ -6,7 +6,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {ProcessSet} from '../../base/common/grip.ts';
+import type {ProcessSet} from '../../base/common/kill-target.ts';
 import {Cgroups} from '../../base/host/cgroups.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {exists} from '../../base/host/process-facts.ts';

@@ -9,7 +9,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
-import {joinGrips, noGrip, type Grip} from '../../base/common/grip.ts';
+import {joinKillTargets, noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
 import {withRest} from '../kit/call.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
@@ -44,7 +44,9 @@ export class ChangedResources {
     return {
       ...driver,
       probe: (resource, context) => this.#probe(driver, resource, context),
-      ...(driver.grip && {grip: (resource, context) => this.#grip(driver, resource, context)}),
+      ...(driver.killTarget && {
+        killTarget: (resource, context) => this.#killTarget(driver, resource, context),
+      }),
       start: (resource, context) =>
         timed(async () => {
           const sinceMs = performance.now();
@@ -72,11 +74,18 @@ export class ChangedResources {
   }
 
   /** Also holds what was started with the old settings. */
-  async #grip(driver: Driver, resource: ResourceConfig, context: DriverContext): Promise<Grip> {
-    const own = (await driver.grip?.(resource, context)) ?? noGrip;
+  async #killTarget(
+    driver: Driver,
+    resource: ResourceConfig,
+    context: DriverContext,
+  ): Promise<KillTarget> {
+    const own = (await driver.killTarget?.(resource, context)) ?? noKillTarget;
     const former = this.#formerOf(resource, context);
     if (former === null) return own;
-    return joinGrips([own, (await this.#driverOf(former).grip?.(former, context)) ?? noGrip]);
+    return joinKillTargets([
+      own,
+      (await this.#driverOf(former).killTarget?.(former, context)) ?? noKillTarget,
+    ]);
   }
 
   async #probe(

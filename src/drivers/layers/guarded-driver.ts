@@ -6,7 +6,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, StepOutcome} from '../../failover/types.ts';
-import {noGrip} from '../../base/common/grip.ts';
+import {noKillTarget} from '../../base/common/kill-target.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {attempt, settled} from '../../base/host/faults.ts';
 
@@ -67,12 +67,12 @@ function guardedExtras(driver: Driver, what: (action: string) => string): Partia
           (why) => [`# ${why}`],
         ),
     }),
-    ...(driver.grip && {
-      grip: (resource, context) =>
+    ...(driver.killTarget && {
+      killTarget: (resource, context) =>
         settled(
-          what('grip'),
-          async () => driver.grip!(resource, context),
-          () => noGrip,
+          what('killTarget'),
+          async () => driver.killTarget!(resource, context),
+          () => noKillTarget,
         ),
     }),
     ...(driver.prepare && {

@@ -4,7 +4,7 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, StepOutcome} from '../../failover/types.ts';
-import {emptyGrip} from '../../base/common/grip.ts';
+import {emptyKillTarget} from '../../base/common/kill-target.ts';
 import {neutral} from '../kit/verdict.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
 
@@ -21,8 +21,8 @@ export function withTags(driver: Driver, {tags}: ResourceConfig): Driver {
     : driver;
   if (!tags.includes('noaction')) return asked;
   const act = async (): Promise<StepOutcome> => leftAlone;
-  const grip = async () => emptyGrip;
+  const killTarget = async () => emptyKillTarget;
   const ready = async () => unmeasured('it is not started, because of the tag noaction');
-  const acts = {grip, ready, expect: () => undefined, start: act, stop: act};
+  const acts = {killTarget, ready, expect: () => undefined, start: act, stop: act};
   return {...asked, describe: () => [], foresee: async () => [], ...acts};
 }

@@ -1,12 +1,17 @@
 /**
  * Wraps the driver of a resource that runs the user's commands. It ends what the stop has left, and
- * gives the guard a grip on the resource's processes.
+ * gives the guard a kill target of the resource's processes.
  */
 
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {joinGrips, noGrip, type Grip, type ProcessSet} from '../../base/common/grip.ts';
+import {
+  joinKillTargets,
+  noKillTarget,
+  type KillTarget,
+  type ProcessSet,
+} from '../../base/common/kill-target.ts';
 import type {DriverHost} from '../kit/call.ts';
 import {endProcesses, processesText} from '../kit/end-processes.ts';
 import {BootFolder} from '../../base/host/boot-folder.ts';
@@ -70,7 +75,7 @@ export class TrackedDrivers {
     if (!isTracked(config) || isLeftAlone) return driver;
     if (config.part === 'primary') return this.#trackPrimary(driver);
     return {
-      grip: (resource, context) => this.#grip({resource, context}),
+      killTarget: (resource, context) => this.#killTarget({resource, context}),
       ...driver,
       clear: (resource, context, graceMs) => this.#clear({resource, context}, graceMs),
       start: async (resource, context) => {
@@ -93,8 +98,8 @@ export class TrackedDrivers {
       probe: async (resource, context) => {
         const seen = await this.#probe(driver, {resource, context});
         if (seen.state === 'up') this.#seenUp({resource, context});
-        // A driver with a grip of its own knows its processes.
-        if (seen.state === 'up' && driver.grip === undefined)
+        // A driver with a kill target of its own knows its processes.
+        if (seen.state === 'up' && driver.killTarget === undefined)
           void this.#follow({resource, context});
         const left = seen.state === 'down' ? await this.#survivors({resource, context}) : null;
         return left === null ? seen : {...answer('unknown', left, 'busy'), broken: true};
@@ -105,7 +110,7 @@ export class TrackedDrivers {
   /** A primary has no processes of its own. The guard ends it by ending its instance. */
   #trackPrimary(driver: Driver): Driver {
     return {
-      grip: (resource, context) => this.#grip(ofInstance({resource, context})),
+      killTarget: (resource, context) => this.#killTarget(ofInstance({resource, context})),
       ...driver,
       start: async (resource, context) => {
         const key = keyOf(ofInstance({resource, context}));
@@ -122,7 +127,7 @@ export class TrackedDrivers {
   async #act(driver: Driver, action: 'start' | 'stop', order: Order): Promise<StepOutcome> {
     const {resource, context} = order;
     const groups = {processes: this.#groups.setsOf(ofInstance(order)), isWhole: false};
-    await endFrozen(joinGrips([groups, await this.#lastHeld(ofInstance(order))]), context);
+    await endFrozen(joinKillTargets([groups, await this.#lastHeld(ofInstance(order))]), context);
     return driver[action](resource, context).finally(() => this.#units.expire(order));
   }
 
@@ -140,8 +145,9 @@ export class TrackedDrivers {
    * Where the server is, if the guard has frozen it. It does not wait for the state directory. Each
    * probe asks, so it names no empty group.
    */
-  async #lastHeld(order: Order): Promise<Grip> {
-    if (this.#pidsOf(order).length === 0) return (await this.#units.lastGrip(order)) ?? noGrip;
+  async #lastHeld(order: Order): Promise<KillTarget> {
+    if (this.#pidsOf(order).length === 0)
+      return (await this.#units.lastKillTarget(order)) ?? noKillTarget;
     return {processes: this.#groups.setsOf(order, ['main']), isWhole: false};
   }
 
@@ -158,7 +164,7 @@ export class TrackedDrivers {
       await this.#groups.adopt(order, roots);
       order.context.log(`it was restarted outside of ha, and is now process ${roots.join(', ')}`);
     } catch {
-      // The grip says that processes are missing.
+      // The kill target says that processes are missing.
     } finally {
       this.#followed.delete(key);
     }
@@ -169,7 +175,7 @@ export class TrackedDrivers {
    * start runs, its own process says nothing about that. A group that the stop has emptied does not
    * either.
    */
-  async #grip(order: Order): Promise<Grip> {
+  async #killTarget(order: Order): Promise<KillTarget> {
     const groups = this.#groups.setsOf(order);
     // A run may begin at any time. It is ended and not frozen, because its time limit runs on.
     if (kindOf(order.resource).tracked === 'run') {
@@ -179,7 +185,7 @@ export class TrackedDrivers {
     const wasStarting = this.#starting.has(key);
     const isHeld = await this.#isOrWasHeld(order);
     const isEmpty = !isHeld && !wasStarting && this.#pidsOf(order).length === 0;
-    const unit = isEmpty ? await this.#units.grip(order) : null;
+    const unit = isEmpty ? await this.#units.killTarget(order) : null;
     const isSettled = !wasStarting && !this.#starting.has(key);
     if (isSettled && isHeld) return {processes: groups, isWhole: true, ...byFreezing(groups[0])};
     if (isSettled && unit !== null) {

@@ -1,4 +1,4 @@
-/** Lists the processes of a service on this node, from the grips on its resources. */
+/** Lists the processes of a service on this node, from the kill targets of its resources. */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext} from '../../failover/types.ts';
@@ -10,21 +10,21 @@ import {findTracking} from '../../base/host/cgroup-place.ts';
 import {findProcesses} from '../../base/host/find-processes.ts';
 
 const listedMax = 100;
-const gripMsMax = 1_000;
+const killTargetMsMax = 1_000;
 
 export async function serviceProcesses(
   {node, groups}: DriverHost,
   driverFor: (resource: ResourceConfig) => Driver,
   service: ServiceConfig,
 ): Promise<ServiceProcesses> {
-  const limits = {deadlineMs: gripMsMax, signal: AbortSignal.timeout(gripMsMax)};
+  const limits = {deadlineMs: killTargetMsMax, signal: AbortSignal.timeout(killTargetMsMax)};
   const context: DriverContext = {service, epoch: 0, log: () => undefined, ...limits};
   const faults: string[] = [];
   const of = async (resource: ResourceConfig) => {
-    const grip = await driverFor(resource).grip?.(resource, context);
-    // A resource that keeps its leftovers has no grip, but it has its groups.
+    const killTarget = await driverFor(resource).killTarget?.(resource, context);
+    // A resource that keeps its leftovers has no kill target, but it has its groups.
     const own = resource.leftovers === 'keep' ? groups?.setsOf({resource, context}) : undefined;
-    const found = await findProcesses(own ?? grip?.processes ?? []);
+    const found = await findProcesses(own ?? killTarget?.processes ?? []);
     if (!found.ok) faults.push(`${resource.rid}: ${found.error}`);
     return found.ok ? found.value.map((one) => ({rid: resource.rid, one})) : [];
   };

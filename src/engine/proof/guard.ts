@@ -272,7 +272,7 @@ export function guardKeepRisk(engine: Engine): string | null {
 export function onGuard(engine: Engine, report: GuardReport): void {
   const {guard} = engine;
   if (report.kind === 'news') return onNews(engine, report);
-  if (report.kind === 'grips') {
+  if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;
     const wasAble = willSuspend(engine, service);

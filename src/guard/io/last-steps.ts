@@ -1,5 +1,6 @@
 /**
- * What happens at a deadline. Only the commands of a grip need a disk, and nothing waits for one.
+ * What happens at a deadline. Only the commands of a kill target need a disk, and nothing waits for
+ * one.
  */
 
 import {appendFile} from 'node:fs/promises';
@@ -9,7 +10,7 @@ import {membersOf} from '../../base/host/process-set.ts';
 import {resetMachine} from '../../base/host/reset.ts';
 import {firstLeft, type Check} from '../../base/host/strike.ts';
 import {noteMs} from '../../base/common/ending.ts';
-import type {Grip, ProcessSet} from '../../base/common/grip.ts';
+import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
 import type {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';
@@ -17,15 +18,16 @@ import {notesName} from './wire.ts';
 export {strike} from '../../base/host/strike.ts';
 
 /**
- * Freezes the processes of a grip, and does not wait. The check says what is not frozen at that
- * moment, or null. It changes nothing, so it also tells of a group that somebody else has thawed.
+ * Freezes the processes of a kill target, and does not wait. The check says what is not frozen at
+ * that moment, or null. It changes nothing, so it also tells of a group that somebody else has
+ * thawed.
  */
-export function freeze({processes = []}: Grip): Check {
+export function freeze({processes = []}: KillTarget): Check {
   for (const set of processes) if ('group' in set) setFrozen(set.group, true);
   return firstLeft(processes.map(stillness));
 }
 
-export function thaw({processes = []}: Grip): void {
+export function thaw({processes = []}: KillTarget): void {
   for (const set of processes) if ('group' in set) setFrozen(set.group, false);
 }
 

@@ -33,8 +33,8 @@ let pendingCount = 0;
 const guard: Guard = new Guard({
   stop: (service) => inTime(() => stopper.stop(service)),
   release: (service) => stopper.release(service),
-  strike: (grip) => stepInTime(() => strike(grip)),
-  freeze: (grip) => stepInTime(() => freeze(grip)),
+  strike: (killTarget) => stepInTime(() => strike(killTarget)),
+  freeze: (killTarget) => stepInTime(() => freeze(killTarget)),
   thaw,
   reset: (news) => stayFor(reset(setup.state, news).then(tell), pendingMsMax),
   tell,
@@ -78,7 +78,7 @@ function hear(message: ToGuard): void {
   } else if ('watch' in message) {
     lookout.watch(message.watch);
   } else {
-    guard.grip(message.service, message.grips);
+    guard.killTarget(message.service, message.killTargets);
     if (message.stop !== undefined) stopper.describe(message.service, message.stop);
   }
   wake();

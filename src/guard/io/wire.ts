@@ -4,7 +4,7 @@
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {FoundHold, Grips, GuardNews, GuardOrder} from '../types.ts';
+import type {FoundHold, KillTargets, GuardNews, GuardOrder} from '../types.ts';
 
 /** What the guard is started with. */
 export interface GuardSetup {
@@ -22,7 +22,7 @@ export type ToGuard =
   /** What the lookout needs, sent when it has changed. Null if none is wanted. */
   | {readonly watch: string | null}
   /** `stop` is what the stopper needs, and is sent when it has changed. */
-  | {readonly service: ServiceName; readonly grips: Grips; readonly stop?: string};
+  | {readonly service: ServiceName; readonly killTargets: KillTargets; readonly stop?: string};
 
 export type FromGuard =
   /**

@@ -1,7 +1,7 @@
 /** The process of a simulated guard. It runs the real `Guard`, and outlives its daemon. */
 
 import {Guard} from '../../guard/guard.ts';
-import type {FoundHold, Grips, GuardNews, GuardOrder} from '../../guard/types.ts';
+import type {FoundHold, KillTargets, GuardNews, GuardOrder} from '../../guard/types.ts';
 import {noteMs} from '../../base/common/ending.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
@@ -85,9 +85,9 @@ export class SimGuard {
     });
   }
 
-  describe(service: ServiceName, grips: Grips, stop: StopOrder | undefined): void {
+  describe(service: ServiceName, killTargets: KillTargets, stop: StopOrder | undefined): void {
     this.#hear(() => {
-      this.#guard.grip(service, grips);
+      this.#guard.killTarget(service, killTargets);
       if (stop !== undefined) this.#orders.set(service, stop);
     });
   }

@@ -5,16 +5,16 @@
 
 import {needsGuard} from '../../config/check/guard.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {againMs, GripBook, reportOf} from '../../engine/grip-book.ts';
+import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
 import type {PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
-import type {Grips, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
+import type {KillTargets, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';
 import {backupMs, noteMs} from '../../base/common/ending.ts';
 import type {DiskId, NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Life} from '../life.ts';
 import type {SimGuard} from './guard.ts';
 import type {Guards} from './guards.ts';
-import {gripOf, resourcePorts, ticker, wakesOf} from './last-steps.ts';
+import {killTargetOf, resourcePorts, ticker, wakesOf} from './last-steps.ts';
 import type {Watch} from './lookout.ts';
 import type {StopOrder} from './stopper.ts';
 
@@ -30,12 +30,12 @@ export interface KeeperPorts {
 const startMs = 100;
 const retryMs = 2_000;
 const silentMsMax = 2_500;
-/** How long the drivers take to tell their grips, ms. */
+/** How long the drivers take to tell their kill targets, ms. */
 const askMs = 1;
 
 export class SimKeeper {
   readonly #ports: KeeperPorts;
-  readonly #book: GripBook;
+  readonly #book: KillTargetBook;
   readonly #backup: Guard;
   readonly #wakeBackup: (byMs: number) => void;
   #guard: SimGuard | null = null;
@@ -48,10 +48,12 @@ export class SimKeeper {
   constructor(ports: KeeperPorts) {
     const {life, guards} = ports;
     this.#ports = ports;
-    this.#book = new GripBook({
+    this.#book = new KillTargetBook({
       service: (name) => ports.service(name)?.config,
       ask: ({name}, resources, done) =>
-        life.later(askMs, () => done(resources.map((one) => gripOf(guards.machine, name, one)))),
+        life.later(askMs, () =>
+          done(resources.map((one) => killTargetOf(guards.machine, name, one))),
+        ),
       changed: (...change) => this.#describe(...change),
     });
     this.#backup = new Guard(
@@ -167,11 +169,15 @@ export class SimKeeper {
     this.#ports.report({kind: 'news', news});
   }
 
-  #describe(service: ServiceName, grips: Grips, isMeasured: boolean): void {
+  #describe(service: ServiceName, killTargets: KillTargets, isMeasured: boolean): void {
     const known = this.#ports.service(service);
-    this.#guard?.describe(service, grips, known && {config: known.config, epoch: known.epoch});
-    this.#backup.grip(service, grips);
-    if (isMeasured) this.#ports.report(reportOf(service, grips));
+    this.#guard?.describe(
+      service,
+      killTargets,
+      known && {config: known.config, epoch: known.epoch},
+    );
+    this.#backup.killTarget(service, killTargets);
+    if (isMeasured) this.#ports.report(reportOf(service, killTargets));
   }
 }
 

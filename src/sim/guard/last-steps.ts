@@ -1,8 +1,8 @@
-/** The grips on simulated resources, and the timer of a guard. */
+/** The kill targets of simulated resources, and the timer of a guard. */
 
 import {reachOf} from '../../config/check/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {noGrip, type Grip} from '../../base/common/grip.ts';
+import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
 import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';
 import type {Timers} from '../../base/common/work.ts';
 import type {ResourcePorts} from '../../guard/suspension.ts';
@@ -11,13 +11,17 @@ import type {Machine} from '../machine.ts';
 import type {Resource} from '../resource.ts';
 
 /** As with a real script, the processes are known to be the whole resource only once it is up. */
-export function gripOf(machine: Machine, service: ServiceName, config: ResourceConfig): Grip {
+export function killTargetOf(
+  machine: Machine,
+  service: ServiceName,
+  config: ResourceConfig,
+): KillTarget {
   const resource = machine.resource(service, config.rid);
   const {nature} = resource.behaviour;
   const key = `${service}/${config.rid}`;
   const reach = reachOf(config);
   if (nature === 'address') return {addresses: [{address: key}], isWhole: true, suspend: 'end'};
-  if (reach === 'never') return noGrip;
+  if (reach === 'never') return noKillTarget;
   const isSeen = nature !== 'loose' && resource.up && resource.running('start') === 0;
   const isWhole = reach === 'always' || isSeen;
   return {processes: [{group: key}], isWhole, ...(isWhole && {suspend: 'freeze'})};
@@ -29,25 +33,25 @@ export function resourcePorts(machine: Machine): ResourcePorts {
       const [service = '', rid = ''] = key.split('/');
       return machine.resource(serviceName(service), resourceId(rid));
     });
-  const groupsOf = ({processes = []}: Grip): readonly string[] =>
+  const groupsOf = ({processes = []}: KillTarget): readonly string[] =>
     processes.flatMap((set) => ('group' in set ? [set.group] : []));
   return {
-    strike(grip) {
-      const addresses = (grip.addresses ?? []).map(({address}) => address);
-      const resources = resourcesOf([...addresses, ...groupsOf(grip)]);
+    strike(killTarget) {
+      const addresses = (killTarget.addresses ?? []).map(({address}) => address);
+      const resources = resourcesOf([...addresses, ...groupsOf(killTarget)]);
       // As the real check, this one kills again, but does not remove an address again.
       const isLeft = (one: Resource): boolean =>
         one.behaviour.nature === 'address' ? one.up : !one.strike();
       for (const one of resources) one.strike();
       return () => (resources.filter(isLeft).length === 0 ? null : 'it has survived SIGKILL');
     },
-    freeze(grip) {
-      const resources = resourcesOf(groupsOf(grip));
+    freeze(killTarget) {
+      const resources = resourcesOf(groupsOf(killTarget));
       for (const one of resources) one.freeze(true);
       return () => (resources.some((one) => one.active) ? 'it is not frozen' : null);
     },
-    thaw(grip) {
-      for (const one of resourcesOf(groupsOf(grip))) one.freeze(false);
+    thaw(killTarget) {
+      for (const one of resourcesOf(groupsOf(killTarget))) one.freeze(false);
     },
   };
 }

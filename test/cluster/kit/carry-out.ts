@@ -11,7 +11,7 @@ import {createRegistry} from '../../../src/drivers/registry.ts';
 import type {Copier} from '../../../src/drivers/copy/copier.ts';
 import {groundsOf, type Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {noGrip} from '../../../src/base/common/grip.ts';
+import {noKillTarget} from '../../../src/base/common/kill-target.ts';
 import type {LastRun} from '../../../src/base/common/copy-readiness.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {trialSteps, type TrialOrder} from '../../../src/base/common/trial.ts';
@@ -27,8 +27,8 @@ export interface DriveOrder extends Grounds {
    * `note RID` and `copy RID NODES` as the daemon does it;
    * `lose RID` is a copy whose daemon dies before it cleans up; `cancel RID` is a copy with a
    * stop at SIGUSR2; `plan RID` is its dry run;
-   * `grip RID` tells the guard's grip, `seize RID` applies it, and `suspend RID` freezes it;
-   * `begin|move|end RID [AT]` of a trial.
+   * `killTarget RID` tells the guard's kill target, `seize RID` applies it, and `suspend RID`
+   * freezes it; `begin|move|end RID [AT]` of a trial.
    */
   readonly steps: readonly string[];
   readonly deadlineMs: number;
@@ -98,10 +98,11 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
       continue;
     }
     const driver = driverFor(resource);
-    if (['grip', 'seize', 'suspend'].includes(action)) {
-      const grip = (await driver.grip?.(resource, context)) ?? noGrip;
-      const kind = action === 'grip' ? 'done' : await (action === 'seize' ? seize : suspend)(grip);
-      answers.push({kind, grip, detail: JSON.stringify(grip), lines});
+    if (['killTarget', 'seize', 'suspend'].includes(action)) {
+      const killTarget = (await driver.killTarget?.(resource, context)) ?? noKillTarget;
+      const kind =
+        action === 'killTarget' ? 'done' : await (action === 'seize' ? seize : suspend)(killTarget);
+      answers.push({kind, killTarget, detail: JSON.stringify(killTarget), lines});
       continue;
     }
     if (action === 'ready') {

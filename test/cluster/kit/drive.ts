@@ -1,7 +1,7 @@
 /** The drivers of the product at work inside of a node of the harness. */
 
 import {fileURLToPath} from 'node:url';
-import type {Grip} from '../../../src/base/common/grip.ts';
+import type {KillTarget} from '../../../src/base/common/kill-target.ts';
 import type {ClusterNode} from '../harness/node.ts';
 
 /** An answer of a driver: `state` of a probe, `kind` of an action. */
@@ -15,7 +15,7 @@ export interface Answer {
   readonly untouched?: boolean;
   readonly adrift?: boolean;
   readonly severed?: boolean;
-  readonly grip?: Grip;
+  readonly killTarget?: KillTarget;
   /** Of an action. */
   readonly durationMs?: number;
   readonly lines: readonly string[];

@@ -1,19 +1,19 @@
-/** Applies a grip as the guard does, but with patience, because no test asserts a time. */
+/** Applies a kill target as the guard does, but with patience, because no test asserts a time. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {prepareRemoval} from '../../../src/base/host/remove-address.ts';
-import type {Grip} from '../../../src/base/common/grip.ts';
+import type {KillTarget} from '../../../src/base/common/kill-target.ts';
 import {freeze, strike} from '../../../src/guard/io/last-steps.ts';
 
 const patienceMs = 15_000;
 
-export async function seize(grip: Grip): Promise<'done' | 'failed'> {
+export async function seize(killTarget: KillTarget): Promise<'done' | 'failed'> {
   await prepareRemoval();
-  return patiently(strike(grip));
+  return patiently(strike(killTarget));
 }
 
-export async function suspend(grip: Grip): Promise<'done' | 'failed'> {
-  return grip.suspend === 'freeze' ? patiently(freeze(grip)) : 'failed';
+export async function suspend(killTarget: KillTarget): Promise<'done' | 'failed'> {
+  return killTarget.suspend === 'freeze' ? patiently(freeze(killTarget)) : 'failed';
 }
 
 async function patiently(left: () => string | null): Promise<'done' | 'failed'> {

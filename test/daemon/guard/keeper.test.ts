@@ -26,7 +26,7 @@ function site() {
   const resources = serviceConfig().resources.map((one) => ({...one, script}));
   const config = clusterConfig({serviceClass: 'exclusive', disk: true, service: {resources}});
   const program = spawn('sleep', ['600'], {env: {...process.env, HELD_IN: folder}});
-  const grip = {processes: [{marks: [`HELD_IN=${folder}`], leader: null}], isWhole: true};
+  const killTarget = {processes: [{marks: [`HELD_IN=${folder}`], leader: null}], isWhole: true};
   const guardPids = (): readonly number[] =>
     readdirSync(folder).flatMap((name) => Number(/^guard\.(\d+)$/.exec(name)?.[1]) || []);
   onTestFinished(() => {
@@ -42,7 +42,10 @@ function site() {
       setup: {run: folder, state: folder, version},
       stopper: {node: node1, environment: {HA_STATE: folder}},
       service: () => ({config: config.services[0]!, epoch: 1}),
-      driverFor: (resource) => ({...registry.driverFor(resource), grip: async () => grip}),
+      driverFor: (resource) => ({
+        ...registry.driverFor(resource),
+        killTarget: async () => killTarget,
+      }),
       watch: () => expect.unreachable('no order of these tests is that of a node alone'),
       report: (report) => reports.push(report),
     });
@@ -56,7 +59,7 @@ function site() {
     };
     const holdLong = async (): Promise<void> => {
       hold(farMs, farMs);
-      await waitFor('the grips', () => reports.some(({kind}) => kind === 'grips'));
+      await waitFor('the killTargets', () => reports.some(({kind}) => kind === 'kill-targets'));
     };
     const guards = () => reports.filter((one) => one.kind === 'holding');
     const news = () => reports.flatMap((one) => (one.kind === 'news' ? one.news.kind : []));

@@ -85,9 +85,9 @@ describe('CARP of the kernel', () => {
     await act('node2', 'stop');
     await act('node1', 'start');
     const resource = carpResource();
-    const grip = await (await driverOf('node1')).grip?.(resource, contextFor(resource));
-    expect(grip?.isWhole).toBe(true);
-    for (const [program = '', ...words] of grip?.commands ?? []) execFileSync(program, words);
+    const killTarget = await (await driverOf('node1')).killTarget?.(resource, contextFor(resource));
+    expect(killTarget?.isWhole).toBe(true);
+    for (const [program = '', ...words] of killTarget?.commands ?? []) execFileSync(program, words);
     expect((await probe('node1')).state).toBe('down');
   });
 

@@ -57,9 +57,9 @@ describe.skipIf(!canRunImages)('an address in a container of podman', {timeout: 
       const [told] = await host.drive(
         `${pause}${lines}${address('ipdev = br0\n')}`,
         {},
-        'grip ip#0',
+        'killTarget ip#0',
       );
-      return told?.grip?.isWhole;
+      return told?.killTarget?.isWhole;
     };
     expect([await isWhole(''), await isWhole('standby = yes\n')]).toEqual([true, false]);
   });

@@ -173,23 +173,23 @@ describe('a service of class address', () => {
 });
 
 describe('the other node is told that a service is unguarded', () => {
-  const grips = (desk: Desk, loose: readonly string[]): void =>
+  const killTargets = (desk: Desk, loose: readonly string[]): void =>
     desk.give({
       type: 'guard',
-      report: {kind: 'grips', service: web, loose, removed: [], canSuspend: false},
+      report: {kind: 'kill-targets', service: web, loose, removed: [], canSuspend: false},
     });
 
   it('if the guard can neither end it nor reset the node', () => {
     const [one, two] = pair({...leased, neverReset: [node1]});
     expect(isUnguarded(two)).toBe(true);
-    grips(one, []);
+    killTargets(one, []);
     run([one, two], 100);
     expect(isUnguarded(two)).toBe(false);
   });
 
   it('if there is no guard', () => {
     const [one, two] = pair();
-    grips(one, ['script']);
+    killTargets(one, ['script']);
     run([one, two], 100);
     expect(isUnguarded(two)).toBe(false);
     one.give({type: 'guard', report: {kind: 'failed', detail: 'no memory'}});

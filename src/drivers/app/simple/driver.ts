@@ -15,7 +15,7 @@ import type {SimpleAppResource} from './type.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {leftoverGraceMs} from '../../../base/common/ending.ts';
-import type {Grip, Leader, ProcessSet} from '../../../base/common/grip.ts';
+import type {KillTarget, Leader, ProcessSet} from '../../../base/common/kill-target.ts';
 import {ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, environmentOf, withRest, type DriverHost} from '../../kit/call.ts';
@@ -61,7 +61,7 @@ export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResourc
     probe: (resource, context) => probe({host, resource, context, leaders}),
     ready: (resource, context) =>
       commandReady({host, resource, context}, resource.start[0] ?? '', resource),
-    grip: (resource, context) => grip({host, resource, context, leaders}),
+    killTarget: (resource, context) => killTarget({host, resource, context, leaders}),
     start: (resource, context) => begin({host, resource, context, leaders}),
     stop: (resource, context) => finish({host, resource, context, leaders}),
   };
@@ -86,7 +86,7 @@ async function stillRunning(leader: Leader): Promise<Leader | null> {
   return now !== null && isSame(now, leader) ? now : null;
 }
 
-async function grip(order: Order): Promise<Grip> {
+async function killTarget(order: Order): Promise<KillTarget> {
   const known = await order.leaders.read(keyOf(order));
   const own = await setsOf(order, known.ok ? known.value : null);
   const commands = order.host.groups?.setsOf(order, ['trigger', 'stop']) ?? [];

@@ -8,10 +8,10 @@
 import type {SystemdResource} from './type.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
-import {noGrip, type Grip} from '../../../base/common/grip.ts';
+import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
-import {unitGrip} from './grip.ts';
+import {unitKillTarget} from './kill-target.ts';
 import {holdUnit, letGoOfUnit} from './order.ts';
 import type {RunResult} from '../../../base/host/run.ts';
 import {codeOf, outcomeOf, sentence} from '../../kit/outcome.ts';
@@ -27,8 +27,10 @@ interface Order {
   readonly host: DriverHost;
   readonly resource: SystemdResource;
   readonly context: DriverContext;
-  /** For each unit, what systemd has last said of it, and the grip that follows from that. */
-  readonly known: Map<string, {readonly unit: Unit; grip?: Promise<Grip>}>;
+  /**
+   * For each unit, what systemd has last said of it, and the kill target that follows from that.
+   */
+  readonly known: Map<string, {readonly unit: Unit; killTarget?: Promise<KillTarget>}>;
 }
 
 type Verb = 'start' | 'stop' | 'reset-failed';
@@ -44,7 +46,7 @@ export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
     describe: ({unit}, action) => [`systemctl ${action} ${unit}`],
     probe: (resource, context) => probe({host, resource, context, known}, loops),
     ready: (resource, context) => unitReady({host, resource, context, known}),
-    grip: (resource, context) => grip({host, resource, context, known}),
+    killTarget: (resource, context) => killTarget({host, resource, context, known}),
     start: (resource, context) => start({host, resource, context, known}),
     stop: (resource, context) => stop({host, resource, context, known}),
   };
@@ -53,7 +55,7 @@ export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
 async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const shown = await show(order);
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
-  const frozen = frozenVerdict(await grip(order));
+  const frozen = frozenVerdict(await killTarget(order));
   if (frozen !== null) return frozen;
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
@@ -71,11 +73,13 @@ function unitReady(order: Order): Promise<Readiness> {
   });
 }
 
-async function grip(order: Order): Promise<Grip> {
+async function killTarget(order: Order): Promise<KillTarget> {
   const {known, resource} = order;
   if (!known.has(resource.unit)) await show(order);
   const last = known.get(resource.unit);
-  return last === undefined ? noGrip : (last.grip ??= unitGrip(program(order), last.unit));
+  return last === undefined
+    ? noKillTarget
+    : (last.killTarget ??= unitKillTarget(program(order), last.unit));
 }
 
 async function start(order: Order): Promise<StepOutcome> {
@@ -90,7 +94,7 @@ async function start(order: Order): Promise<StepOutcome> {
   if (shown.unit === null || fault !== null) {
     return ended({kind: 'failed', detail: fault ?? '', durationMs: 0, untouched: true});
   }
-  await endFrozen(await grip(order), order.context);
+  await endFrozen(await killTarget(order), order.context);
   await makeReady(rest(), shown.unit);
   if (!isHeld(shown.unit)) await hold(rest());
   const outcome = await act(rest(), 'start');
@@ -132,7 +136,7 @@ async function hold(order: Order): Promise<void> {
 async function stop(order: Order): Promise<StepOutcome> {
   const sinceMs = performance.now();
   const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  await endFrozen(await grip(order), order.context);
+  await endFrozen(await killTarget(order), order.context);
   const options = ownUnit === undefined ? [] : await letGo(rest);
   const outcome = await act(rest(), 'stop', options);
   return {...outcome, durationMs: performance.now() - sinceMs};

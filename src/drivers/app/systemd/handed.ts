@@ -6,7 +6,7 @@
 import {existsSync} from 'node:fs';
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {Driver, DriverContext} from '../../../failover/types.ts';
-import type {Grip} from '../../../base/common/grip.ts';
+import type {KillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {keyOf} from '../../kit/resource-groups.ts';
 import {factoryOf, loadDrivers} from '../../load.ts';
@@ -45,15 +45,15 @@ export class HandedUnits {
     this.#current.delete(keyOf(order));
   }
 
-  /** Like `lastGrip`, but asks systemd again if the answer has expired. */
-  grip(order: Order): Promise<Grip | null> {
+  /** Like `lastKillTarget`, but asks systemd again if the answer has expired. */
+  killTarget(order: Order): Promise<KillTarget | null> {
     const isCurrent = this.#current.has(keyOf(order));
     this.#current.add(keyOf(order));
-    return this.lastGrip(order, !isCurrent);
+    return this.lastKillTarget(order, !isCurrent);
   }
 
   /** Null unless the resource has a unit, and that had processes. */
-  async lastGrip({resource, context}: Order, mustAsk = false): Promise<Grip | null> {
+  async lastKillTarget({resource, context}: Order, mustAsk = false): Promise<KillTarget | null> {
     const unit = unitStartedBy(kindOf(resource).startCommand?.(resource) ?? []);
     // sd_booted(3) looks for this folder.
     if (unit === null || !existsSync('/run/systemd/system')) return null;
@@ -61,7 +61,7 @@ export class HandedUnits {
     await loadDrivers([own]);
     this.#driver ??= factoryOf(own.type)(this.#host);
     if (mustAsk) await this.#driver.probe(own, context);
-    const grip = await this.#driver.grip?.(own, context);
-    return grip?.processes === undefined ? null : grip;
+    const killTarget = await this.#driver.killTarget?.(own, context);
+    return killTarget?.processes === undefined ? null : killTarget;
   }
 }

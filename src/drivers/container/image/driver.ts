@@ -6,7 +6,7 @@
 
 import type {ImageContainer} from './type.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
-import type {Grip} from '../../../base/common/grip.ts';
+import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
@@ -18,7 +18,7 @@ import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
 import {answer, neutral} from '../../kit/verdict.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {engineOf} from '../engine.ts';
-import {runningGrip, startingGrip, type Running} from './grip.ts';
+import {runningKillTarget, startingKillTarget, type Running} from './kill-target.ts';
 import {leftOf, unseenEnd} from '../../../base/os/linux/left-behind.ts';
 import {shutdownSeconds} from '../shutdown.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
@@ -66,10 +66,10 @@ export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
         allOf(unlessProvided(asked, await imageReady(asked)), variablesReady(asked, resource)),
       );
     },
-    async grip(resource, context) {
+    async killTarget(resource, context) {
       const seen = running.get(keyOf(resource, context));
-      if (seen !== undefined) return runningGrip(host, resource, seen);
-      return startingGrip(host, (await order(resource, context)).resource, context);
+      if (seen !== undefined) return runningKillTarget(host, resource, seen);
+      return startingKillTarget(host, (await order(resource, context)).resource, context);
     },
     start: (resource, context) => timed(async () => start(await order(resource, context))),
     stop: (resource, context) => timed(async () => stop(await order(resource, context))),
@@ -204,21 +204,21 @@ async function lookBehind(order: Order, id: string): Promise<string | null> {
 }
 
 /** The engine does not know that the guard has frozen a container, and says that it runs. */
-async function gripIfUp(
+async function killTargetIfUp(
   {host, resource, context, running}: Order,
   seen: Seen,
-): Promise<Grip | null> {
+): Promise<KillTarget | null> {
   const isUp = seen !== 'absent' && 'state' in seen && seen.state === 'up';
   const known = isUp ? running.get(keyOf(resource, context)) : undefined;
-  return known === undefined ? null : runningGrip(host, resource, known);
+  return known === undefined ? null : runningKillTarget(host, resource, known);
 }
 
 /** Looks at a container that is to start or stop. If it is frozen, it is killed first. */
 async function lookToAct(order: Order): Promise<Seen> {
   const seen = await look(order);
-  const grip = await gripIfUp(order, seen);
-  if (grip === null || frozenVerdict(grip) === null) return seen;
-  await endFrozen(grip, order.context);
+  const killTarget = await killTargetIfUp(order, seen);
+  if (killTarget === null || frozenVerdict(killTarget) === null) return seen;
+  await endFrozen(killTarget, order.context);
   const {engine, name} = order.resource;
   // The engine learns of the end a moment later.
   await engineCall(order, 'status', [engine, 'wait', name]);
@@ -232,7 +232,7 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
   const seen = await look(order);
   if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
   if ('fault' in seen) return answer('unknown', seen.fault);
-  const frozen = frozenVerdict((await gripIfUp(order, seen)) ?? {});
+  const frozen = frozenVerdict((await killTargetIfUp(order, seen)) ?? {});
   if (frozen !== null) return frozen;
   const said = `${name} is ${seen.word}`;
   if (seen.state === 'odd') return answer('unknown', said);

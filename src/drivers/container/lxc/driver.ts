@@ -4,7 +4,7 @@ import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from './type.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
-import type {Grip} from '../../../base/common/grip.ts';
+import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
@@ -51,7 +51,7 @@ export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
     ],
     probe: (resource, context) => probe(order(resource, context)),
     ready: (resource, context) => containerReady(order(resource, context)),
-    grip: (resource, context) => grip(order(resource, context)),
+    killTarget: (resource, context) => killTarget(order(resource, context)),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
@@ -97,7 +97,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   const said = `${resource.name} is ${state}`;
   if (/^(?:RUNNING|FROZEN)$/.test(state)) await firsts.learn(keyOf(resource), Number(pid));
   // With both versions of cgroups, LXC may ask another freezer than the guard has used.
-  if (state === 'RUNNING') return frozenVerdict(await grip(order)) ?? answer('up', said);
+  if (state === 'RUNNING') return frozenVerdict(await killTarget(order)) ?? answer('up', said);
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
   // Treat "doesn't exist" like STOPPED, because the container's folder may be on a shared disk that
   // is not mounted here. This can not hide a running container: LXC finds one even without its
@@ -148,7 +148,7 @@ const killIfRunning = '"$0" "$@" || [ $? = 2 ]';
  * LXC is told in any case, because it starts a container again that reboots. The cgroup also holds
  * a container whose monitor process has died.
  */
-async function grip({host, resource, firsts}: Order): Promise<Grip> {
+async function killTarget({host, resource, firsts}: Order): Promise<KillTarget> {
   const program = host.programs?.['lxc-stop'] ?? 'lxc-stop';
   const commands = [['sh', '-c', killIfRunning, program, ...lxcPlace(resource), '-k']];
   const pid = await firsts.left(keyOf(resource));
@@ -163,7 +163,7 @@ async function grip({host, resource, firsts}: Order): Promise<Grip> {
 async function probeToAct(order: Order): Promise<ProbeOutcome> {
   const seen = await probe(order);
   if (seen.state !== 'unknown') return seen;
-  await endFrozen(await grip(order), order.context);
+  await endFrozen(await killTarget(order), order.context);
   return probe(order);
 }
 

@@ -7,7 +7,7 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {leaderOf, signalOwn} from '../../../base/host/find-processes.ts';
-import type {Leader} from '../../../base/common/grip.ts';
+import type {Leader} from '../../../base/common/kill-target.ts';
 
 /**
  * How long to wait for the end of a killed process, ms. Only a process that hangs in the kernel

@@ -15,7 +15,7 @@ import {isWhole} from '../zfs/rules/judge-promotion.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {originGrip} from '../../kit/calls-grip.ts';
+import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
 import {refused, timed, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
@@ -47,7 +47,7 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     ready: async (resource, context) =>
       byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
-    grip: async ({copy}, context) => originGrip(host, copy, context),
+    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     stop: (resource, context) => handOver(jobOf(resource, context)),
   };

@@ -6,7 +6,7 @@
 import type {HandOverResource} from './type.ts';
 import type {Driver} from '../../../failover/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {originGrip} from '../../kit/calls-grip.ts';
+import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {settled} from '../../../base/host/faults.ts';
 import {timed, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
@@ -26,7 +26,7 @@ export function createHandOverDriver(host: DriverHost): Driver<HandOverResource>
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     ready: async ({copy}, context) =>
       folders?.().ready(copy, context) ?? {word: 'unknown', detail: alone.detail},
-    grip: async ({copy}, context) => originGrip(host, copy, context),
+    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
     start: ({copy}, context) => timed(async () => folders?.().takeOver(copy, context) ?? alone),
     stop: ({copy}, context) =>
       timed(async () => {

@@ -16,7 +16,7 @@ import {isWhole, lossText} from './rules/judge-promotion.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Tree} from './rules/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {originGrip} from '../../kit/calls-grip.ts';
+import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, neverWholeText, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
 import {untilFree} from '../../disk/until-free.ts';
 import {refused, timed, type Untimed} from '../../kit/outcome.ts';
@@ -48,7 +48,7 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
     probe: async () => neutral('this resource only acts when the service starts or stops'),
     ready: async (resource, context) =>
       byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
-    grip: async ({copy}, context) => originGrip(host, copy, context),
+    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
     start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
     // If a start with `--force` fails, the stop that rolls it back also has the flag `forced`. In a
     // transfer, this flag allows overwriting newer data on the other nodes. A stop must not do

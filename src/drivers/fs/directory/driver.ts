@@ -7,7 +7,7 @@
 import type {DirectoryResource} from './type.ts';
 import type {VolumeResource} from '../volume/type.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
-import {emptyGrip} from '../../../base/common/grip.ts';
+import {emptyKillTarget} from '../../../base/common/kill-target.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
@@ -37,7 +37,7 @@ export function createDirectoryDriver(host: DriverHost): Driver<Folder> {
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
     probe: (resource, context) => probe({host, resource, context}),
     ready: (resource, context) => folderReady({host, resource, context}),
-    grip: async () => emptyGrip,
+    killTarget: async () => emptyKillTarget,
     start: (resource, context) => timed(() => start({host, resource, context})),
     stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
   };

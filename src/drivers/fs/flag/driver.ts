@@ -8,7 +8,7 @@
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from './type.ts';
 import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
-import {emptyGrip} from '../../../base/common/grip.ts';
+import {emptyKillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
 import {timed, type Untimed} from '../../kit/outcome.ts';
@@ -26,7 +26,7 @@ export function createFlagDriver(host: DriverHost): Driver<FlagResource> {
     ],
     probe: (resource) => probe(flags, resource.name),
     ready: async () => unmeasured('a flag needs nothing'),
-    grip: async () => emptyGrip,
+    killTarget: async () => emptyKillTarget,
     start: ({name}) => timed(() => done(flags.pathOf(name), () => flags.make(name))),
     stop: ({name}) => timed(() => done(flags.pathOf(name), () => flags.remove(name))),
   };

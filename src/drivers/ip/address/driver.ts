@@ -12,7 +12,7 @@ import type {
   ReadyContext,
   ProbeOutcome,
 } from '../../../failover/types.ts';
-import {noGrip, type Grip} from '../../../base/common/grip.ts';
+import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {withRest, type DriverHost} from '../../kit/call.ts';
@@ -61,7 +61,7 @@ export function createIpDriver(host: DriverHost): Driver<IpResource> {
     heed: concernsAddress,
     expect: (resource, expectation) => driver.expect(resource, expectation),
     ready: (resource, context) => driver.ready(resource, context),
-    grip: (resource, context) => driver.grip(resource, context),
+    killTarget: (resource, context) => driver.killTarget(resource, context),
     start: (resource, context) => timed(() => driver.start(resource, context)),
     stop: (resource, context) => timed(() => driver.stop(resource, context)),
   };
@@ -194,9 +194,9 @@ class IpDriver {
     );
   }
 
-  async grip(resource: IpResource, context: DriverContext): Promise<Grip> {
+  async killTarget(resource: IpResource, context: DriverContext): Promise<KillTarget> {
     const address = await this.#addressOf(resource, context);
-    if (typeof address === 'string') return noGrip;
+    if (typeof address === 'string') return noKillTarget;
     return {addresses: [{address: address.text}], isWhole: true, suspend: 'end'};
   }
 

@@ -50,7 +50,7 @@ export function createKernelCarp(host: DriverHost): CarpWays {
       const asked = order(resource, context);
       return unlessProvided(asked, await groupReady(asked));
     },
-    async grip(resource) {
+    async killTarget(resource) {
       const [program = '', ...words] = argvFor(resource, 'stop');
       return {
         commands: [[host.programs?.[program] ?? program, ...words]],

@@ -11,7 +11,7 @@ import type {CarpResource} from './type.ts';
 import type {IpResource} from '../address/type.ts';
 import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
-import {joinGrips, noGrip, type Grip} from '../../../base/common/grip.ts';
+import {joinKillTargets, noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {sameNetwork} from '../../../base/common/ip-address.ts';
 import {createSimpleAppDriver} from '../../app/simple/driver.ts';
 import {withRest, type DriverHost} from '../../kit/call.ts';
@@ -61,7 +61,7 @@ export function createUcarp(host: DriverHost): CarpWays {
         : ['send SIGTERM to ucarp, which then removes the address'],
     probe: (resource, context) => ucarp.probe(resource, context),
     ready: (resource, context) => ucarpReady({host, resource, context}),
-    grip: (resource, context) => ucarp.grip(resource, context),
+    killTarget: (resource, context) => ucarp.killTarget(resource, context),
     start: (resource, context) => timed(() => ucarp.start(resource, context)),
     stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
   };
@@ -121,10 +121,10 @@ class Ucarp {
     return {...answer('up', `${rivals} (${detail})`), impaired: true};
   }
 
-  async grip(resource: CarpResource, context: DriverContext): Promise<Grip> {
-    const both = joinGrips([
-      (await this.#addresses.grip?.(addressOf(resource), context)) ?? noGrip,
-      (await this.#program.grip?.(programOf(resource, ''), context)) ?? noGrip,
+  async killTarget(resource: CarpResource, context: DriverContext): Promise<KillTarget> {
+    const both = joinKillTargets([
+      (await this.#addresses.killTarget?.(addressOf(resource), context)) ?? noKillTarget,
+      (await this.#program.killTarget?.(programOf(resource, ''), context)) ?? noKillTarget,
     ]);
     // A ucarp that was thawed would still take itself for the master, and not add the address.
     return both.isWhole ? {...both, suspend: 'end'} : both;

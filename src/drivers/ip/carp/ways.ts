@@ -5,5 +5,5 @@ import type {Driver} from '../../../failover/types.ts';
 
 export type CarpWays = Pick<
   Driver<CarpResource>,
-  'describe' | 'probe' | 'ready' | 'grip' | 'start' | 'stop'
+  'describe' | 'probe' | 'ready' | 'killTarget' | 'start' | 'stop'
 >;

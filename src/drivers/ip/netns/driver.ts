@@ -8,7 +8,7 @@ import type {ContainerAddress, Plug} from './type.ts';
 import type {IpResource} from '../address/type.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import {noGrip, type Grip} from '../../../base/common/grip.ts';
+import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
@@ -46,21 +46,21 @@ export function createContainerAddressDriver(host: DriverHost): Driver<Container
     describe,
     probe: (resource, context) => probe(order(resource, context)),
     ready: (resource, context) => plugReady(order(resource, context)),
-    grip: async (resource, context) => grip(resource, context),
+    killTarget: async (resource, context) => killTarget(resource, context),
     start: (resource, context) => timed(() => start(order(resource, context))),
     stop: (resource, context) => timed(() => stop(order(resource, context))),
   };
 }
 
 /** The address ends with its container, unless the network is that of something that stays. */
-function grip({container}: ContainerAddress, {service}: DriverContext): Grip {
+function killTarget({container}: ContainerAddress, {service}: DriverContext): KillTarget {
   const seen = new Set<string>();
   for (let rid: string | undefined = container; rid !== undefined && !seen.has(rid);) {
     seen.add(rid);
     const wanted: string = rid;
     const owner = service.resources.find((one) => one.rid === wanted);
-    if (owner === undefined || owner.standby || owner.disabled) return noGrip;
-    if (owner.tags.includes('noaction')) return noGrip;
+    if (owner === undefined || owner.standby || owner.disabled) return noKillTarget;
+    if (owner.tags.includes('noaction')) return noKillTarget;
     rid = owner.type === 'container.image' ? owner.shared.get('--network') : undefined;
   }
   // It goes when the container is killed, but the kernel answers for one that is frozen.

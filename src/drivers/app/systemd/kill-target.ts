@@ -4,7 +4,7 @@
  * systemd that answers in time, which then refuses the stop.
  */
 
-import type {Grip} from '../../../base/common/grip.ts';
+import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, pidsAt} from '../../../base/os/linux/foreign-group.ts';
 import type {Unit} from './unit.ts';
@@ -19,7 +19,7 @@ const throughSystemd =
   '"$0" --no-ask-password --no-block stop -- "$1" || exit; ' +
   '"$0" --no-ask-password kill --signal=KILL -- "$1"; exec "$0" --no-ask-password stop -- "$1"';
 
-export async function unitGrip(systemctl: string, unit: Unit): Promise<Grip> {
+export async function unitKillTarget(systemctl: string, unit: Unit): Promise<KillTarget> {
   const {name, mainPid, controlGroup} = unit;
   const last = controlGroup.split('/').at(-1);
   // The unit that systemd makes of an init script has no main process.

@@ -1,9 +1,10 @@
 /**
- * How the guard ends a resource without its driver (docs/safety.md). A grip is plain data, made
- * while the resource runs, so that the last steps need neither the daemon nor the configuration.
+ * How the guard ends a resource without its driver (docs/safety.md). A kill target is plain data,
+ * made while the resource runs, so that the last steps need neither the daemon nor the
+ * configuration.
  */
 
-export interface Grip {
+export interface KillTarget {
   readonly addresses?: readonly HeldAddress[];
   /**
    * Orders to another manager, such as systemd. Each has an absolute path or a name in our fixed
@@ -15,7 +16,8 @@ export interface Grip {
   /** True if nothing of the resource is left after these steps. */
   readonly isWhole: boolean;
   /**
-   * How the resource is suspended. Only a whole grip has it, and without it that can not be done.
+   * How the resource is suspended. Only a whole kill target has it, and without it that can not be
+   * done.
    * - `freeze`: its processes are frozen, and its addresses removed. The commands are for the kill.
    * - `end`: by the steps above. Its ordinary start brings it back at once, and harms no client.
    */
@@ -45,14 +47,14 @@ export interface Leader {
   readonly exe: string;
 }
 
-/** The grip on a resource that the guard can not end. */
-export const noGrip: Grip = {isWhole: false};
+/** The kill target of a resource that the guard can not end. */
+export const noKillTarget: KillTarget = {isWhole: false};
 
-/** The grip on a resource that leaves nothing behind that could write or answer. */
-export const emptyGrip: Grip = {isWhole: true, suspend: 'freeze'};
+/** The kill target of a resource that leaves nothing behind that could write or answer. */
+export const emptyKillTarget: KillTarget = {isWhole: true, suspend: 'freeze'};
 
-/** The grip on a resource that consists of several parts. */
-export function joinGrips(parts: readonly Grip[]): Grip {
+/** The kill target of a resource that consists of several parts. */
+export function joinKillTargets(parts: readonly KillTarget[]): KillTarget {
   return {
     addresses: parts.flatMap(({addresses = []}) => addresses),
     commands: parts.flatMap(({commands = []}) => commands),
@@ -63,7 +65,7 @@ export function joinGrips(parts: readonly Grip[]): Grip {
 }
 
 /** Both ways remove addresses. But a part that is to be frozen must not be killed with another. */
-function suspensionOf(parts: readonly Grip[]): Pick<Grip, 'suspend'> {
+function suspensionOf(parts: readonly KillTarget[]): Pick<KillTarget, 'suspend'> {
   if (parts.some(({suspend}) => suspend === undefined)) return {};
   const busy = parts.filter(({commands = [], processes = []}) => commands[0] ?? processes[0]);
   const ways = new Set((busy.length > 0 ? busy : parts).map(({suspend}) => suspend));

@@ -2,9 +2,9 @@
 
 import type {ImageContainer} from './type.ts';
 import type {DriverContext} from '../../../failover/types.ts';
-import {joinGrips, type Grip} from '../../../base/common/grip.ts';
+import {joinKillTargets, type KillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {callsGrip} from '../../kit/calls-grip.ts';
+import {callsKillTarget} from '../../kit/calls-kill-target.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
 
@@ -31,11 +31,11 @@ function isHidden(options: string): boolean {
  * Its cgroup is killed, which is fastest and needs no engine. But an engine would answer that with
  * a restart if the container has a restart policy. Then the engine must do it.
  */
-export async function runningGrip(
+export async function runningKillTarget(
   host: DriverHost,
   {options}: ImageContainer,
   running: Running,
-): Promise<Grip> {
+): Promise<KillTarget> {
   const {engine, id, pid, policy} = running;
   const staysDown = ['', 'no'].includes(policy);
   const group = staysDown ? await groupAround(pid, (name) => name.includes(id)) : null;
@@ -56,14 +56,14 @@ const stopByName =
   '[ -z "$ids" ] || exec "$0" stop -t 0 $ids';
 
 /** For a container that was not seen running. Its start may be under way. */
-export function startingGrip(
+export function startingKillTarget(
   host: DriverHost,
   resource: ImageContainer,
   context: DriverContext,
-): Grip {
+): KillTarget {
   const {engine, name} = resource;
   const pattern = `^/?${name.replaceAll('.', '[.]')}$`;
   const command = ['sh', '-c', stopByName, host.programs?.[engine] ?? engine, pattern];
-  const start = callsGrip(host, resource, context, 'start');
-  return joinGrips([start, {commands: [command], isWhole: true}]);
+  const start = callsKillTarget(host, resource, context, 'start');
+  return joinKillTargets([start, {commands: [command], isWhole: true}]);
 }

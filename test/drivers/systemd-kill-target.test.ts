@@ -1,4 +1,4 @@
-/** The guard's grip on units of a real systemd. The driver runs inside its machine. */
+/** The kill target of units of a real systemd. The driver runs inside its machine. */
 
 import {fileURLToPath} from 'node:url';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
@@ -34,7 +34,7 @@ case $1 in start) setsid /opt/writer & ;; esac
 END
 chmod 755 $root/opt/writer $root/etc/init.d/legacy`;
 
-describe.skipIf(!hasNspawn)('the grip on a unit', {timeout: 120_000}, () => {
+describe.skipIf(!hasNspawn)('the kill target of a unit', {timeout: 120_000}, () => {
   let machine: Machine;
   beforeAll(async () => {
     machine = await startMachine(units, {binds: [root, process.execPath], layout: programs});
@@ -63,36 +63,36 @@ describe.skipIf(!hasNspawn)('the grip on a unit', {timeout: 120_000}, () => {
   }
 
   test('kills all its processes, and systemd does not restart it', async () => {
-    const [before, , seized] = await drive(['deaf'], 'grip', 'start', 'seize');
-    expect(before?.grip?.isWhole).toBe(true);
+    const [before, , seized] = await drive(['deaf'], 'killTarget', 'start', 'seize');
+    expect(before?.killTarget?.isWhole).toBe(true);
     expect(seized).toMatchObject({
       kind: 'done',
-      grip: {processes: [{group: expect.stringMatching(/\/deaf\.service$/)}], isWhole: true},
+      killTarget: {processes: [{group: expect.stringMatching(/\/deaf\.service$/)}], isWhole: true},
     });
     await expectEnded('deaf');
   });
 
   test('that was made before the start ends a start that is under way', async () => {
-    const [before] = await drive(['starting'], 'grip');
-    expect(before?.grip?.isWhole).toBe(true);
+    const [before] = await drive(['starting'], 'killTarget');
+    expect(before?.killTarget?.isWhole).toBe(true);
     await machine.inside('systemctl --no-block start starting');
     await machine.inside('until pgrep -f "^sleep 2000"; do sleep 0.1; done');
-    const [[, , script = '', ...words] = []] = before?.grip?.commands ?? [];
+    const [[, , script = '', ...words] = []] = before?.killTarget?.commands ?? [];
     await machine.inside(`sh -c "$(echo ${btoa(script)} | base64 -d)" ${words.join(' ')}`);
     await expectEnded('starting');
   });
 
   test('is not whole without processes, with a socket, or for a client of a manager', async () => {
     await machine.inside('systemctl start asked.socket');
-    const answers = await drive(['setup', 'gone', 'asked', 'client'], 'start', 'grip');
-    const told = answers.map(({kind, grip}) => grip?.isWhole ?? kind);
+    const answers = await drive(['setup', 'gone', 'asked', 'client'], 'start', 'killTarget');
+    const told = answers.map(({kind, killTarget}) => killTarget?.isWhole ?? kind);
     expect(told).toEqual(['done', false, 'done', false, 'done', false, 'done', false]);
   });
 
   test('does not suspend a unit that systemd would kill for standing still', async () => {
-    const answers = await drive(['timed', 'short'], 'start', 'grip');
-    const grips = answers.flatMap(({grip}) => grip ?? []);
-    expect(grips.map(({isWhole, suspend}) => [isWhole, suspend])).toEqual([
+    const answers = await drive(['timed', 'short'], 'start', 'killTarget');
+    const killTargets = answers.flatMap(({killTarget}) => killTarget ?? []);
+    expect(killTargets.map(({isWhole, suspend}) => [isWhole, suspend])).toEqual([
       [true, undefined],
       [true, undefined],
     ]);

@@ -7,25 +7,25 @@ import {leasedResources, reachOf} from '../config/check/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {canSuspend} from '../guard/suspension.ts';
-import type {Grips, GuardOrder, GuardReport, Term} from '../guard/types.ts';
-import {noGrip, type Grip} from '../base/common/grip.ts';
+import type {KillTargets, GuardOrder, GuardReport, Term} from '../guard/types.ts';
+import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
-export interface GripsPorts {
+export interface KillTargetsPorts {
   service(name: ServiceName): ServiceConfig | undefined;
   /** Asks the drivers. Null stands for one that gives no answer: its last one then stays. */
   ask(
     service: ServiceConfig,
     resources: readonly ResourceConfig[],
-    done: (grips: readonly (Grip | null)[]) => void,
+    done: (killTargets: readonly (KillTarget | null)[]) => void,
   ): void;
   /** `isMeasured` is false if the drivers were not asked. */
-  changed(service: ServiceName, grips: Grips, isMeasured: boolean): void;
+  changed(service: ServiceName, killTargets: KillTargets, isMeasured: boolean): void;
 }
 
 interface Entry {
   config: ServiceConfig;
-  readonly grips: Map<string, Grip>;
+  readonly killTargets: Map<string, KillTarget>;
   /** The resources whose stop was confirmed. */
   readonly down: Set<string>;
   /** A stop empties the cgroups, which would look as if they had never held the service. */
@@ -39,17 +39,20 @@ interface Entry {
 export const againMs = 2_000;
 const againMax = 32;
 
-export class GripBook {
-  readonly #ports: GripsPorts;
+export class KillTargetBook {
+  readonly #ports: KillTargetsPorts;
   readonly #entries = new Map<ServiceName, Entry>();
   readonly #inherited = new Set<ServiceName>();
   #turn = 0;
 
-  constructor(ports: GripsPorts) {
+  constructor(ports: KillTargetsPorts) {
     this.#ports = ports;
   }
 
-  /** The guard has grips on this service from the previous daemon, which are better than none. */
+  /**
+   * The guard has kill targets on this service from the previous daemon, which are better than
+   * none.
+   */
   inherit(name: ServiceName): void {
     this.#inherited.add(name);
   }
@@ -69,7 +72,7 @@ export class GripBook {
     if (config === undefined) return;
     const entry = known ?? {
       config,
-      grips: new Map(),
+      killTargets: new Map(),
       down: new Set(),
       round: 0,
       told: '',
@@ -88,7 +91,7 @@ export class GripBook {
   repeat(): void {
     for (const entry of this.#entries.values()) {
       entry.told = '';
-      if (entry.grips.size > 0) this.#tell(entry, true);
+      if (entry.killTargets.size > 0) this.#tell(entry, true);
     }
   }
 
@@ -105,8 +108,9 @@ export class GripBook {
   /** Call it every `againMs`. */
   again(): void {
     const entries = [...this.#entries.values()].filter(
-      ({config, grips, isStopping}) =>
-        !isStopping && leasedResources(config).some((one) => mayChange(one, grips.get(one.rid))),
+      ({config, killTargets, isStopping}) =>
+        !isStopping &&
+        leasedResources(config).some((one) => mayChange(one, killTargets.get(one.rid))),
     );
     for (let count = 0; count < Math.min(againMax, entries.length); count += 1) {
       this.#turn = (this.#turn + 1) % entries.length;
@@ -118,12 +122,12 @@ export class GripBook {
     const {config} = entry;
     const round = (entry.round += 1);
     const resources = leasedResources(config);
-    this.#ports.ask(config, resources, (grips) => {
+    this.#ports.ask(config, resources, (killTargets) => {
       if (entry.round !== round || this.#entries.get(config.name) !== entry) return;
       for (const [index, {rid}] of resources.entries()) {
-        const grip = grips[index] ?? null;
-        const isKept = entry.isStopping && entry.grips.has(rid);
-        if (grip !== null && !isKept) entry.grips.set(rid, grip);
+        const killTarget = killTargets[index] ?? null;
+        const isKept = entry.isStopping && entry.killTargets.has(rid);
+        if (killTarget !== null && !isKept) entry.killTargets.set(rid, killTarget);
       }
       this.#tell(entry, true);
     });
@@ -131,32 +135,36 @@ export class GripBook {
 
   #tell(entry: Entry, isMeasured: boolean): void {
     const left = leasedResources(entry.config).filter(({rid}) => !entry.down.has(rid));
-    const grips = Object.fromEntries(left.map(({rid}) => [rid, entry.grips.get(rid) ?? noGrip]));
-    const told = `${isMeasured} ${JSON.stringify(grips)}`;
+    const killTargets = Object.fromEntries(
+      left.map(({rid}) => [rid, entry.killTargets.get(rid) ?? noKillTarget]),
+    );
+    const told = `${isMeasured} ${JSON.stringify(killTargets)}`;
     if (told === entry.told) return;
     entry.told = told;
-    this.#ports.changed(entry.config.name, grips, isMeasured);
+    this.#ports.changed(entry.config.name, killTargets, isMeasured);
   }
 }
 
-/** What the engine must know of the grips on a service. */
-export function reportOf(service: ServiceName, grips: Grips): GuardReport {
-  const those = (test: (grip: Grip) => boolean) =>
-    Object.keys(grips).filter((rid) => test(grips[rid]!));
+/** What the engine must know of the kill targets of a service. */
+export function reportOf(service: ServiceName, killTargets: KillTargets): GuardReport {
+  const those = (test: (killTarget: KillTarget) => boolean) =>
+    Object.keys(killTargets).filter((rid) => test(killTargets[rid]!));
   return {
-    kind: 'grips',
+    kind: 'kill-targets',
     service,
     loose: those(({isWhole}) => !isWhole),
     removed: those(({suspend, addresses = []}) => suspend === 'end' || addresses.length > 0),
-    canSuspend: canSuspend(Object.values(grips)),
+    canSuspend: canSuspend(Object.values(killTargets)),
   };
 }
 
-function mayChange(resource: ResourceConfig, grip: Grip | undefined): boolean {
+function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined): boolean {
   const reach = reachOf(resource);
   // Processes that were not seen in a cgroup may be the next time, and can then be frozen.
-  const isRough = grip?.suspend === undefined && grip?.processes?.some((set) => 'marks' in set);
+  const isRough =
+    killTarget?.suspend === undefined && killTarget?.processes?.some((set) => 'marks' in set);
   return (
-    reach === 'measured' || (reach === 'always' && (grip?.isWhole !== true || isRough === true))
+    reach === 'measured' ||
+    (reach === 'always' && (killTarget?.isWhole !== true || isRough === true))
   );
 }

@@ -1,17 +1,17 @@
-/** The guard's grip on the programs that `call` has started for a resource. */
+/** The kill target of the programs that `call` has started for a resource. */
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {Grip} from '../../base/common/grip.ts';
+import type {KillTarget} from '../../base/common/kill-target.ts';
 import type {DriverHost} from './call.ts';
 
 /** With `action`, only the programs of that action. */
-export function callsGrip(
+export function callsKillTarget(
   host: DriverHost,
   {rid}: Pick<ResourceConfig, 'rid'>,
   {service}: DriverContext,
   action?: 'start',
-): Grip {
+): KillTarget {
   const marks = [`HA_SERVICE=${service.name}`, `HA_RESOURCE=${rid}`, `HA_NODE=${host.node}`];
   const run = host.environment?.['HA_RUN'];
   if (run !== undefined) marks.push(`HA_RUN=${run}`);
@@ -21,12 +21,13 @@ export function callsGrip(
 
 /**
  * For a resource that only acts when its service starts or stops. In between it has no process, so
- * nothing is frozen, and its start is not repeated. A transfer is ended by the grip on its `copy`.
+ * nothing is frozen, and its start is not repeated. A transfer is ended by the kill target of its
+ * `copy`.
  */
-export function originGrip(
+export function originKillTarget(
   host: DriverHost,
   copy: Pick<ResourceConfig, 'rid'>,
   context: DriverContext,
-): Grip {
-  return {...callsGrip(host, copy, context), suspend: 'freeze'};
+): KillTarget {
+  return {...callsKillTarget(host, copy, context), suspend: 'freeze'};
 }

@@ -7,7 +7,7 @@ import type {IpResource} from '../../src/drivers/ip/address/type.ts';
 import {resourceTypes, type ResourceConfig} from '../../src/drivers/types.ts';
 import {call} from '../../src/drivers/kit/call.ts';
 import {createRegistry} from './all-drivers.ts';
-import {emptyGrip, noGrip} from '../../src/base/common/grip.ts';
+import {emptyKillTarget, noKillTarget} from '../../src/base/common/kill-target.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {seize} from '../cluster/kit/seize.ts';
@@ -22,23 +22,27 @@ function ip(name: string, changes: Partial<IpResource> = {}): IpResource {
   return {...common, ...times, ...own, type: 'ip', checkCarrier: false, ...changes};
 }
 
-const gripOf = (resource: ResourceConfig, {driverFor} = registry()) =>
-  driverFor(resource).grip?.(resource, contextFor(resource));
+const killTargetOf = (resource: ResourceConfig, {driverFor} = registry()) =>
+  driverFor(resource).killTarget?.(resource, contextFor(resource));
 
-describe('the grip on an address', () => {
+describe('the kill target of an address', () => {
   test.each([
     ['192.0.2.10', '192.0.2.10'],
     ['2001:DB8:0::10', '2001:db8::10'],
     ['localhost', expect.stringMatching(/^(?:127\.0\.0\.1|::1)$/)],
   ])('is known before the start: %s', async (name, address: unknown) => {
-    expect(await gripOf(ip(name))).toEqual({addresses: [{address}], isWhole: true, suspend: 'end'});
+    expect(await killTargetOf(ip(name))).toEqual({
+      addresses: [{address}],
+      isWhole: true,
+      suspend: 'end',
+    });
   });
 
   test('also has the address that was started before the configuration changed', async () => {
     const drivers = registry();
     const old = ip('127.0.0.1');
     expect((await drivers.driverFor(old).probe(old, contextFor(old))).state).toBe('up');
-    expect(await gripOf(ip('192.0.2.10'), drivers)).toMatchObject({
+    expect(await killTargetOf(ip('192.0.2.10'), drivers)).toMatchObject({
       addresses: [{address: '192.0.2.10'}, {address: '127.0.0.1'}],
       isWhole: true,
       suspend: 'end',
@@ -47,16 +51,16 @@ describe('the grip on an address', () => {
 
   test('passes the triggers', async () => {
     const triggers = [{action: 'start', moment: 'pre', command: ['/bin/true']}] as const;
-    expect((await gripOf(ip('192.0.2.10', {triggers})))?.addresses).toHaveLength(1);
+    expect((await killTargetOf(ip('192.0.2.10', {triggers})))?.addresses).toHaveLength(1);
   });
 
   test('takes nothing from the host if it is in a container, or must be left alone', async () => {
-    expect(await gripOf(ip('192.0.2.10', {encap: true}))).toEqual(emptyGrip);
-    expect(await gripOf(ip('192.0.2.10', {tags: ['noaction']}))).toEqual(emptyGrip);
+    expect(await killTargetOf(ip('192.0.2.10', {encap: true}))).toEqual(emptyKillTarget);
+    expect(await killTargetOf(ip('192.0.2.10', {tags: ['noaction']}))).toEqual(emptyKillTarget);
   });
 });
 
-test('the grip on a copy ends its program, and none of another resource or daemon', async () => {
+test('the kill target of a copy ends its program, and none of another resource or daemon', async () => {
   const copy = {
     ...ip('192.0.2.10'),
     type: 'task.rsync',
@@ -64,7 +68,7 @@ test('the grip on a copy ends its program, and none of another resource or daemo
   } as unknown as ResourceConfig;
   const cancel = new AbortController();
   const context = contextFor(copy, {signal: cancel.signal});
-  // Without a run directory of its own, the grip would end the copies of other tests too.
+  // Without a run directory of its own, the kill target would end the copies of other tests too.
   const folder = await makeFolder();
   onTestFinished(() => folder.remove());
   const hostOf = (run: string) => ({node: nodeName('node1'), environment: {HA_RUN: run}});
@@ -77,27 +81,27 @@ test('the grip on a copy ends its program, and none of another resource or daemo
   };
   const [transfer, other] = [await begin(copy), await begin(ip('192.0.2.10'))];
   const foreign = await begin(copy, `${folder.path}/other`);
-  const grip = await gripOf(copy, createRegistry(hostOf(folder.path)));
-  expect(await seize(grip ?? noGrip)).toBe('done');
+  const killTarget = await killTargetOf(copy, createRegistry(hostOf(folder.path)));
+  expect(await seize(killTarget ?? noKillTarget)).toBe('done');
   cancel.abort();
   expect((await other.ended).kind).toBe('aborted');
   expect((await foreign.ended).kind).toBe('aborted');
   expect((await transfer.ended).signal).toBe('SIGKILL');
 });
 
-test('a grip that throws is none', async () => {
+test('a kill target that throws is none', async () => {
   const broken = Object.defineProperty(ip('192.0.2.10'), 'address', {
     get: () => {
       throw new Error('planted');
     },
   });
-  expect(await gripOf(broken)).toEqual(noGrip);
+  expect(await killTargetOf(broken)).toEqual(noKillTarget);
 });
 
-test('a type that the configuration calls out of reach has no grip', () => {
+test('a type that the configuration calls out of reach has no kill target', () => {
   const {driverFor} = registry();
   const types = Object.keys(resourceTypes) as ResourceConfig['type'][];
   const all = types.map((type) => ({...ip('192.0.2.10'), type}) as ResourceConfig);
-  const gripped = all.filter((one) => driverFor(one).grip !== undefined);
-  expect(gripped.filter((one) => reachOf(one) === 'never').map(({type}) => type)).toEqual([]);
+  const targeted = all.filter((one) => driverFor(one).killTarget !== undefined);
+  expect(targeted.filter((one) => reachOf(one) === 'never').map(({type}) => type)).toEqual([]);
 });
