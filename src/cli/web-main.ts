@@ -7,7 +7,7 @@
 import type {WebConfig} from '../config/cluster/web.ts';
 import {followServing} from '../operator/control/io/serving-file.ts';
 import {apart} from '../base/host/faults.ts';
-import {beginPulse} from '../base/host/kept-servant.ts';
+import {beginPulse} from '../base/host/kept-helper.ts';
 import {linger, mark, retireOthers} from '../operator/web/io/succession.ts';
 import {program} from './command-table/run-command.ts';
 import type {Paths} from './terminal/paths.ts';

@@ -13,7 +13,7 @@ import type {SharedDisk} from './disk.ts';
 import type {Guards} from './guard/guards.ts';
 import type {Machine} from './machine.ts';
 import type {Observer} from './observer.ts';
-import type {SlotNews} from './servant.ts';
+import type {SlotNews} from './disk-helper.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 
 export type StepFunction = (engine: Engine, input: Input, nowMs: number) => readonly Effect[];

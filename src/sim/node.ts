@@ -27,7 +27,7 @@ import {asRead, asVersion, asRelease02, isReadable} from './other-version.ts';
 import type {Version} from './other-version.ts';
 import type {Behaviour} from './resource.ts';
 import {natureOf} from './shape-resources.ts';
-import type {SlotNews} from './servant.ts';
+import type {SlotNews} from './disk-helper.ts';
 import {defaultService} from './shape.ts';
 import type {ClusterShape} from './shape.ts';
 import {skewed} from './skew.ts';

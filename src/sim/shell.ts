@@ -13,7 +13,7 @@ import {SimFencer} from './fencer.ts';
 import type {Life} from './life.ts';
 import {LocalServices, type Helpers} from './local-services.ts';
 import type {Roughness} from './rough.ts';
-import {Servant} from './servant.ts';
+import {Helper} from './disk-helper.ts';
 
 /** The duration of a call to the watchdog's driver, ms. */
 const deviceMs = 5;
@@ -36,7 +36,7 @@ export class SimShell {
   readonly #keeper: Helpers['keeper'];
   readonly #bootId: string;
   readonly #fencer: SimFencer;
-  readonly #servants: readonly Servant[];
+  readonly #helpers: readonly Helper[];
 
   constructor(process: ShellProcess, ports: DaemonPorts, own: Helpers) {
     this.#process = process;
@@ -46,12 +46,12 @@ export class SimShell {
     this.#bootId = ports.machine.bootId;
     this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
-    this.#servants = ports.disks.map((disk) => this.#createServant(disk));
+    this.#helpers = ports.disks.map((disk) => this.#createHelper(disk));
   }
 
   /** Call this when the process has ended. */
   close(): void {
-    for (const servant of this.#servants) servant.close();
+    for (const helper of this.#helpers) helper.close();
     this.#keeper?.close();
   }
 
@@ -68,7 +68,7 @@ export class SimShell {
         return this.#ports.useConfig(effect.digest);
       case 'write-slot': {
         const index = disks.findIndex((disk) => disk.config.id === effect.disk);
-        this.#servants[index]?.write(effect.bytes);
+        this.#helpers[index]?.write(effect.bytes);
         return;
       }
       case 'probe':
@@ -239,10 +239,10 @@ export class SimShell {
     this.#process.give({type: 'plan-result', plan: plan.id, service: plan.service, outcome});
   }
 
-  #createServant(disk: SharedDisk): Servant {
+  #createHelper(disk: SharedDisk): Helper {
     const {machine, config} = this.#ports;
     const bootId = this.#bootId;
-    return new Servant({
+    return new Helper({
       life: this.#process,
       disk,
       node: machine.node,

@@ -4,7 +4,7 @@ import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {forecastDrill} from '../../src/cli/drill/forecast.ts';
-import {Lookout} from '../../src/cli/drill/lookout.ts';
+import {Poller} from '../../src/cli/drill/poller.ts';
 import {planDrill} from '../../src/cli/drill/order.ts';
 import {fateOf, judgeDrill} from '../../src/cli/drill/verdict.ts';
 import type {Fault} from '../../src/cli/drill/fault-options.ts';
@@ -158,14 +158,14 @@ test('a series says so if a fault could not be caused', {timeout: 120_000}, asyn
 test('the cluster is calm once its nodes have each other for alive again', async () => {
   let state: 'alive' | 'degraded' = 'alive';
   const look = () => Promise.resolve(healthy({nodes: [node(), {...peerNode(), state}]}));
-  const lookout = new Lookout({services: [], dark: null}, {look, onChange: () => {}});
-  await lookout.begin([node1]);
-  await expect.poll(() => lookout.calmMs()).toBeGreaterThan(0);
+  const poller = new Poller({services: [], dark: null}, {look, onChange: () => {}});
+  await poller.begin([node1]);
+  await expect.poll(() => poller.calmMs()).toBeGreaterThan(0);
   state = 'degraded';
-  await expect.poll(() => lookout.calmMs()).toBe(0);
+  await expect.poll(() => poller.calmMs()).toBe(0);
   state = 'alive';
-  await expect.poll(() => lookout.calmMs()).toBeGreaterThan(0);
-  lookout.end();
+  await expect.poll(() => poller.calmMs()).toBeGreaterThan(0);
+  poller.end();
 });
 
 describe('the verdict', () => {

@@ -55,11 +55,11 @@ describe('the process that reads and writes the shared disk', () => {
   pairTest('is replaced when it is killed, and nothing else happens', {}, async (pair) => {
     await pair.start();
     await pair.untilRuns('node1', 'node2');
-    const servants = async (): Promise<string> =>
-      (await pair.node('node1').must(['pgrep', '-f', 'disk-servant'])).trim();
-    const first = await servants();
+    const helpers = async (): Promise<string> =>
+      (await pair.node('node1').must(['pgrep', '-f', 'disk-helper'])).trim();
+    const first = await helpers();
     await pair.node('node1').must(['kill', '-9', ...first.split('\n')]);
-    await waitFor('another one serves the disk', async () => (await servants()) !== first);
+    await waitFor('another one serves the disk', async () => (await helpers()) !== first);
     await waitFor('the disk is in order again', async () => {
       const {links} = await pair.status('node1');
       return links.every(({fault, peers}) => fault === null && peers.every(({rx}) => rx === 'up'));

@@ -7,7 +7,7 @@ import {nodeName} from '../../src/base/common/ids.ts';
 import {ActionRecords} from '../../src/base/host/action-records.ts';
 import {foundIn, readActionLines} from '../../src/base/host/action-lines.ts';
 import {killAll, send} from '../../src/base/host/process-set.ts';
-import * as servants from '../../src/base/host/start-servant.ts';
+import * as helpers from '../../src/base/host/start-helper.ts';
 import {system} from '../../src/base/os/system.ts';
 import {createRsyncDriver} from '../../src/drivers/copy/rsync/driver.ts';
 import type {DriverHost} from '../../src/drivers/kit/call.ts';
@@ -22,7 +22,7 @@ import {makeFolder, type Folder} from './scripts.ts';
 let folder: Folder;
 let records: ActionRecords;
 let host: DriverHost;
-let workers: servants.Servant[];
+let workers: helpers.Helper[];
 
 const at = (name: string): string => join(folder.path, name);
 const worker = (): number => workers.at(-1)!.pid!;
@@ -44,9 +44,9 @@ wait
   const groups = ResourceGroups.of(node)!;
   host = {...node, groups, actions: records, programs: {rsync: at('writer')}};
   workers = [];
-  const {startServant} = servants;
-  vi.spyOn(servants, 'startServant').mockImplementation((options) => {
-    workers.push(startServant(options));
+  const {startHelper} = helpers;
+  vi.spyOn(helpers, 'startHelper').mockImplementation((options) => {
+    workers.push(startHelper(options));
     return workers.at(-1)!;
   });
 });

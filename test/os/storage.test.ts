@@ -60,12 +60,12 @@ test('a heartbeat file opens on each system, off Linux with a note about the cac
   const folder = await makeFolder();
   const device = await folder.file('disk', '\0'.repeat(8_192));
   const task = {device, own: {node: 'node1', offsetBytes: 4_096, lengthBytes: 4_096}, peers: []};
-  const servant = fileURLToPath(new URL('../../src/heartbeat/io/disk-servant.ts', import.meta.url));
+  const helper = fileURLToPath(new URL('../../src/heartbeat/io/disk-helper.ts', import.meta.url));
   const opened = (platform: string): DiskReport | undefined => {
     const code = `Object.defineProperty(process,'platform',{value:'${platform}'})`;
     const as = `data:text/javascript,${code}`;
     const input = `${JSON.stringify({id: 1, write: null, untilMs: 0})}\n`;
-    const [program, ...words] = quickNode('--import', as, servant, JSON.stringify(task));
+    const [program, ...words] = quickNode('--import', as, helper, JSON.stringify(task));
     const lines = execFileSync(program!, words, {input, encoding: 'utf8'}).trim();
     return lines.split('\n').map((line) => JSON.parse(line) as DiskReport)[1];
   };

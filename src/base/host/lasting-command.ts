@@ -9,7 +9,7 @@ import {hideInOutput} from '../common/secret-names.ts';
 import {system} from '../os/system.ts';
 import {replaceDurably} from './durable-file.ts';
 import {isOnlyZombies, signalGroup} from './process-group.ts';
-import {programUrl, startServant} from './start-servant.ts';
+import {programUrl, startHelper} from './start-helper.ts';
 
 /** What the process gets on its standard input. */
 export interface LastingOrder {
@@ -57,7 +57,7 @@ export class LastingCommand {
     const folder = this.#folder;
     await rm(folder, {recursive: true, force: true});
     await mkdir(folder, {recursive: true, mode: 0o700});
-    const servant = startServant({
+    const helper = startHelper({
       script: programUrl(new URL('./lasting-command-main.js', import.meta.url)),
       flags: ['--disable-sigusr1'],
       argument: 'patch',
@@ -65,15 +65,15 @@ export class LastingCommand {
       onEnd: () => undefined,
     });
     try {
-      if (servant.pid === null) throw new Error('no process could be started');
-      const begun: Begun = {key, pid: servant.pid, bootId: this.#bootId};
+      if (helper.pid === null) throw new Error('no process could be started');
+      const begun: Begun = {key, pid: helper.pid, bootId: this.#bootId};
       // The process is on record BEFORE it learns the command.
       await replaceDurably(`${folder}/begun`, JSON.stringify(begun));
     } catch (error) {
-      servant.kill();
+      helper.kill();
       throw error;
     }
-    servant.tell(`${JSON.stringify({...order, folder})}\n`);
+    helper.tell(`${JSON.stringify({...order, folder})}\n`);
   }
 
   async look(): Promise<LastingState> {

@@ -7,12 +7,12 @@
 import type {Readable} from 'node:stream';
 import type {ChildOutput} from './child-output.ts';
 import {drainForever} from './leftover-output.ts';
-import {keepOutput, type OutputKeeper} from './output.ts';
+import {keepOutput, type OutputBuffer} from './output.ts';
 import {spawnsSettled} from './spawn-lanes.ts';
 import {nextTurn} from './spawn-turn.ts';
 
 export interface Listened {
-  readonly keeper: OutputKeeper;
+  readonly buffer: OutputBuffer;
   /** From now on, reads the output as soon as it arrives. */
   attach(): void;
   /** Reads the rest of the output. Call this when the child has ended. */
@@ -33,7 +33,7 @@ export interface Listened {
 }
 
 export function listen(output: ChildOutput | null, bytesMax: number): Listened {
-  const keeper = keepOutput(bytesMax);
+  const buffer = keepOutput(bytesMax);
   let stream: Readable | null = null;
   let isClosed = output === null;
   let isFinished = false;
@@ -43,7 +43,7 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
   const attach = (): void => {
     if (output === null || stream !== null || isClosed) return;
     stream = output.stream();
-    stream.on('data', (chunk: Buffer) => keeper.push(chunk));
+    stream.on('data', (chunk: Buffer) => buffer.push(chunk));
     stream.once('end', close);
     // Treat a pipe error as the end of the output. Whether the run has succeeded depends only on
     // the child's exit status.
@@ -51,7 +51,7 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
   };
   const readNow = (): void => {
     if (output === null || stream !== null || isClosed) return;
-    if (output.readNow((chunk) => keeper.push(chunk)) === 'ended') close();
+    if (output.readNow((chunk) => buffer.push(chunk)) === 'ended') close();
   };
   const handOn = async (): Promise<void> => {
     // If a background process still has the pipe open, hand the pipe to `drainForever`. But the
@@ -68,7 +68,7 @@ export function listen(output: ChildOutput | null, bytesMax: number): Listened {
   };
   if (output?.isStream === true) attach();
   return {
-    keeper,
+    buffer,
     attach,
     finish() {
       readNow();

@@ -6,7 +6,7 @@
 
 import {hideInOutput} from '../common/secret-names.ts';
 
-export interface OutputKeeper {
+export interface OutputBuffer {
   push(chunk: Buffer): void;
   /** Number of received bytes, including those that were not kept. */
   readonly totalBytes: number;
@@ -15,7 +15,7 @@ export interface OutputKeeper {
 }
 
 /** Keeps at most `bytesMax` bytes: a quarter from the beginning, the rest from the end. */
-export function keepOutput(bytesMax: number): OutputKeeper {
+export function keepOutput(bytesMax: number): OutputBuffer {
   const headBytesMax = Math.floor(bytesMax / 4);
   const tailBytesMax = bytesMax - headBytesMax;
   const head: Buffer[] = [];

@@ -316,7 +316,7 @@ async function supervise(
     if (ending === 'exit') output.release();
     else output.drop();
   }
-  const [stdout, stderr] = outputs.map((output) => output.keeper.text());
+  const [stdout, stderr] = outputs.map((output) => output.buffer.text());
   const {code, signal} = child.exit() ?? {code: null, signal: null};
   const unexecuted = options.group === undefined ? null : execError(code, stderr ?? '');
   if (unexecuted !== null) {
@@ -369,9 +369,9 @@ async function drain(outputs: readonly Listened[]): Promise<void> {
   let quietTurns = 0;
   for (let turn = 0; turn < drainTurnsMax && quietTurns < 2; turn += 1) {
     if (outputs.every((output) => output.isRead())) return;
-    const before = outputs.reduce((sum, output) => sum + output.keeper.totalBytes, 0);
+    const before = outputs.reduce((sum, output) => sum + output.buffer.totalBytes, 0);
     await nextTurn();
-    const after = outputs.reduce((sum, output) => sum + output.keeper.totalBytes, 0);
+    const after = outputs.reduce((sum, output) => sum + output.buffer.totalBytes, 0);
     quietTurns = after === before ? quietTurns + 1 : 0;
   }
 }

@@ -7,7 +7,7 @@
 import {readFile} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
-import {programUrl} from '../../base/host/start-servant.ts';
+import {programUrl} from '../../base/host/start-helper.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {Output} from '../terminal/process-context.ts';
@@ -15,7 +15,7 @@ import {freePorts} from './free-ports.ts';
 import {hints, reviveMs} from './hints.ts';
 import {demoNodes, makeDirectory, writeLayout} from './layout.ts';
 import type {DemoNodeName, DemoPaths, DemoPorts} from './layout.ts';
-import {Lookout} from './lookout.ts';
+import {Poller} from './poller.ts';
 import {DemoNode} from './node.ts';
 import {play, type Failure} from './player.ts';
 import {liveScreen, plainScreen, type Screen} from './screen.ts';
@@ -65,7 +65,7 @@ async function perform(stage: World, show: Show): Promise<number> {
   out.write(`All files are in ${paths.directory} until the demo ends.\n`);
   const startMs = performance.now();
   const doneMs: number[] = [];
-  const lookout = new Lookout(
+  const poller = new Poller(
     () => stage.look(),
     (sight) => {
       const elapsedMs = performance.now() - startMs;
@@ -79,7 +79,7 @@ async function perform(stage: World, show: Show): Promise<number> {
       world: stage,
       steps: story,
       signal,
-      nextSight: () => lookout.next(),
+      nextSight: () => poller.next(),
       onBegin: (step, number) => screen.begin(step, number),
       onProof: (proof) => {
         doneMs.push(proof.durationMs);
@@ -91,7 +91,7 @@ async function perform(stage: World, show: Show): Promise<number> {
     screen.say(hints(paths, url));
     await tend(stage, signal);
   }
-  await lookout.close();
+  await poller.close();
   if (signal.aborted) return show.once ? exitCodes.failed : exitCodes.done;
   return failure === null
     ? succeed(show, doneMs.length)

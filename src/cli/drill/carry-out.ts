@@ -10,7 +10,7 @@ import type {Tallied} from '../../sim/tally.ts';
 import {printable} from '../../operator/status/text.ts';
 import {ask, explainFailure, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {Lookout} from './lookout.ts';
+import {Poller} from './poller.ts';
 import type {DrillPlan} from './order.ts';
 
 /** How long the cluster must be stable before the drill ends, in ms. */
@@ -59,14 +59,14 @@ export async function carryOut(
   const services = view.services
     .filter(({owner, flex, frozen}) => (owner !== null || (flex?.up ?? 0) > 0) && !frozen)
     .map(({name}) => name);
-  const lookout = new Lookout(
+  const poller = new Poller(
     {services, clones: view.services.filter(({flex}) => flex), dark: plan.dark},
     {
       look: (node) => look(invocation, {node, local: view.node}),
       onChange: (service, on) => say(`${service} runs on ${on.join(' and ') || 'no node'}`),
     },
   );
-  await lookout.begin(nodes);
+  await poller.begin(nodes);
   for (const {node, ...order} of plan.orders) {
     const answer = await ask(invocation, {
       op: 'drill',
@@ -74,15 +74,15 @@ export async function carryOut(
       ...order,
     });
     if (!answer.ok || answer.value.exit !== exitCodes.done) {
-      lookout.end();
+      poller.end();
       if (!answer.ok) return explainFailure(invocation, answer.error);
       world.stderr.write(`ha: ${node}: ${printable(answer.value.text)}\n`);
       return answer.value.exit;
     }
     say(`${node}: ${answer.value.text}`);
   }
-  if (plan.dark !== null && !(await isCut(lookout, plan.dark, say))) {
-    lookout.end();
+  if (plan.dark !== null && !(await isCut(poller, plan.dark, say))) {
+    poller.end();
     world.stderr.write(
       `ha: ${plan.dark} still answers, so its power was not cut. The drill is cancelled.\n`,
     );
@@ -90,11 +90,11 @@ export async function carryOut(
   }
   await pause(plan.forMs, signal);
   const limitMs = performance.now() + afterMs;
-  while (lookout.calmMs() < calmMs && performance.now() < limitMs) {
+  while (poller.calmMs() < calmMs && performance.now() < limitMs) {
     await pause(calmMs / 10, signal);
     if (signal?.aborted === true) break;
   }
-  return lookout.end();
+  return poller.end();
 }
 
 /**
@@ -102,14 +102,14 @@ export async function carryOut(
  * the node still answers after `powerMsMax`.
  */
 async function isCut(
-  lookout: Lookout,
+  poller: Poller,
   node: NodeName,
   say: (text: string) => void,
 ): Promise<boolean> {
   say(`now cut the power of ${node}, by hand`);
   const limitMs = performance.now() + powerMsMax;
-  while (!lookout.isSilent(node) && performance.now() < limitMs) await sleep(calmMs / 10);
-  return lookout.isSilent(node);
+  while (!poller.isSilent(node) && performance.now() < limitMs) await sleep(calmMs / 10);
+  return poller.isSilent(node);
 }
 
 async function look(

@@ -4,7 +4,7 @@
  */
 
 import type {EngineView} from '../../state/view.ts';
-import {AcceptedKeeper} from './accepted-keeper.ts';
+import {AcceptedSaver} from './accepted-saver.ts';
 import {apart} from '../../base/host/faults.ts';
 import type {Conf} from './read-conf.ts';
 import {filesAlarm, type FilesAlarm, type FilesState} from './files-alarm.ts';
@@ -28,7 +28,7 @@ export class ConfFiles {
   readonly #ports: ConfFilesPorts;
   readonly #reload: Reload;
   readonly #watch: FilesWatch;
-  readonly #keeper: AcceptedKeeper;
+  readonly #saver: AcceptedSaver;
   #state: Omit<FilesState, 'isKept'>;
   /**
    * Counts how often a configuration was accepted or refused. `#watchFilesOf` lists the files of a
@@ -42,8 +42,8 @@ export class ConfFiles {
     const {options, log, config, start} = ports;
     this.#ports = ports;
     const judged = (verdict: Verdict): void => this.#judged(verdict);
-    this.#reload = new Reload({...ports, judged, used: (conf) => this.#keeper.keep(conf)}, start);
-    this.#keeper = new AcceptedKeeper(options.state, log, ports.saved);
+    this.#reload = new Reload({...ports, judged, used: (conf) => this.#saver.keep(conf)}, start);
+    this.#saver = new AcceptedSaver(options.state, log, ports.saved);
     this.#watch = new FilesWatch({
       options,
       cluster: () => config().name,
@@ -56,7 +56,7 @@ export class ConfFiles {
 
   begin(): void {
     const {start} = this.#ports;
-    if (start.former === null) this.#keeper.keep(start);
+    if (start.former === null) this.#saver.keep(start);
     this.#watchFilesOf(start.proposed ?? start, start.former === null ? start.readMs : 0);
     this.#reload.begin(start);
     this.#tell();
@@ -90,7 +90,7 @@ export class ConfFiles {
 
   async close(): Promise<void> {
     this.#watch.close();
-    await this.#keeper.close();
+    await this.#saver.close();
   }
 
   #judged(verdict: Verdict): void {
@@ -129,7 +129,7 @@ export class ConfFiles {
   #tell(): void {
     const {note, changed} = this.#ports;
     const before = this.#standing;
-    const alarm = filesAlarm({...this.#state, isKept: this.#keeper.isKept});
+    const alarm = filesAlarm({...this.#state, isKept: this.#saver.isKept});
     const isSame = alarm?.code === before?.alarm.code;
     const sinceMs = isSame && before !== null ? before.sinceMs : performance.now();
     this.#standing = alarm === null ? null : {alarm, sinceMs};

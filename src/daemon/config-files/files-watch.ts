@@ -9,7 +9,7 @@ import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {mapBounded} from '../../config/io/bounded.ts';
 import {settled} from '../../base/host/faults.ts';
-import {programUrl, startServant, type Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
@@ -58,7 +58,7 @@ export class FilesWatch {
    */
   #answers = 0;
   #timer: NodeJS.Timeout | null = null;
-  #servant: Servant | null = null;
+  #helper: Helper | null = null;
   /** True while a check runs. If a file system hangs, it may never end. */
   #isLooking = false;
   #closed = false;
@@ -93,7 +93,7 @@ export class FilesWatch {
   close(): void {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#servant?.kill();
+    this.#helper?.kill();
   }
 
   #plan(afterMs = Math.max(pauseMs, this.#paths.length * pauseMsPerFile)): void {
@@ -150,15 +150,15 @@ export class FilesWatch {
       let said = '';
       const end = (settle: () => void): void => {
         clearTimeout(late);
-        this.#servant?.kill();
-        this.#servant = null;
+        this.#helper?.kill();
+        this.#helper = null;
         settle();
       };
       const late = setTimeout(
         () => end(() => reject(new Error(`no answer within ${judgeMsMax} ms`))),
         judgeMsMax,
       );
-      this.#servant = startServant({
+      this.#helper = startHelper({
         script: programUrl(new URL('./judge-files-process.js', import.meta.url)),
         flags: [],
         argument: JSON.stringify({options: {conf, nodeName}, cluster: cluster()}),

@@ -10,7 +10,7 @@ import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/ty
 import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
 import {resetFault} from '../../base/host/reset.ts';
-import {programUrl} from '../../base/host/start-servant.ts';
+import {programUrl} from '../../base/host/start-helper.ts';
 import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';

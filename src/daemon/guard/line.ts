@@ -3,7 +3,7 @@
 import {readdir, rm} from 'node:fs/promises';
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
-import {programUrl, startServant} from '../../base/host/start-servant.ts';
+import {programUrl, startHelper} from '../../base/host/start-helper.ts';
 import {lineOf, readLines, socketPrefix} from '../../guard/io/wire.ts';
 import type {FromGuard, GuardSetup, ToGuard} from '../../guard/io/wire.ts';
 import type {FoundHold, GuardNews} from '../../guard/types.ts';
@@ -75,7 +75,7 @@ export class GuardLine {
     listener: LineListener,
   ): Promise<Result<GuardLine, string>> {
     const begun = Promise.withResolvers<string | null>();
-    const servant = startServant({
+    const helper = startHelper({
       script: programUrl(new URL('../../guard/io/main.js', import.meta.url)),
       flags,
       isUrgent: true,
@@ -86,10 +86,10 @@ export class GuardLine {
     const timer = setTimeout(() => begun.resolve('the guard has not begun in time'), startMsMax);
     const fault = await begun.promise;
     clearTimeout(timer);
-    const line = fault === null ? new GuardLine(setup.run, servant.pid!, listener) : null;
+    const line = fault === null ? new GuardLine(setup.run, helper.pid!, listener) : null;
     if (line !== null) await line.#greeting(startMsMax);
     if (line?.hello != null && line.isOpen) return ok(line);
-    servant.kill();
+    helper.kill();
     return err(fault ?? `the guard does not answer on its socket in ${setup.run}`);
   }
 

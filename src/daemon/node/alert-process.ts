@@ -3,10 +3,10 @@
  * slow mail server can not delay a heartbeat.
  */
 
-import {programUrl} from '../../base/host/start-servant.ts';
+import {programUrl} from '../../base/host/start-helper.ts';
 import type {AlertConfig} from '../../config/cluster/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {KeptServant} from '../../base/host/kept-servant.ts';
+import {KeptHelper} from '../../base/host/kept-helper.ts';
 
 interface Ports {
   readonly node: string;
@@ -21,7 +21,7 @@ const passedOn =
 
 export class AlertProcess {
   readonly #ports: Ports;
-  #servant: KeptServant | null = null;
+  #helper: KeptHelper | null = null;
   #settings = '';
 
   constructor(ports: Ports) {
@@ -31,8 +31,8 @@ export class AlertProcess {
   apply({alerts = []}: Pick<ClusterConfig, 'alerts'>): void {
     const settings = `${JSON.stringify(alerts satisfies readonly AlertConfig[])}\n`;
     if (alerts.length === 0) this.close();
-    else if (this.#servant === null) this.#start(settings);
-    else if (settings !== this.#settings) this.#servant.tell(settings);
+    else if (this.#helper === null) this.#start(settings);
+    else if (settings !== this.#settings) this.#helper.tell(settings);
     this.#settings = settings;
   }
 
@@ -40,17 +40,17 @@ export class AlertProcess {
     this.#settings = settings;
     const {node, options, log} = this.#ports;
     const {state, run} = options;
-    this.#servant = new KeptServant({
+    this.#helper = new KeptHelper({
       script: programUrl(new URL('../../operator/alerts/io/main.js', import.meta.url)),
       flags,
       argument: JSON.stringify({node, state, run}),
       environment: Object.fromEntries(
         Object.entries(process.env).filter(([name]) => passedOn.test(name)),
       ),
-      onStart: (servant) => {
+      onStart: (helper) => {
         // Pass the settings on standard input, not as arguments: they may contain secrets, and any
         // user can see the arguments of a process.
-        servant.tell(this.#settings);
+        helper.tell(this.#settings);
         return (text) => {
           const lines = Buffer.from(text, 'latin1').toString('utf8').split('\n');
           for (const line of lines) if (line !== '') log('info', line);
@@ -63,7 +63,7 @@ export class AlertProcess {
   }
 
   close(): void {
-    this.#servant?.close();
-    this.#servant = null;
+    this.#helper?.close();
+    this.#helper = null;
   }
 }

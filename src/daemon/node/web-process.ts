@@ -4,8 +4,8 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {KeptServant} from '../../base/host/kept-servant.ts';
-import {programUrl} from '../../base/host/start-servant.ts';
+import {KeptHelper} from '../../base/host/kept-helper.ts';
+import {programUrl} from '../../base/host/start-helper.ts';
 import type {AlarmView} from '../../engine/index.ts';
 import {readLines} from '../../guard/io/wire.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -24,9 +24,9 @@ const flags = ['--max-old-space-size=192', '--max-semi-space-size=4', '--disable
 
 export class WebProcess {
   readonly #ports: WebProcessPorts;
-  #servant: KeptServant | null = null;
+  #helper: KeptHelper | null = null;
   /** The process with the previous settings. It answers until its successor does. */
-  #former: KeptServant | null = null;
+  #former: KeptHelper | null = null;
   /** The settings of the running process. */
   #argument: string | null = null;
   #isOpen = false;
@@ -51,12 +51,12 @@ export class WebProcess {
     if (argument === this.#argument) return;
     if (this.#isOpen) {
       this.#former?.close();
-      this.#former = this.#servant;
+      this.#former = this.#helper;
       this.#former?.release();
-    } else this.#servant?.close();
+    } else this.#helper?.close();
     this.#isOpen = false;
     this.#argument = argument;
-    this.#servant = this.#start(argument);
+    this.#helper = this.#start(argument);
   }
 
   alarms(): readonly AlarmView[] {
@@ -68,20 +68,20 @@ export class WebProcess {
 
   close(): void {
     this.#former?.close();
-    this.#servant?.close();
-    this.#servant = this.#former = this.#argument = null;
+    this.#helper?.close();
+    this.#helper = this.#former = this.#argument = null;
     this.#fault = null;
     this.#isOpen = false;
   }
 
-  #start(argument: string): KeptServant {
+  #start(argument: string): KeptHelper {
     const {log} = this.#ports;
     let told: string | null = null;
     const hear = (said: Said): void => {
       if ('log' in said) log('info', `ha web: ${said.log}`);
       else if (argument === this.#argument) this.#note((told = said.fault));
     };
-    return new KeptServant({
+    return new KeptHelper({
       script: programUrl(new URL('../../cli/web-main.js', import.meta.url)),
       flags,
       argument,

@@ -6,7 +6,7 @@
 
 import {LineSplitter} from '../../operator/control/line-splitter.ts';
 import {lineBytesMax} from '../../operator/control/types.ts';
-import {programUrl, startServant, type Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {TailQuery} from '../../journal/io/read-journal.ts';
 import type {ReaderOrder, ReaderPiece} from './journal-reader-process.ts';
 
@@ -19,7 +19,7 @@ const flags = ['--max-old-space-size=512', '--max-semi-space-size=4', '--disable
 
 /** One life of the process. */
 interface Life {
-  readonly servant: Servant;
+  readonly helper: Helper;
   readonly awaited: Map<number, (text: string) => void>;
   /** The piece that each read gets once the process has ended. */
   last: string | null;
@@ -106,7 +106,7 @@ export class JournalReader {
 
   #start(): Life {
     const splitter = new LineSplitter(lineBytesMax);
-    const servant = startServant({
+    const helper = startHelper({
       script: programUrl(new URL('./journal-reader-process.js', import.meta.url)),
       flags,
       argument: this.#directory,
@@ -119,19 +119,19 @@ export class JournalReader {
       },
       onEnd: (how) => this.#end(life, how),
     });
-    const life: Life = {servant, awaited: new Map(), last: null};
+    const life: Life = {helper, awaited: new Map(), last: null};
     return life;
   }
 
   #end(life: Life, how: string): void {
     const piece: ReaderPiece = {error: `the process that reads the journal has ended: ${how}`};
     life.last = JSON.stringify(piece);
-    life.servant.kill();
+    life.helper.kill();
     if (this.#life === life) this.#life = null;
     for (const give of life.awaited.values()) give(life.last);
   }
 }
 
-function tell({servant}: Life, order: ReaderOrder): void {
-  servant.tell(`${JSON.stringify(order)}\n`);
+function tell({helper}: Life, order: ReaderOrder): void {
+  helper.tell(`${JSON.stringify(order)}\n`);
 }

@@ -8,7 +8,7 @@ import type {StepOutcome} from '../../failover/types.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import {settled} from '../../base/host/faults.ts';
 import {orLate} from '../../base/host/in-time.ts';
-import {beginPulse} from '../../base/host/kept-servant.ts';
+import {beginPulse} from '../../base/host/kept-helper.ts';
 import {runContainer} from '../container/image/run-once.ts';
 import {copyTo as btrfs} from '../copy/btrfs/driver.ts';
 import {copyOnce as rsync} from '../copy/rsync/driver.ts';

@@ -3,7 +3,7 @@
 import {randomUUID} from 'node:crypto';
 import {markName} from '../../base/host/action-records.ts';
 import {attempt} from '../../base/host/faults.ts';
-import {programUrl, startServant, type Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {lineOf, readLines, type FromWorker, type News, type ToWorker} from './wire.ts';
 
 export interface Listener {
@@ -27,7 +27,7 @@ export class Worker {
   /** Resolves with null when it takes orders, or with why it never will. */
   readonly ready: Promise<string | null>;
   readonly #ready = Promise.withResolvers<string | null>();
-  readonly #servant: Servant;
+  readonly #helper: Helper;
   readonly #timer: NodeJS.Timeout;
   readonly #onEnd: (why: string | null) => void;
   #state: 'starting' | 'running' | 'over' = 'starting';
@@ -43,7 +43,7 @@ export class Worker {
       this.#idleMs = 0;
       this.runs.get(news.run)?.hear(news);
     });
-    this.#servant = startServant({
+    this.#helper = startHelper({
       script: programUrl(new URL('./worker-process.js', import.meta.url)),
       flags: ['--max-old-space-size=768', '--max-semi-space-size=2', '--disable-sigusr1'],
       argument: `${process.pid}`,
@@ -61,7 +61,7 @@ export class Worker {
   }
 
   tell(message: ToWorker): void {
-    if (this.#state !== 'over') this.#servant.tell(lineOf(message));
+    if (this.#state !== 'over') this.#helper.tell(lineOf(message));
   }
 
   #look(): void {
@@ -76,7 +76,7 @@ export class Worker {
     else if (this.#idleMs >= idleMsMax) this.#end(null);
   }
 
-  readonly #kill = (): void => this.#servant.kill();
+  readonly #kill = (): void => this.#helper.kill();
 
   readonly #end = (why: string | null): void => {
     this.#state = 'over';

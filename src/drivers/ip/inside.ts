@@ -18,7 +18,7 @@ import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
 import {parseIfInet6} from './read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
-import {programUrl} from '../../base/host/start-servant.ts';
+import {programUrl} from '../../base/host/start-helper.ts';
 
 interface Order {
   readonly host: DriverHost;

@@ -3,7 +3,7 @@
  * own. That runs whenever this node is alone: a busy machine might not start it in time later.
  */
 
-import {startServant, type Servant} from '../../base/host/start-servant.ts';
+import {startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {readLines, type FromLookout} from './wire.ts';
 
 const flags = ['--disable-sigusr1', '--v8-pool-size=1', '--max-semi-space-size=1'];
@@ -13,7 +13,7 @@ const pauseMs = 500;
 export class Lookout {
   readonly #url: string;
   readonly #keep: (untilMs: number) => void;
-  #servant: Servant | null = null;
+  #helper: Helper | null = null;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(url: string, keep: (untilMs: number) => void) {
@@ -24,10 +24,10 @@ export class Lookout {
   /** Replaces the lookout by one with this order, or by none. */
   watch(order: string | null): void {
     clearTimeout(this.#timer);
-    this.#servant?.kill();
-    this.#servant = null;
+    this.#helper?.kill();
+    this.#helper = null;
     if (order === null) return;
-    this.#servant = startServant({
+    this.#helper = startHelper({
       script: new URL(this.#url),
       flags,
       argument: '',
@@ -36,6 +36,6 @@ export class Lookout {
       onEnd: () => (this.#timer = setTimeout(() => this.watch(order), pauseMs)),
     });
     // The order contains the cluster's keys, and everybody can read an argument.
-    this.#servant.tell(`${order}\n`);
+    this.#helper.tell(`${order}\n`);
   }
 }

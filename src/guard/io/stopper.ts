@@ -3,7 +3,7 @@
  * their own, the stopper. It exists only while there is something to stop.
  */
 
-import {startServant, type Servant} from '../../base/host/start-servant.ts';
+import {startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Guard} from '../guard.ts';
 import {lineOf, readLines, type FromStopper, type GuardSetup} from './wire.ts';
@@ -16,7 +16,7 @@ export class Stopper {
   /** What the stopper needs to know of each service. */
   readonly #orders = new Map<ServiceName, string>();
   readonly #running = new Set<ServiceName>();
-  #servant: Servant | null = null;
+  #helper: Helper | null = null;
   #state: 'loading' | 'ready' | 'failed' = 'loading';
 
   constructor(program: GuardSetup['stopper'], listener: Listener) {
@@ -36,28 +36,28 @@ export class Stopper {
   stop(service: ServiceName): boolean {
     const stop = this.#orders.get(service);
     if (stop === undefined || this.#state === 'failed') return false;
-    this.#servant ??= this.#start();
+    this.#helper ??= this.#start();
     if (this.#state !== 'ready') return false;
     this.#running.add(service);
-    this.#servant.tell(lineOf({stop}));
+    this.#helper.tell(lineOf({stop}));
     return true;
   }
 
   release(service: ServiceName): void {
     this.#orders.delete(service);
-    if (this.#running.has(service)) this.#servant?.tell(lineOf({cancel: service}));
+    if (this.#running.has(service)) this.#helper?.tell(lineOf({cancel: service}));
   }
 
   /** Call it after each tick of the guard. Ends a stopper that has nothing to do. */
   rest(): void {
     if (this.#state !== 'ready' || this.isBusy) return;
-    this.#servant?.kill();
-    this.#servant = null;
+    this.#helper?.kill();
+    this.#helper = null;
     this.#state = 'loading';
   }
 
-  #start(): Servant {
-    return startServant({
+  #start(): Helper {
+    return startHelper({
       script: new URL(this.#program.url),
       flags: ['--disable-sigusr1'],
       isUrgent: true,
@@ -82,7 +82,7 @@ export class Stopper {
   /** The deadlines hold without it. The pause keeps a broken stopper from using up the CPU. */
   #fail(): void {
     const pauseMs = 500;
-    this.#servant = null;
+    this.#helper = null;
     this.#state = 'failed';
     for (const service of this.#running) this.#end(service, false);
     setTimeout(() => {

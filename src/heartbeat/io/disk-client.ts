@@ -7,8 +7,8 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
-import {programUrl, startServant} from '../../base/host/start-servant.ts';
-import type {Servant} from '../../base/host/start-servant.ts';
+import {programUrl, startHelper} from '../../base/host/start-helper.ts';
+import type {Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {at, recordBytes} from '../layout.ts';
@@ -62,7 +62,7 @@ interface Round {
  * access per second, so it needs no extra threads or optimizing compilers. The small heap also
  * makes a memory leak show up quickly.
  */
-const servantFlags = [
+const helperFlags = [
   '--max-old-space-size=16',
   '--max-semi-space-size=1',
   '--v8-pool-size=0',
@@ -86,7 +86,7 @@ const lineCharsMax = 1_000_000;
 export class DiskClient {
   readonly #options: DiskClientOptions;
   readonly #task: DiskTask;
-  #servant: Servant | null = null;
+  #helper: Helper | null = null;
   #round: Round | null = null;
   #lastId = 0;
   #pending: {readonly bytes: Uint8Array; readonly issuedMs: number} | null = null;
@@ -108,7 +108,7 @@ export class DiskClient {
 
   /** The process id of the disk process, for `ha hb -s`. Null if it does not run. */
   get pid(): number | null {
-    return this.#servant?.pid ?? null;
+    return this.#helper?.pid ?? null;
   }
 
   /**
@@ -132,15 +132,15 @@ export class DiskClient {
     for (const each of [this.#readTimer, this.#startTimer, this.#restartTimer, timer]) {
       if (each) clearTimeout(each);
     }
-    this.#servant?.kill();
-    this.#servant = null;
+    this.#helper?.kill();
+    this.#helper = null;
   }
 
   #start(): void {
     this.#input = '';
-    this.#servant = startServant({
-      script: programUrl(new URL('./disk-servant.js', import.meta.url)),
-      flags: servantFlags,
+    this.#helper = startHelper({
+      script: programUrl(new URL('./disk-helper.js', import.meta.url)),
+      flags: helperFlags,
       isUrgent: true,
       argument: JSON.stringify(this.#task),
       onText: (text) =>
@@ -171,7 +171,7 @@ export class DiskClient {
    * unknown, so it is killed and replaced by a new one.
    */
   #giveUp(): void {
-    this.#servant?.kill();
+    this.#helper?.kill();
     if (!this.#closed) this.#ended('killed because its output could not be read');
   }
 
@@ -195,7 +195,7 @@ export class DiskClient {
       write: pending && packSlot(pending.bytes),
       untilMs: monotonicMs() + this.#options.disk.ioMs,
     };
-    this.#servant?.tell(`${JSON.stringify(command)}\n`);
+    this.#helper?.tell(`${JSON.stringify(command)}\n`);
     if (this.#readTimer !== null) clearTimeout(this.#readTimer);
     this.#readTimer = setTimeout(() => {
       this.#readDue = true;
@@ -273,7 +273,7 @@ export class DiskClient {
 
   #ended(how: string): void {
     const round = this.#round;
-    this.#servant = null;
+    this.#helper = null;
     this.#ready = false;
     this.#round = null;
     for (const timer of [this.#startTimer, round?.timer]) if (timer) clearTimeout(timer);

@@ -1,4 +1,4 @@
-/** A daemon with one disk: prints the process id of its servant once that works. */
+/** A daemon with one disk: prints the process id of its helper process once that works. */
 
 import {DiskSide, diskOf, names} from './disk-rig.ts';
 import {until} from './until.ts';

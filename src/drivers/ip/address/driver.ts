@@ -23,7 +23,7 @@ import {Announcer} from '../announce.ts';
 import {addAddress, removeHeld} from './change.ts';
 import {announcementOf, commandsFor, describe} from './describe.ts';
 import {actInside, probeInside} from '../inside.ts';
-import {Lookout} from './lookout.ts';
+import {AddressMonitor} from './monitor.ts';
 import {probeAddress} from './probe.ts';
 import {firstIp, Searches} from './searches.ts';
 import {
@@ -77,7 +77,7 @@ class IpDriver {
   readonly #host: DriverHost;
   readonly #names: Names;
   readonly #announcer: Announcer;
-  readonly #lookout: Lookout;
+  readonly #monitor: AddressMonitor;
   readonly #searches: Searches;
   /** The addresses that were probed. They come and go, so no other may rely on their routes. */
   readonly #ofServices = new Set<string>();
@@ -88,15 +88,15 @@ class IpDriver {
     const state = host.environment?.['HA_STATE'];
     this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
     const patience = {deadlineMs: earlyNameMs, signal: new AbortController().signal};
-    this.#lookout = new Lookout({
+    this.#monitor = new AddressMonitor({
       addressOf: async ({address, name}) => address ?? this.#names.recall(name, patience),
       hardwareOf: recentReads(async (node) => host.hardwareOn?.(nodeName(node)) ?? null),
     });
-    this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#lookout);
+    this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#monitor);
   }
 
   expect(resource: IpResource, expectation: Expectation): void {
-    if (!resource.encap) this.#lookout.expect(resource, expectation);
+    if (!resource.encap) this.#monitor.expect(resource, expectation);
   }
 
   async probe(resource: IpResource, context: DriverContext): Promise<ProbeOutcome> {
@@ -153,7 +153,7 @@ class IpDriver {
     const {device, label} = resource;
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
     const isAlone =
-      resumes || (await this.#lookout.isFree(resource, address, {...context, waits: false}));
+      resumes || (await this.#monitor.isFree(resource, address, {...context, waits: false}));
     const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
     const added = await addAddress(order, on, {address, prefix, device, label, isCovered, isAlone});
     if (added.kind !== 'done') return added;
@@ -163,7 +163,7 @@ class IpDriver {
   /** While another node may have the addresses, only a planned move asks the network. */
   async ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
     const asking = {host: this.#host, resource, context};
-    const stranger = context.isForMove ? await this.#lookout.stranger(resource, context) : null;
+    const stranger = context.isForMove ? await this.#monitor.stranger(resource, context) : null;
     if (stranger !== null) {
       const where = `${stranger} answered on ${resource.device}`;
       return notReady(`${resource.name} is also up on another host: ${where}`);

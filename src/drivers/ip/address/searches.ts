@@ -5,7 +5,7 @@ import type {DriverContext} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {findConflict} from './conflict.ts';
 import {findAddress, guessPrefix, type Interface} from '../interfaces.ts';
-import type {Lookout} from './lookout.ts';
+import type {AddressMonitor} from './monitor.ts';
 import {readInterfaces} from '../read-interfaces.ts';
 
 /**
@@ -33,12 +33,12 @@ type AddressOf = (resource: IpResource, context: DriverContext) => Promise<IpAdd
 
 export class Searches {
   readonly #addressOf: AddressOf;
-  readonly #lookout: Lookout;
+  readonly #monitor: AddressMonitor;
   /** For each service, the last check for address conflicts. */
   readonly #checked = new Map<string, Checked>();
 
-  constructor(addressOf: AddressOf, lookout: Lookout) {
-    this.#lookout = lookout;
+  constructor(addressOf: AddressOf, monitor: AddressMonitor) {
+    this.#monitor = monitor;
     this.#addressOf = addressOf;
   }
 
@@ -90,7 +90,7 @@ export class Searches {
     context.log(`checking ${address.text} availability`);
     const {signal, log} = context;
     const isNear = guessPrefix(on, address) !== null;
-    const isFree = await this.#lookout.isFree(resource, address, {...context, waits: true});
+    const isFree = await this.#monitor.isFree(resource, address, {...context, waits: true});
     const conflict = isFree ? null : await findConflict({address, on, isNear, isLook, signal, log});
     if (signal.aborted) return plainly('cancelled during the check for an address conflict');
     if (conflict === null || resource.optional) return null;

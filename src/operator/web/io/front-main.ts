@@ -5,7 +5,7 @@
  */
 
 import {followServing} from '../../control/io/serving-file.ts';
-import {beginPulse} from '../../../base/host/kept-servant.ts';
+import {beginPulse} from '../../../base/host/kept-helper.ts';
 import type {ServingList} from '../../../base/common/serving.ts';
 import {Front} from './front.ts';
 import {GateClient} from './gate-client.ts';

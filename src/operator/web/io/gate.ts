@@ -5,8 +5,8 @@
  */
 
 import {settled} from '../../../base/host/faults.ts';
-import {KeptServant} from '../../../base/host/kept-servant.ts';
-import {programUrl, type Servant} from '../../../base/host/start-servant.ts';
+import {KeptHelper} from '../../../base/host/kept-helper.ts';
+import {programUrl, type Helper} from '../../../base/host/start-helper.ts';
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {fault} from '../answers.ts';
 import {isCheck, readFrontMessage} from '../messages.ts';
@@ -33,7 +33,7 @@ const frontFlags = ['--max-old-space-size=128', '--max-semi-space-size=4', '--di
 export class Gate {
   readonly #ports: GatePorts;
   readonly #follower: Follower;
-  readonly #front: KeptServant;
+  readonly #front: KeptHelper;
   #settings: FrontSettings;
   readonly #openCount = {checks: 0, others: 0};
 
@@ -43,7 +43,7 @@ export class Gate {
     this.#follower = new Follower(ports.socketPath, (message) => {
       this.#front.tell(lineOf(message));
     });
-    this.#front = new KeptServant({
+    this.#front = new KeptHelper({
       script: programUrl(new URL('./front-main.js', import.meta.url)),
       flags: frontFlags,
       argument: 'front',
@@ -77,7 +77,7 @@ export class Gate {
     this.#front.close();
   }
 
-  #take(front: Servant, line: string): void {
+  #take(front: Helper, line: string): void {
     if (line === '') return;
     const message = readFrontMessage(line);
     if (message === null) {
@@ -90,7 +90,7 @@ export class Gate {
     else void this.#answer(front, message.id, message.question);
   }
 
-  async #answer(front: Servant, id: number, question: Question): Promise<void> {
+  async #answer(front: Helper, id: number, question: Question): Promise<void> {
     const lane = isCheck(question) ? 'checks' : 'others';
     if (this.#openCount[lane] >= openMax[lane]) {
       const answer = fault(503, 'too many requests at the same time: try again in a moment');

@@ -6,7 +6,7 @@ import {canUnshare, inOwnNetwork} from './own-network.ts';
 
 /** A stall of the machine lets a search lapse, so each answer is asked for until it comes. */
 const beginning = (name: string, prefix: number): string => `
-  const {Lookout} = await from('drivers/ip/address/lookout.ts');
+  const {AddressMonitor} = await from('drivers/ip/address/monitor.ts');
   const resource = ip('${name}', ${prefix});
   const hardwareOf = async () => ['02:00:00:00:00:02'];
   const change = (host, verb) => sh('ip -n ' + host + ' addr ' + verb +
@@ -18,8 +18,8 @@ const beginning = (name: string, prefix: number): string => `
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   };
-  const lookout = new Lookout({addressOf: async ({address}) => address, hardwareOf});
-  const isFree = (more) => lookout.isFree(resource, resource.address,
+  const monitor = new AddressMonitor({addressOf: async ({address}) => address, hardwareOf});
+  const isFree = (more) => monitor.isFree(resource, resource.address,
     {...on(resource, more)[1], waits: true});
   const move = {forMs: 100000, holder: 'node2'};`;
 
@@ -31,11 +31,11 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
     const seen = await inOwnNetwork(`${beginning(name, prefix)}
       const unexpected = await isFree({proof: 'P4'});
       change('owner', 'add');
-      lookout.expect(resource, move);
+      monitor.expect(resource, move);
       await until(() => isFree({proof: 'P4'}));
       const silent = await isFree({proof: 'P4', gone: ['node2']});
       await until(() => isFree({proof: 'P4', gone: ['node2'], left: ['node2']}));
-      const before = await lookout.stranger(...on(resource));
+      const before = await monitor.stranger(...on(resource));
       change('stranger', 'add');
       const driver = createIpDriver({node: 'node1', hardwareOn: hardwareOf});
       driver.expect(resource, move);
@@ -43,7 +43,7 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
         const found = await driver.ready(...on(resource, {isElsewhere: true, isForMove: true}));
         return found.word === 'not-ready' && found.detail;
       });
-      await until(() => lookout.stranger(...on(resource)));
+      await until(() => monitor.stranger(...on(resource)));
       return {unexpected, silent, before, refusal, after: await isFree({proof: 'P4'})};`);
     expect(seen).toEqual({
       unexpected: false,
@@ -66,7 +66,7 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
         await driver.stop(...on(resource));
         return shown.includes('nodad') && shown;
       });
-      lookout.expect(resource, {forMs: 100000});
+      monitor.expect(resource, {forMs: 100000});
       await until(isFree);
       sh('ip -n cable link set d1 down');
       await until(async () => !(await isFree()));

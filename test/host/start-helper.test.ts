@@ -3,47 +3,47 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {pathToFileURL} from 'node:url';
 import {afterAll, describe, expect, test} from 'vitest';
-import {startServant} from '../../src/base/host/start-servant.ts';
-import type {Servant} from '../../src/base/host/start-servant.ts';
+import {startHelper} from '../../src/base/host/start-helper.ts';
+import type {Helper} from '../../src/base/host/start-helper.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'ha-servant-'));
+const directory = mkdtempSync(join(tmpdir(), 'ha-helper-'));
 afterAll(() => rmSync(directory, {recursive: true}));
 let scripts = 0;
 
 interface Run {
-  readonly servant: Servant;
+  readonly helper: Helper;
   readonly ended: Promise<string>;
   readonly said: Promise<string>;
 }
 
 function run(text: string, argument = ''): Run {
   scripts += 1;
-  const path = join(directory, `servant${scripts}.mjs`);
+  const path = join(directory, `helper${scripts}.mjs`);
   writeFileSync(path, text);
   const ended = Promise.withResolvers<string>();
   const said = Promise.withResolvers<string>();
-  const servant = startServant({
+  const helper = startHelper({
     script: pathToFileURL(path),
     flags: ['--max-old-space-size=16'],
     argument,
     onText: said.resolve,
     onEnd: ended.resolve,
   });
-  return {servant, ended: ended.promise, said: said.promise};
+  return {helper, ended: ended.promise, said: said.promise};
 }
 
-describe('a servant', () => {
+describe('a helper process', () => {
   test('has its argument, no environment, and answers what it is told', async () => {
-    const {servant, said} = run(
+    const {helper, said} = run(
       `process.stdin.on('data', (text) => {
         const {HOME, PATH} = process.env;
         process.stdout.write(JSON.stringify([process.argv[2], String(text), HOME, PATH]));
       });`,
       'its task',
     );
-    servant.tell('hello');
+    helper.tell('hello');
     expect(JSON.parse(await said)).toEqual(['its task', 'hello', null, null]);
-    servant.kill();
+    helper.kill();
   });
 
   test.each([
@@ -55,13 +55,13 @@ describe('a servant', () => {
   });
 
   test('that was killed says nothing more', async () => {
-    const {servant, ended} = run("process.stdin.on('data', () => undefined)");
+    const {helper, ended} = run("process.stdin.on('data', () => undefined)");
     let told = false;
     void ended.then(() => {
       told = true;
     });
-    servant.kill();
-    servant.tell('into the void');
+    helper.kill();
+    helper.tell('into the void');
     expect(await run('process.exit(0)').ended).toBe('exit code 0');
     expect(told).toBe(false);
   });

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {Lookout} from '../../src/cli/drill/lookout.ts';
+import {Poller} from '../../src/cli/drill/poller.ts';
 import {eventually} from '../eventually.ts';
 import {healthy, holding, local, node1, node2, other, own, service} from '../status/views.ts';
 
@@ -12,20 +12,20 @@ test.each([
   const viewOf = (instance: typeof held): ReturnType<typeof healthy> =>
     healthy({guard: holding, services: [service('web', {serviceClass, instances: [instance]})]});
   let hasBegun = false;
-  const lookout = new Lookout(
+  const poller = new Poller(
     {services: [service('web').name], dark: null},
     {
       look: async (node) => {
         if (node === node1) return hasBegun ? null : viewOf(held);
-        return viewOf(other(lookout.isSilent(node1) ? 'STARTED' : 'STOPPED'));
+        return viewOf(other(poller.isSilent(node1) ? 'STARTED' : 'STOPPED'));
       },
       onChange: (_, nodes) => (latest = nodes),
     },
   );
   let latest: readonly string[] = [];
-  await lookout.begin([node1, node2]);
+  await poller.begin([node1, node2]);
   hasBegun = true;
   await eventually(() => expect(latest).toContain('node2'));
-  const [seen] = lookout.end();
+  const [seen] = poller.end();
   expect([seen!.after, seen!.twiceMs > 0]).toEqual([after, isTwice]);
 });

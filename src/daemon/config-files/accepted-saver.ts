@@ -13,7 +13,7 @@ import type {Conf} from './read-conf.ts';
 const pauseMs = 600_000;
 const savedMsMax = 5_000;
 
-export class AcceptedKeeper {
+export class AcceptedSaver {
   readonly #directory: string;
   readonly #log: Pick<Log, 'warn'>;
   readonly #saved: (() => Promise<unknown>) | undefined;

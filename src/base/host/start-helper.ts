@@ -7,7 +7,7 @@ import {spawn} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
 import {asOrdinary, hurryProcess} from '../os/niceness.ts';
 
-export interface ServantOptions {
+export interface HelperOptions {
   /** The script that the helper process runs. */
   readonly script: URL;
   /** Options of Node.js itself. */
@@ -26,7 +26,7 @@ export interface ServantOptions {
   readonly onEnd: (how: string) => void;
 }
 
-export interface Servant {
+export interface Helper {
   /** The pid of the process. Null if the process could not be started. */
   readonly pid: number | null;
   /**
@@ -48,7 +48,7 @@ export function programUrl(built: URL): URL {
   return import.meta.url.endsWith('.ts') ? new URL(built.href.replace(/js$/, 'ts')) : built;
 }
 
-export function startServant(options: ServantOptions): Servant {
+export function startHelper(options: HelperOptions): Helper {
   const {script, flags, argument, onText, onEnd} = options;
   let over = false;
   let complaint = '';

@@ -24,7 +24,7 @@ const turnMs = 20;
 const questionsMax = 24;
 const watchesMax = 200;
 
-export interface LookoutPorts {
+export interface AddressMonitorPorts {
   addressOf(resource: IpResource): Promise<IpAddress | string>;
   /** The hardware addresses of another node. Null if it does not tell them. */
   hardwareOf(node: NodeName): Promise<readonly string[] | null>;
@@ -50,15 +50,15 @@ interface Watch {
   socket: string | null;
 }
 
-export class Lookout {
-  readonly #ports: LookoutPorts;
+export class AddressMonitor {
+  readonly #ports: AddressMonitorPorts;
   /** By `ipname`. */
   readonly #watches = new Map<string, Watch>();
   readonly #sockets = new Map<string, Questions>();
   #turning: Promise<void> | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(ports: LookoutPorts) {
+  constructor(ports: AddressMonitorPorts) {
     this.#ports = ports;
   }
 

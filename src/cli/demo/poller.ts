@@ -8,7 +8,7 @@ import type {Sight} from './sight.ts';
 
 const pauseMs = 100;
 
-export class Lookout {
+export class Poller {
   readonly #look: () => Promise<Sight>;
   readonly #onSight: (sight: Sight) => void;
   #waiting: ((sight: Sight) => void)[] = [];

@@ -10,7 +10,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {Tally, type Tallied} from '../../sim/tally.ts';
 import type {ServiceView} from '../../state/view.ts';
 
-export interface LookoutPorts {
+export interface PollerPorts {
   /** Asks the daemon of a node for its status. Returns null if the daemon does not answer. */
   readonly look: (node: NodeName) => Promise<DaemonView | null>;
   readonly onChange: (service: ServiceName, nodes: readonly NodeName[]) => void;
@@ -21,8 +21,8 @@ export interface LookoutPorts {
  */
 const lookMs = 200;
 
-export class Lookout {
-  readonly #ports: LookoutPorts;
+export class Poller {
+  readonly #ports: PollerPorts;
   readonly #services: readonly ServiceName[];
   readonly #clones: ReadonlyMap<ServiceName, ServiceView>;
   /** The services that each node runs, and when its guard ends them if the node stays silent. */
@@ -49,7 +49,7 @@ export class Lookout {
       readonly clones?: readonly ServiceView[];
       readonly dark: NodeName | null;
     },
-    ports: LookoutPorts,
+    ports: PollerPorts,
   ) {
     this.#services = about.services;
     this.#clones = new Map(about.clones?.map((one) => [one.name, one]));

@@ -23,7 +23,7 @@ export interface SlotNews {
   readonly isNews: boolean;
 }
 
-export interface ServantPorts {
+export interface HelperPorts {
   readonly life: Life;
   readonly disk: SharedDisk;
   readonly node: NodeName;
@@ -49,8 +49,8 @@ interface Round {
   cancelTimer: () => void;
 }
 
-export class Servant {
-  readonly #ports: ServantPorts;
+export class Helper {
+  readonly #ports: HelperPorts;
   readonly #seenMs = new Map<NodeName, number>();
   #round: Round | null = null;
   #pending: {readonly bytes: Uint8Array; readonly issuedMs: number} | null = null;
@@ -58,7 +58,7 @@ export class Servant {
   #cancelRead: () => void = () => undefined;
   #closed = false;
 
-  constructor(ports: ServantPorts) {
+  constructor(ports: HelperPorts) {
     this.#ports = ports;
     this.#next();
   }

@@ -4,13 +4,13 @@
  */
 
 import {attempt} from './faults.ts';
-import {startServant, type Servant, type ServantOptions} from './start-servant.ts';
+import {startHelper, type Helper, type HelperOptions} from './start-helper.ts';
 
-export interface KeptOptions extends Omit<ServantOptions, 'onText' | 'onEnd'> {
+export interface KeptOptions extends Omit<HelperOptions, 'onText' | 'onEnd'> {
   /**
    * Called each time the process is started. Returns a callback that receives the process's output.
    */
-  readonly onStart: (servant: Servant) => (text: string) => void;
+  readonly onStart: (helper: Helper) => (text: string) => void;
   /** Called when the process has exited. `how` is the reason, and `pauseMs` the restart delay. */
   readonly onEnd: (how: string, pauseMs: number) => void;
   /** Set if the process calls `beginPulse`. It is then replaced if it hangs. */
@@ -33,9 +33,9 @@ export function beginPulse(): void {
   setInterval(() => process.stdout.write('\n'), pulseMs);
 }
 
-export class KeptServant {
+export class KeptHelper {
   readonly #options: KeptOptions;
-  #servant: Servant | null = null;
+  #helper: Helper | null = null;
   #timer: NodeJS.Timeout | null = null;
   #pauseMs = pausesMs[0] / 2;
   #closed = false;
@@ -48,17 +48,17 @@ export class KeptServant {
   }
 
   get pid(): number | null {
-    return this.#servant?.pid ?? null;
+    return this.#helper?.pid ?? null;
   }
 
   /** Sends text to the process. The text is lost if the process is not running. */
   tell(text: string): void {
-    this.#servant?.tell(text);
+    this.#helper?.tell(text);
   }
 
   /** Kills the helper process, which is then restarted. Call this if its output is invalid. */
   refuse(why: string): void {
-    this.#servant?.kill();
+    this.#helper?.kill();
     this.#ended(why);
   }
 
@@ -71,8 +71,8 @@ export class KeptServant {
 
   close(): void {
     this.release();
-    this.#servant?.kill();
-    this.#servant = null;
+    this.#helper?.kill();
+    this.#helper = null;
   }
 
   #start(): void {
@@ -88,7 +88,7 @@ export class KeptServant {
       'starting a process',
       () => {
         let take: (text: string) => void = () => undefined;
-        const servant = startServant({
+        const helper = startHelper({
           ...order,
           onText: (text) => {
             pulsesLeft = missedMax.running;
@@ -100,8 +100,8 @@ export class KeptServant {
           },
           onEnd: (how) => this.#ended(how),
         });
-        this.#servant = servant;
-        take = onStart(servant);
+        this.#helper = helper;
+        take = onStart(helper);
       },
       (why) => this.#ended(why),
     );
@@ -110,7 +110,7 @@ export class KeptServant {
   #ended(how: string): void {
     clearInterval(this.#pulse);
     if (this.#closed) return;
-    this.#servant = null;
+    this.#helper = null;
     const wasWell = performance.now() - this.#startedMs > wellMs;
     this.#pauseMs = wasWell ? pausesMs[0] : Math.min(2 * this.#pauseMs, pausesMs[1]);
     this.#timer = setTimeout(() => this.#start(), this.#pauseMs);
