@@ -9,7 +9,7 @@ import {Boundary} from './process/boundary.ts';
 import {Daemon} from './daemon.ts';
 import {readVersion} from './requests/daemon-view.ts';
 import type {BothClocks} from './saved-state/facts-format.ts';
-import {formerLines} from './config-files/former-files.ts';
+import {formerLines} from './files/former-files.ts';
 import {LogWriter} from './log/log-writer.ts';
 import {createLog, stepLevel} from './log/log.ts';
 import type {Log} from './log/log.ts';

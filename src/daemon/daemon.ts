@@ -46,7 +46,7 @@ import {Requests} from './requests/requests.ts';
 import type {Copies} from './sync/copies.ts';
 import {createCopies} from './sync/create.ts';
 import {tryTransfers} from './sync/try-transfers.ts';
-import {ConfFiles, type ConfFilesPorts} from './config-files/conf-files.ts';
+import {ConfFiles, type ConfFilesPorts} from './reload/conf-files.ts';
 import {createTasks, type NodeTasks} from './tasks/create-tasks.ts';
 import {loadFor, Senses} from './node/system-watch.ts';
 import {endNode} from './node/self-fence.ts';

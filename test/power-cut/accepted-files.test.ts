@@ -4,7 +4,7 @@ import {mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import {keepAccepted, readAccepted} from '../../src/daemon/config-files/accepted-files.ts';
+import {keepAccepted, readAccepted} from '../../src/daemon/files/accepted-files.ts';
 import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
 import {secret} from '../daemon/harness.ts';
 import {afterCut, cutsOf} from './cuts.ts';

@@ -195,7 +195,8 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'tasks',
     'saved-state',
     'sync',
-    'config-files',
+    'files',
+    'reload',
     'apply',
     'start',
     'guard',
@@ -271,7 +272,7 @@ const readsState = (from: string, target: string): boolean =>
 /** `ha invite` gives a new node the files that `ha apply` carries, also where no daemon runs. */
 const listsCarried = (file: string, target: string): boolean =>
   file === 'src/cli/first-steps/admit.ts' &&
-  /^src\/daemon\/apply\/(?:carried|marks|tree)\.ts$/.test(target);
+  /^src\/daemon\/files\/(?:carried|marks|tree)\.ts$/.test(target);
 
 /** Plans and drivers ask the declaration of a type what it is like. */
 const asksType = (from: string, target: string): boolean =>

@@ -8,9 +8,9 @@ import {resolve} from 'node:path';
 import {addNode} from '../../config/edit/nodes.ts';
 import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
-import {snapshotOf} from '../../daemon/apply/carried.ts';
-import {partsOf} from '../../daemon/apply/marks.ts';
-import {listTree} from '../../daemon/apply/tree.ts';
+import {snapshotOf} from '../../daemon/files/carried.ts';
+import {partsOf} from '../../daemon/files/marks.ts';
+import {listTree} from '../../daemon/files/tree.ts';
 import type {Admission} from '../../operator/join/io/sessions.ts';
 import {
   whyTooMuch,

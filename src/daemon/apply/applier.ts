@@ -8,17 +8,17 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {lazy} from '../../base/common/lazy.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {remedy} from '../config-files/load-code.ts';
+import {remedy} from '../reload/load-code.ts';
 import type {End} from '../sync/ports.ts';
-import type {Parts} from './catch-up.ts';
-import {lastApplied, newId, viewOf} from './history.ts';
+import {catchUp, type Parts} from './catch-up.ts';
+import {lastApplied, newId, viewOf} from '../files/history.ts';
 import type {Order} from './lead.ts';
 import {Member} from './member.ts';
-import {OwnFiles} from './own-files.ts';
-import {messageOf, type ApplyPorts} from './ports.ts';
+import {OwnFiles} from '../files/own-files.ts';
+import {messageOf, type ApplyPorts} from '../files/ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
 import {ownStep} from './steps.ts';
-import {Survey} from './survey.ts';
+import {Survey} from '../files/survey.ts';
 
 type Answer = End & {readonly data: unknown};
 type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
@@ -48,7 +48,7 @@ export class Applier {
   constructor(ports: ApplyPorts) {
     const files = new OwnFiles(ports);
     this.#parts = {ports, files, member: new Member(ports, files)};
-    this.#survey = new Survey(this.#parts);
+    this.#survey = new Survey({...this.#parts, catchUp: (...of) => catchUp(this.#parts, ...of)});
   }
 
   /** `isFromDisk` is false if the daemon has started with the files that it last accepted. */

@@ -4,12 +4,12 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {filesOf, headOf, isLater, newId, withGeneration, type History} from './history.ts';
-import {changesBetween, pathsOf, somePaths} from './marks.ts';
+import {filesOf, headOf, isLater, newId, withGeneration, type History} from '../files/history.ts';
+import {changesBetween, pathsOf, somePaths} from '../files/marks.ts';
 import type {Member} from './member.ts';
-import {ownState, type Heard, type NodeFiles} from './node-state.ts';
-import type {Loaded, OwnFiles} from './own-files.ts';
-import {isOff, type ApplyPorts} from './ports.ts';
+import {ownState, type Heard, type NodeFiles} from '../files/node-state.ts';
+import type {Loaded, OwnFiles} from '../files/own-files.ts';
+import {isOff, type ApplyPorts} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
 
 export interface Parts {

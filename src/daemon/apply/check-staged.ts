@@ -5,14 +5,14 @@ import {loadConfig, type Coming} from '../../config/io/read-directory.ts';
 import {renamesBetween} from '../../config/edit/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {otherName} from '../config-files/judge-files.ts';
+import {otherName} from '../files/judge-files.ts';
 import {findingLine, warningLines} from '../log/findings-text.ts';
-import {foldersAbove, isFolder, partsOf} from './marks.ts';
-import type {Change, Contents} from './marks.ts';
+import {foldersAbove, isFolder, partsOf} from '../files/marks.ts';
+import type {Change, Contents} from '../files/marks.ts';
 import {alikeFolders, movesFor, type Move, type Sides} from './moves.ts';
-import {refusal, type ApplyPorts, type Refusal} from './ports.ts';
-import {stagedRoot, type Place} from './stage.ts';
-import {loadCode} from '../config-files/load-code.ts';
+import {refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
+import {stagedRoot, type Place} from '../files/stage.ts';
+import {loadCode} from '../reload/load-code.ts';
 
 export interface Checked {
   readonly config: ClusterConfig;

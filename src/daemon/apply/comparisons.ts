@@ -4,10 +4,10 @@ import type {Comparison} from '../../operator/control/apply-types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Parts} from './catch-up.ts';
 import {fileChanges} from './file-changes.ts';
-import {filesOf, headOf, type Generation, type History} from './history.ts';
-import {changesBetween, sumsIn, type Marks} from './marks.ts';
-import type {Heard} from './node-state.ts';
-import {messageOf} from './ports.ts';
+import {filesOf, headOf, type Generation, type History} from '../files/history.ts';
+import {changesBetween, sumsIn, type Marks} from '../files/marks.ts';
+import type {Heard} from '../files/node-state.ts';
+import {messageOf} from '../files/ports.ts';
 import {fetchContents} from './source.ts';
 
 const nameOf = (one: Generation | null): string =>

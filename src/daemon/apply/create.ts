@@ -4,10 +4,10 @@ import {performance} from 'node:perf_hooks';
 import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
 import {standingOrders} from '../../state/order-record.ts';
 import {activeStates} from '../../state/types.ts';
-import type {ConfFiles, ConfFilesPorts} from '../config-files/conf-files.ts';
+import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
 import {Applier} from './applier.ts';
-import type {ApplyPorts} from './ports.ts';
+import type {ApplyPorts} from '../files/ports.ts';
 import {isAlive} from '../../state/peer.ts';
 
 export interface ApplierSetup extends Pick<

@@ -3,7 +3,14 @@
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import type {FileChange} from '../../operator/control/apply-types.ts';
 import {withoutSecrets} from '../../operator/status/without-secrets.ts';
-import {changesBetween, isFolder, partsOf, type Contents, type Mark, type Marks} from './marks.ts';
+import {
+  changesBetween,
+  isFolder,
+  partsOf,
+  type Contents,
+  type Mark,
+  type Marks,
+} from '../files/marks.ts';
 
 /** The most lines that are shown for one file, and for all files together. */
 const fileLinesMax = 200;

@@ -1,6 +1,6 @@
 /** Nodes that have made generations without each other have two histories. This joins them. */
 
-import {filesOf, withGeneration, type History} from './history.ts';
+import {filesOf, withGeneration, type History} from '../files/history.ts';
 
 /** Returns the id of the last generation that both have. Empty if there is none. */
 export function lastCommon({generations}: History, other: History): string {

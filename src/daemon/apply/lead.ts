@@ -26,12 +26,12 @@ import {
   withGeneration,
   type History,
   type Overwrite,
-} from './history.ts';
-import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from './marks.ts';
-import {withFolders, type Change} from './marks.ts';
+} from '../files/history.ts';
+import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from '../files/marks.ts';
+import {withFolders, type Change} from '../files/marks.ts';
 import type {Accepted, Claim, StageRefusal} from './member.ts';
-import type {NodeFiles} from './node-state.ts';
-import {isOff, refusal, type Refusal} from './ports.ts';
+import type {NodeFiles} from '../files/node-state.ts';
+import {isOff, refusal, type Refusal} from '../files/ports.ts';
 import {serviceChanges} from './service-changes.ts';
 import {fetchContents, fetchOffer, type Offer} from './source.ts';
 import {silentNode, stepOn, type StepValues} from './steps.ts';

@@ -12,18 +12,18 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import type {End} from '../sync/ports.ts';
-import {readMarks} from './carried.ts';
+import {readMarks} from '../files/carried.ts';
 import {checkStaged, type Checked} from './check-staged.ts';
-import {headOf, pruned, type History} from './history.ts';
-import {writeNext} from './history-file.ts';
-import {keyFile, pathsOf, somePaths, sumsIn} from './marks.ts';
-import type {Change, Contents, Marks} from './marks.ts';
+import {headOf, pruned, type History} from '../files/history.ts';
+import {writeNext} from '../files/history-file.ts';
+import {keyFile, pathsOf, somePaths, sumsIn} from '../files/marks.ts';
+import type {Change, Contents, Marks} from '../files/marks.ts';
 import {linkMark, neededFor, targetOf} from './overwrite.ts';
-import type {OwnFiles} from './own-files.ts';
-import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from './ports.ts';
+import type {OwnFiles} from '../files/own-files.ts';
+import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
 import {serviceChanges} from './service-changes.ts';
 import {fetchContents, type Offer} from './source.ts';
-import {finishStage, installStaged, stageFiles, stageMoves} from './stage.ts';
+import {finishStage, installStaged, stageFiles, stageMoves} from '../files/stage.ts';
 
 export interface Claim {
   readonly change: string;

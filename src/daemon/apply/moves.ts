@@ -4,7 +4,7 @@
  */
 
 import {lstat, readdir} from 'node:fs/promises';
-import {digestOf, isFolder, type Marks} from './marks.ts';
+import {digestOf, isFolder, type Marks} from '../files/marks.ts';
 
 /** Both paths are relative to the configuration directory. */
 export type Move = readonly [from: string, to: string];

@@ -1,8 +1,8 @@
 /** Decides what a node must change to have the files of a generation, and whether it may. */
 
-import {continues, filesOf, headOf, type Generation, type History} from './history.ts';
-import {changesBetween, foldersAbove, isFolder, keyFile, markOf, noSum} from './marks.ts';
-import type {Change, Marks} from './marks.ts';
+import {continues, filesOf, headOf, type Generation, type History} from '../files/history.ts';
+import {changesBetween, foldersAbove, isFolder, keyFile, markOf, noSum} from '../files/marks.ts';
+import type {Change, Marks} from '../files/marks.ts';
 import type {Offer} from './source.ts';
 
 export interface Needed {

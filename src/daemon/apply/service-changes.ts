@@ -4,7 +4,7 @@ import {alikeBetween, renamesBetween, type Rename} from '../../config/edit/renam
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {ApplyPorts} from './ports.ts';
+import type {ApplyPorts} from '../files/ports.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 

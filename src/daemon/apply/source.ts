@@ -4,9 +4,9 @@ import {sumsMax, type ApplyRequest} from '../../operator/control/apply-types.ts'
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';
-import {areGenerations, filesOf, headOf, type Generation, type History} from './history.ts';
-import {digestOf, foldersAbove, isFolder, sumOf, sumsIn, type Contents} from './marks.ts';
-import type {ApplyPorts} from './ports.ts';
+import {areGenerations, filesOf, headOf, type Generation, type History} from '../files/history.ts';
+import {digestOf, foldersAbove, isFolder, sumOf, sumsIn, type Contents} from '../files/marks.ts';
+import type {ApplyPorts} from '../files/ports.ts';
 
 /** A history that a node is to take. */
 export interface Offer {

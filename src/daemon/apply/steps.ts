@@ -8,8 +8,8 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {askPeer} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
 import {inForceMs, type Claim, type StageRefusal} from './member.ts';
-import {ownState, type NodeFiles} from './node-state.ts';
-import {messageOf, refusal, type Refusal} from './ports.ts';
+import {ownState, type NodeFiles} from '../files/node-state.ts';
+import {messageOf, refusal, type Refusal} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
 
 export interface StepValues {

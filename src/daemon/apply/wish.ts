@@ -5,11 +5,11 @@ import {silent} from '../../config/findings/findings.ts';
 import {readHead} from '../../config/draft.ts';
 import {unknownHost} from '../../config/check/host-facts.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
-import {readMarks, snapshotOf, type Snapshot} from './carried.ts';
+import {readMarks, snapshotOf, type Snapshot} from '../files/carried.ts';
 import type {Parts} from './catch-up.ts';
-import {filesOf, type Generation, type History, type Overwrite} from './history.ts';
-import {changesBetween, digestOf, keyFile, partsOf, type Mark} from './marks.ts';
-import {withEdits} from './tree.ts';
+import {filesOf, type Generation, type History, type Overwrite} from '../files/history.ts';
+import {changesBetween, digestOf, keyFile, partsOf, type Mark} from '../files/marks.ts';
+import {withEdits} from '../files/tree.ts';
 
 export interface Wish {
   readonly files: Pick<Snapshot, 'marks' | 'digest' | 'contents' | 'spared' | 'unnamed'>;

@@ -14,7 +14,7 @@ import {isAlive} from '../../state/peer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {recordLine, type Patch, type PatchView} from '../../base/common/patch.ts';
-import type {ConfFilesPorts} from '../config-files/conf-files.ts';
+import type {ConfFilesPorts} from '../reload/conf-files.ts';
 import {CommandRequests} from '../requests/command-requests.ts';
 import {OtherNodes} from '../requests/other-nodes.ts';
 import {nobody, type Origin, type RequestPorts} from '../requests/request-ports.ts';

@@ -24,18 +24,18 @@ import {err, ok} from '../../base/common/result.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
-import {finishStage} from '../apply/stage.ts';
+import {finishStage} from '../files/stage.ts';
 import {claimDirectory} from './directories.ts';
 import {noNodeFacts} from '../saved-state/facts-format.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
-import {useFormer, type StartConf, withAccepted} from '../config-files/former-files.ts';
+import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts';
 import {lockState, pidFilePath} from './instance-lock.ts';
 import type {InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
-import {readConf, refusedUnread} from '../config-files/read-conf.ts';
+import {readConf, refusedUnread} from '../files/read-conf.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
-import {loadCode} from '../config-files/load-code.ts';
+import {loadCode} from '../reload/load-code.ts';
 
 export interface Prepared extends StartConf {
   readonly node: NodeName;

@@ -91,18 +91,18 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'a start goes by the files of another node',
-    file: 'daemon/config-files/former-files.ts',
+    file: 'daemon/files/former-files.ts',
     find: 'if (accepted.node !== nodeName) return',
     replace: "if (accepted.node === '') return",
-    by: {test: 'test/daemon/config-files/former-files.test.ts', title: 'of another name'},
+    by: {test: 'test/daemon/files/former-files.test.ts', title: 'of another name'},
     fast: true,
   },
   {
     name: 'a service whose file was taken away is started by the former files',
-    file: 'daemon/config-files/former-files.ts',
+    file: 'daemon/files/former-files.ts',
     find: "isRemoved(service) ? {...service, orchestrate: 'no', removed: true} : service,",
     replace: 'isRemoved(service) ? {...service} : service,',
-    by: {test: 'test/daemon/config-files/former-files.test.ts', title: 'is not started again'},
+    by: {test: 'test/daemon/files/former-files.test.ts', title: 'is not started again'},
     fast: true,
   },
   {

@@ -1,7 +1,7 @@
 /** The regular check of the files, with a file system that does not answer. */
 
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import {FilesWatch} from '../../../src/daemon/config-files/files-watch.ts';
+import {FilesWatch} from '../../../src/daemon/files/files-watch.ts';
 
 /** The calls of stat(2) that have not ended yet. */
 const hanging = vi.hoisted((): (() => void)[] => []);

@@ -14,7 +14,7 @@ import {replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';
 import {foldersAbove, isFolder, partsOf, type Change, type Contents} from './marks.ts';
-import type {Move} from './moves.ts';
+import type {Move} from '../apply/moves.ts';
 import {parallelMax} from './tree.ts';
 
 export type Place = Pick<DaemonOptions, 'conf' | 'state' | 'nodeName'>;

@@ -8,11 +8,28 @@ import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {askPeer} from '../sync/ports.ts';
-import {catchUp, type Parts} from './catch-up.ts';
 import {isChange} from './marks.ts';
 import {answerState, findingsOf, ownState, printOf} from './node-state.ts';
 import type {Finding, Heard, NodeFiles, StateAnswer} from './node-state.ts';
-import {isOff, messageOf} from './ports.ts';
+import type {OwnFiles} from './own-files.ts';
+import {isOff, messageOf, type ApplyPorts} from './ports.ts';
+
+export interface SurveyParts {
+  readonly ports: ApplyPorts;
+  readonly files: OwnFiles;
+  /** The part of this node in a change of `ha apply`. */
+  readonly member: {
+    readonly claim: {readonly node: NodeName; readonly change: string} | null;
+    inTurn(work: () => Promise<void>): Promise<void>;
+    tidy(): Promise<void>;
+    release(change: string): Promise<void>;
+  };
+  /** Returns why this node can not take the generation of another node, or null. */
+  readonly catchUp: (
+    heard: ReadonlyMap<NodeName, Heard>,
+    mayFetch: boolean,
+  ) => Promise<string | null>;
+}
 
 /** The pause between two looks at the directory, ms. It is longer with many files. */
 const pauseMs = 5_000;
@@ -26,7 +43,7 @@ const graceMs = 2_000;
 const askMs = 5_000;
 
 export class Survey {
-  readonly #parts: Parts;
+  readonly #parts: SurveyParts;
   #heard: ReadonlyMap<NodeName, Heard> = new Map();
   /** The state of this node and of the others when they were last asked. */
   #asked = {print: '', atMs: -Infinity};
@@ -39,7 +56,7 @@ export class Survey {
   #isWanted = false;
   #closed = false;
 
-  constructor(parts: Parts) {
+  constructor(parts: SurveyParts) {
     this.#parts = parts;
   }
 
@@ -156,7 +173,7 @@ export class Survey {
     const print = `${this.own.disk} ${heads.join()}`;
     const atMs = performance.now();
     const mayFetch = print !== this.#failed.print || atMs - this.#failed.atMs > askEveryMs;
-    const fault = await catchUp(this.#parts, heard, mayFetch).catch((error: unknown) => {
+    const fault = await this.#parts.catchUp(heard, mayFetch).catch((error: unknown) => {
       // A peer or the disk has failed. Ask again at the next look.
       this.#asked = {print: '', atMs};
       return `the history of the configuration is not up to date: ${messageOf(error)}`;

@@ -11,7 +11,7 @@ import {
   parseAccepted,
   readAccepted,
   type AcceptedFiles,
-} from '../../../src/daemon/config-files/accepted-files.ts';
+} from '../../../src/daemon/files/accepted-files.ts';
 import {parseKeyFile} from '../../../src/heartbeat/io/key-file.ts';
 import {secret} from '../harness.ts';
 

@@ -2,12 +2,12 @@
 
 import {existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync} from 'node:fs';
 import {expect, test, vi} from 'vitest';
-import {readMarks} from '../../../src/daemon/apply/carried.ts';
-import {headOf, noHistory, pruned, withGeneration} from '../../../src/daemon/apply/history.ts';
-import {readHistory, writeNext} from '../../../src/daemon/apply/history-file.ts';
-import {changesBetween} from '../../../src/daemon/apply/marks.ts';
-import {finishStage, installStaged, stageFiles} from '../../../src/daemon/apply/stage.ts';
-import {listTree} from '../../../src/daemon/apply/tree.ts';
+import {readMarks} from '../../../src/daemon/files/carried.ts';
+import {headOf, noHistory, pruned, withGeneration} from '../../../src/daemon/files/history.ts';
+import {readHistory, writeNext} from '../../../src/daemon/files/history-file.ts';
+import {changesBetween} from '../../../src/daemon/files/marks.ts';
+import {finishStage, installStaged, stageFiles} from '../../../src/daemon/files/stage.ts';
+import {listTree} from '../../../src/daemon/files/tree.ts';
 import {inFolder} from '../../limits/edge.ts';
 
 const power = vi.hoisted(() => ({steps: Infinity}));

@@ -15,10 +15,10 @@ import {
   acceptedFileName,
   acceptedOf,
   keepAccepted,
-} from '../../../src/daemon/config-files/accepted-files.ts';
-import {formerLines, useFormer} from '../../../src/daemon/config-files/former-files.ts';
+} from '../../../src/daemon/files/accepted-files.ts';
+import {formerLines, useFormer} from '../../../src/daemon/files/former-files.ts';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
-import {readConf, type RefusedConf} from '../../../src/daemon/config-files/read-conf.ts';
+import {readConf, type RefusedConf} from '../../../src/daemon/files/read-conf.ts';
 import {Site} from '../harness.ts';
 import {naming} from '../../naming.ts';
 

@@ -5,7 +5,7 @@ import type {ApplyCode} from '../../operator/control/apply-types.ts';
 import type {NodeState} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {Conf} from '../config-files/read-conf.ts';
+import type {Conf} from './read-conf.ts';
 import type {SyncPorts} from '../sync/ports.ts';
 import type {Place} from './stage.ts';
 

@@ -1,7 +1,7 @@
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
-import {readConf} from '../../../src/daemon/config-files/read-conf.ts';
-import {Reload, type ReloadPorts} from '../../../src/daemon/config-files/reload.ts';
+import {readConf} from '../../../src/daemon/files/read-conf.ts';
+import {Reload, type ReloadPorts} from '../../../src/daemon/reload/reload.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {Site} from '../harness.ts';

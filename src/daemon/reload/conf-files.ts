@@ -4,13 +4,13 @@
  */
 
 import type {EngineView} from '../../state/view.ts';
-import {AcceptedSaver} from './accepted-saver.ts';
+import {AcceptedSaver} from '../files/accepted-saver.ts';
 import {apart} from '../../base/host/faults.ts';
-import type {Conf} from './read-conf.ts';
-import {filesAlarm, type FilesAlarm, type FilesState} from './files-alarm.ts';
-import {FilesWatch} from './files-watch.ts';
-import type {StartConf} from './former-files.ts';
-import {judgedOf, textsDigest, type Judged} from './judge-files.ts';
+import type {Conf} from '../files/read-conf.ts';
+import {filesAlarm, type FilesAlarm, type FilesState} from '../files/files-alarm.ts';
+import {FilesWatch} from '../files/files-watch.ts';
+import type {StartConf} from '../files/former-files.ts';
+import {judgedOf, textsDigest, type Judged} from '../files/judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {Reload, type ReloadPorts, type Verdict} from './reload.ts';
 

@@ -3,10 +3,10 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {expect, test} from 'vitest';
-import {snapshotOf, type Snapshot} from '../../../src/daemon/apply/carried.ts';
+import {snapshotOf, type Snapshot} from '../../../src/daemon/files/carried.ts';
 import {fileChanges} from '../../../src/daemon/apply/file-changes.ts';
-import {pathsOf} from '../../../src/daemon/apply/marks.ts';
-import {listTree} from '../../../src/daemon/apply/tree.ts';
+import {pathsOf} from '../../../src/daemon/files/marks.ts';
+import {listTree} from '../../../src/daemon/files/tree.ts';
 import {inFolder} from '../../limits/edge.ts';
 
 /** `ETC` stands for the directory. A text that begins with `#!` is executable. */
