@@ -16,7 +16,7 @@ export interface Defect {
    * a rule or differs; or, for what no simulator sees, a test.
    */
   readonly by: BySeeds | ByTest | {readonly scenario: string};
-  /** Found within a second or two: part of `npm run test:slow`. */
+  /** Found within a few seconds: part of the gate. */
   readonly fast?: true;
 }
 

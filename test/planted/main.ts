@@ -1,14 +1,22 @@
 /**
  * `npm run sim:planted [TEXT]`: plants each defect whose name has the text, looks for it, and
  * prints what found it. Exit 1 where one is not found within its bound, or fits no more.
+ * `--slow` leaves out those that the gate looks for.
  */
 
+import {parseArgs} from 'node:util';
 import {catalogue} from './catalogue.ts';
 import type {Defect} from './defect.ts';
 import {Scratch} from './scratch.ts';
 import type {Outcome} from './scratch.ts';
 
-const wanted = process.argv[2] ?? '';
+const {values, positionals} = parseArgs({
+  allowPositionals: true,
+  options: {slow: {type: 'boolean'}},
+});
+const wanted = catalogue
+  .filter(({name}) => name.includes(positionals[0] ?? ''))
+  .filter(({fast}) => values.slow !== true || fast !== true);
 
 function describe({by}: Defect, outcome: Outcome): string {
   switch (outcome.kind) {
@@ -26,7 +34,7 @@ function describe({by}: Defect, outcome: Outcome): string {
 
 const scratch = new Scratch();
 let missed = 0;
-for (const defect of catalogue.filter(({name}) => name.includes(wanted))) {
+for (const defect of wanted) {
   const outcome = await scratch.hunt(defect).catch((error: unknown): Outcome => ({
     kind: 'broken',
     text: String(error),

@@ -1,4 +1,4 @@
-/** Every planted defect still fits its file. test/search/ looks for them. */
+/** Every planted defect still fits its file. quick.test.ts and main.ts look for them. */
 
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';

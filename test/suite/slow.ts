@@ -26,6 +26,7 @@ export const slow: readonly string[] = [
   'arbitration/io/etcd',
   'arrays/io/*',
   'cli/{array,drill,dr}',
+  'planted/quick',
   'conformance/**/*',
   'demo/*',
   'web/{page/*,tls,lasting}',
