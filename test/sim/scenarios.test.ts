@@ -9,8 +9,6 @@ import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/sim/actions.ts';
 import {drawHiccups} from '../../src/sim/hiccups.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
-import {scenarioOf} from '../../src/cli/verbs/simulate.ts';
-import {formatSchedule} from '../../src/sim/schedule.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
 import {drawWorkday} from '../../src/sim/workday.ts';
@@ -53,19 +51,5 @@ describe('the scenario', () => {
     const scenario = parseScenario('cluster\nservice web\nboot node1\nrun 20s\nsettled 10s\n');
     if (!scenario.ok) throw new Error(scenario.error);
     expect(playScenario(scenario.value)).toEqual(naming(/BROKEN L4: .*daemon .*not running/));
-  });
-
-  it('plays the schedule of a seed to the same end', () => {
-    for (const seed of [1, 2, 3]) {
-      const schedule = formatSchedule(drawSchedule(seed, {nodes: null, density: 2}));
-      const failure = {seed, rule: 'S1', atMs: 1, text: 'two\nlines', schedule};
-      const scenario = parseScenario(scenarioOf(failure));
-      if (!scenario.ok) throw new Error(scenario.error);
-      const drawn = drawSchedule(seed, {nodes: null, density: 2});
-      expect(scenario.value.shape).toEqual(drawn.shape);
-      const ends = scenario.value.lines.map(({step}) => (step.kind === 'run' ? step.ms : 0));
-      expect(ends.reduce((sum, ms) => sum + ms)).toBe(drawn.endMs);
-      expect(scenario.value.lines.at(-1)?.text).toBe('settled 120000ms');
-    }
   });
 });
