@@ -6,7 +6,7 @@ import {existsSync, mkdirSync, readdirSync, renameSync, rmSync} from 'node:fs';
 import {join} from 'node:path';
 import {build} from './build.mjs';
 import {installPackages, rootPackages, wanted} from './packages.mjs';
-import {ownNode, root, say, spawned} from './process.mjs';
+import {ownNode, root, run, say, spawned} from './process.mjs';
 
 const folder = '/var/cache/understudy-clean-root';
 const release = 'bookworm';
@@ -74,6 +74,8 @@ export async function testCleanRoot(args) {
   installPackages(rootPackages);
   const built = await build();
   if (built !== 0) return built;
+  const old = await run(['node', 'test/upgrade/build-last.ts']);
+  if (old !== 0 && args.includes('--all')) return old;
   const base = await cleanRoot();
   if (base === null) return 1;
   const own = ['unshare', '--mount', '--propagation', 'private', '--pid', '--fork', '--kill-child'];

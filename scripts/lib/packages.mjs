@@ -107,6 +107,7 @@ export const packagePackages = {
 export const rootPackages = {
   'mmdebstrap': 'the root of those tests',
   'dpkg-dev': 'dpkg-architecture, which it calls',
+  'git': 'unpacks the last release, for the test of the upgrade',
 };
 
 const policy = '/usr/sbin/policy-rc.d';

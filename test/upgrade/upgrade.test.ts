@@ -1,48 +1,20 @@
 /**
  * Each release runs one cluster with this version: `npm run test:upgrade`, or with another commit.
- * Nothing may run twice, and nothing may stop that nobody stopped.
+ * Nothing may run twice, and nothing may stop that nobody stopped. The upgrade itself is in the
+ * gate: test/cluster/upgrade.test.ts.
  */
 
 import {join} from 'node:path';
 import {beforeAll, describe, expect} from 'vitest';
-import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
 import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
+import {order, start, untilWell, versions, type Version} from './mixed-pair.ts';
 import {recordStored} from './record-stored.ts';
 import {builtVersion, oldCommits} from './version.ts';
 
 const {RECORD: recorded} = process.env;
-const versions = {old: '', new: join(projectRoot, 'bin/ha')};
-type Version = keyof typeof versions;
-
-const start = (pair: Pair, node: string, version: Version): Promise<void> =>
-  pair.startAs(node, [versions[version], 'daemon']);
-
-/** An order by the client that came with the daemon of that node. */
-const order = (pair: Pair, node: string, version: Version, ...words: string[]): Promise<string> =>
-  pair.node(node).must([versions[version], ...words], {deadlineMs: 60_000});
-
-async function untilWell(pair: Pair): Promise<void> {
-  await waitFor('both nodes see each other alive, and differ in nothing', async () => {
-    const seen = await Promise.all(['node1', 'node2'].map((name) => pair.status(name)));
-    const isWell = seen.every(
-      ({nodes, codes}) =>
-        Object.values(nodes).every(({state}) => state === 'alive') && codes.length === 0,
-    );
-    if (!isWell) throw new Error(JSON.stringify(seen.map(({nodes, codes}) => [nodes, codes])));
-    return true;
-  });
-}
-
-/** The daemon goes, its services stay, and one of the other version finds them. */
-async function replace(pair: Pair, node: string, from: Version, to: Version): Promise<void> {
-  await order(pair, node, from, 'daemon', 'stop', '--keep', '--yes');
-  expect(await pair.daemon(node).ended).toBe(0);
-  await start(pair, node, to);
-  await untilWell(pair);
-}
 
 function pairOf(first: Version, second: Version): void {
   const of = {node1: first, node2: second} as const;
@@ -128,22 +100,6 @@ function besideVersion(commit: string): void {
   describe('an owner that has lost network and disk', () => {
     cutOffOwner('new', 'old');
     cutOffOwner('old', 'new');
-  });
-
-  describe('an upgrade while the service runs', () => {
-    pairTest('stops nothing, one node after the other, and back again', {}, async (pair) => {
-      await Promise.all([start(pair, 'node1', 'old'), start(pair, 'node2', 'old')]);
-      await pair.untilRuns('node1', 'node2');
-      await untilWell(pair);
-      await replace(pair, 'node1', 'old', 'new');
-      await replace(pair, 'node2', 'old', 'new');
-      await replace(pair, 'node2', 'new', 'old');
-      await replace(pair, 'node1', 'new', 'old');
-      await pair.untilRuns('node1', 'node2');
-      expect(pair.starts()).toEqual(['node1']);
-      expect(pair.holders()).toEqual(['node1']);
-      expect(pair.doubleOwners()).toEqual([]);
-    });
   });
 }
 

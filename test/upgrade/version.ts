@@ -1,6 +1,6 @@
 /** Another version of the program, built from its commit once and kept beside the packages. */
 
-import {existsSync, mkdirSync, renameSync, rmSync, symlinkSync} from 'node:fs';
+import {existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync} from 'node:fs';
 import {join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
@@ -13,27 +13,43 @@ const {HA_OLD_COMMIT: named} = process.env;
 /** The commit that `npm run test:upgrade` names, else those of all releases, oldest first. */
 export const oldCommits: readonly string[] = named === undefined ? released : [named];
 
+const cache = join(projectRoot, 'node_modules/.cache/versions');
+const git = ['git', '-C', projectRoot];
+
+/** The whole name of the commit. A shallow clone fetches its history for that. */
+async function resolved(commit: string): Promise<string> {
+  const ask = () => runCommand([...git, 'rev-parse', '--verify', `${commit}^{commit}`]);
+  let answer = await ask();
+  if (answer.code !== 0) {
+    // In any other clone git refuses this, and changes nothing.
+    await runCommand([...git, 'fetch', '--quiet', '--unshallow'], {deadlineMs: buildMsMax});
+    answer = await ask();
+  }
+  if (answer.code === 0) return answer.stdout.trim();
+  const found = answer.stderr.trim();
+  throw new Error(`expected a clone whose history has the commit ${commit}, found: ${found}`);
+}
+
+/** The whole name of a commit that is built. It needs no git, which the root of the gate lacks. */
+function kept(commit: string): string | undefined {
+  if (!/^[\da-f]{7,40}$/.test(commit) || !existsSync(cache)) return undefined;
+  return readdirSync(cache).find((name) => name.startsWith(commit) && !name.endsWith('.tmp'));
+}
+
 /** Folder of the built version; its program is `bin/ha` there. */
 export async function builtVersion(commit: string): Promise<string> {
-  const cache = join(projectRoot, 'node_modules/.cache/versions');
-  const whole = await must([
-    'git',
-    '-C',
-    projectRoot,
-    'rev-parse',
-    '--verify',
-    `${commit}^{commit}`,
-  ]);
-  const folder = join(cache, whole.trim());
+  const whole = kept(commit) ?? (await resolved(commit));
+  const folder = join(cache, whole);
   if (existsSync(folder)) return folder;
   const draft = `${folder}.${process.pid}.tmp`;
   mkdirSync(draft, {recursive: true});
   try {
     const unpack = 'git -C "$1" archive "$2" | tar -x -C "$3"';
-    await must(['sh', '-c', unpack, 'sh', projectRoot, whole.trim(), draft]);
+    await must(['sh', '-c', unpack, 'sh', projectRoot, whole, draft]);
     symlinkSync(join(projectRoot, 'node_modules'), join(draft, 'node_modules'));
     const tsc = join(projectRoot, 'node_modules/.bin/tsc');
-    await must([tsc, '-p', join(draft, 'tsconfig.build.json'), '--outDir', join(draft, 'dist')]);
+    const settings = join(draft, 'tsconfig.build.json');
+    await must([tsc, '-p', settings, '--noCheck', '--outDir', join(draft, 'dist')]);
     renameSync(draft, folder);
   } finally {
     rmSync(draft, {recursive: true, force: true});

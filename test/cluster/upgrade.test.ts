@@ -1,0 +1,30 @@
+/** An upgrade from the last release while the service runs. test/upgrade has the mixed pairs. */
+
+import {join} from 'node:path';
+import {expect} from 'vitest';
+import {order, start, untilWell, versions, type Version} from '../upgrade/mixed-pair.ts';
+import {builtVersion, oldCommits} from '../upgrade/version.ts';
+import {pairTest, type Pair} from './kit/pair.ts';
+
+/** The daemon goes, its services stay, and one of the other version finds them. */
+async function replace(pair: Pair, node: string, from: Version, to: Version): Promise<void> {
+  await order(pair, node, from, 'daemon', 'stop', '--keep', '--yes');
+  expect(await pair.daemon(node).ended).toBe(0);
+  await start(pair, node, to);
+  await untilWell(pair);
+}
+
+pairTest('an upgrade stops nothing, one node after the other, and back again', {}, async (pair) => {
+  versions.old = join(await builtVersion(oldCommits.at(-1)!), 'bin/ha');
+  await Promise.all([start(pair, 'node1', 'old'), start(pair, 'node2', 'old')]);
+  await pair.untilRuns('node1', 'node2');
+  await untilWell(pair);
+  await replace(pair, 'node1', 'old', 'new');
+  await replace(pair, 'node2', 'old', 'new');
+  await replace(pair, 'node2', 'new', 'old');
+  await replace(pair, 'node1', 'new', 'old');
+  await pair.untilRuns('node1', 'node2');
+  expect(pair.starts()).toEqual(['node1']);
+  expect(pair.holders()).toEqual(['node1']);
+  expect(pair.doubleOwners()).toEqual([]);
+});
