@@ -125,8 +125,10 @@ export interface StepOutcome {
    * nothing to undo.
    */
   readonly untouched?: boolean;
-  /** True if a process of the action could not be ended. The resource then never counts as down. */
+  /** True if a process of the action could not be ended. The resource's state is then unknown. */
   readonly lingering?: boolean;
+  /** The id of its process group. Without it, no later probe of this daemon counts. */
+  readonly stuckGroup?: number;
   /** The result of the probe after the action. Absent if there was none. */
   readonly seen?: ProbeOutcome;
 }

@@ -51,6 +51,7 @@ export class LocalServices {
       driverFor: () => scripts,
       runTriggers: (call) => scripts.runTriggers(call),
       leftovers,
+      hasGroup: (group) => scripts.stuck[group]!.isRunning(),
       parallelMax,
       onProgress: (progress) => {
         this.#running.set(progress.service, this.#open.get(progress.plan)!);

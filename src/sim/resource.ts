@@ -58,6 +58,7 @@ export interface ScriptProcess {
   readonly beganMs: number;
   /** Sends SIGTERM, then SIGKILL. The script ends soon, unless it hangs in the kernel. */
   kill(): void;
+  isRunning(): boolean;
 }
 
 /** The resource changes its state when this fraction of the script's run time has passed. */
@@ -188,6 +189,7 @@ export class Resource {
       stuck: mode === 'stuck',
       timers: [],
       kill: () => this.#kill(process, mode, onExit),
+      isRunning: () => this.#processes.has(process),
       release: () => {
         for (const cancel of process.timers.splice(0)) cancel();
         this.#end(process, onExit, 'killed');

@@ -2,7 +2,7 @@
 
 import type {StepOutcome} from '../failover/types.ts';
 import {actionMsMax} from '../base/common/ending.ts';
-import type {Exit, Resource} from './resource.ts';
+import type {Exit, Resource, ScriptProcess} from './resource.ts';
 import type {Life} from './life.ts';
 
 /** The outcome of a script call. `unended` means that the script is stuck in the kernel. */
@@ -22,7 +22,7 @@ export interface ScriptCall {
  * Runs a script and waits for its result. The script is killed at its time limit, or when it is
  * cancelled. If it can not be killed, the result is `unended`.
  */
-export function callScript(call: ScriptCall, resume: (ending: Ending) => void): void {
+export function callScript(call: ScriptCall, resume: (ending: Ending) => void): ScriptProcess {
   const {life, resource, action, deadlineMs, signal} = call;
   let killedFor: 'timed-out' | 'aborted' | null = null;
   let open = true;
@@ -44,6 +44,7 @@ export function callScript(call: ScriptCall, resume: (ending: Ending) => void): 
   };
   life.later(deadlineMs, () => end('timed-out'));
   signal.addEventListener('abort', () => end('aborted'));
+  return process;
 }
 
 export const refusal = 'the check script refused the start';

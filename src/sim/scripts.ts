@@ -10,7 +10,7 @@ import type {ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Readiness} from '../base/common/readiness.ts';
 import {sleep, wait, type Work} from '../base/common/work.ts';
 import type {Life} from './life.ts';
-import type {Resource} from './resource.ts';
+import type {Resource, ScriptProcess} from './resource.ts';
 import {callScript, outcomeOf, refusal, type Ending} from './script-call.ts';
 
 export interface ScriptPorts {
@@ -29,6 +29,8 @@ const triggerTakesMs = 40;
 
 export class SimScripts implements WorkDriver {
   readonly startsAgain = true;
+  /** The scripts that have survived SIGKILL. The index stands for the id of a process group. */
+  readonly stuck: ScriptProcess[] = [];
   readonly #ports: ScriptPorts;
 
   constructor(ports: ScriptPorts) {
@@ -91,9 +93,11 @@ export class SimScripts implements WorkDriver {
     const begunMs = life.nowMs();
     this.#ports.onScript(service.name, action, rid);
     const resource = this.#ports.resource(service.name, rid);
+    let process: ScriptProcess;
     const ended = yield* wait<Ending>((resume) => {
-      callScript({life, resource, action, deadlineMs, signal, isRecorded}, resume);
+      process = callScript({life, resource, action, deadlineMs, signal, isRecorded}, resume);
     });
-    return outcomeOf(action, ended, life.nowMs() - begunMs);
+    const outcome = outcomeOf(action, ended, life.nowMs() - begunMs);
+    return ended === 'unended' ? {...outcome, stuckGroup: this.stuck.push(process!) - 1} : outcome;
   }
 }

@@ -1,5 +1,6 @@
 import {mkdir, open} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
+import {outcomeOf} from '../../src/drivers/kit/outcome.ts';
 import {groupMembers, signalGroup} from '../../src/base/host/process-group.ts';
 import {forkChild} from '../../src/base/host/fork-child.ts';
 import {run as runBest, type RunOptions, type RunResult} from '../../src/base/host/run.ts';
@@ -252,7 +253,10 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       const result = await run({argv: [script], deadlineMs: 400, signalGroup: deaf});
       expect(result).toMatchObject({kind: 'timed-out', began: true, ended: false});
       expect(performance.now() - startedMs).toBeGreaterThanOrEqual(actionMsMax(400));
-      signalGroup(Number(await folder.read('stuck.pid')), 'SIGKILL');
+      const group = Number(await folder.read('stuck.pid'));
+      signalGroup(group, 'SIGKILL');
+      const outcome = outcomeOf({program: script, result, deadlineMs: 400});
+      expect(outcome).toMatchObject({lingering: true, stuckGroup: group});
     });
   });
 

@@ -74,6 +74,8 @@ export interface RunResult {
    * hangs and a process may still appear.
    */
   readonly ended: boolean;
+  /** The id of the process group that has survived SIGKILL. */
+  readonly stuckGroup?: number;
   /**
    * The error message, if `kind` is `spawn-failed`, or if the time ran out before the program's
    * file was checked (no time was left, or its file system does not answer). Otherwise empty.
@@ -330,6 +332,7 @@ async function supervise(
     stderr: stderr ?? '',
     began: true,
     ended,
+    ...(!ended && {stuckGroup: child.pid!}),
   };
 }
 

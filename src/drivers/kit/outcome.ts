@@ -51,7 +51,9 @@ export function outcomeOf(call: {
   const base = {detail: sentence(call), durationMs: result.durationMs};
   const code = codeOf(result);
   if (!result.began) return {...base, kind: 'failed', code, untouched: true};
-  if (!result.ended) return {...base, kind: 'unknown', code, lingering: true};
+  const {stuckGroup} = result;
+  const stuck = stuckGroup === undefined ? {} : {stuckGroup};
+  if (!result.ended) return {...base, kind: 'unknown', code, lingering: true, ...stuck};
   if (result.kind !== 'exited') return {...base, kind: 'unknown', code};
   return result.code === 0 ? {...base, kind: 'done'} : {...base, kind: 'failed', code};
 }

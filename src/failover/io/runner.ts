@@ -1,6 +1,7 @@
 /** The runner (run/runner.ts) as the daemon uses it: with the real clock, and with promises. */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {signalGroup} from '../../base/host/process-group.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Check} from '../../base/common/readiness.ts';
@@ -16,7 +17,7 @@ export type {ServiceLine} from '../run/runner.ts';
 /** The ports of the runner, with promises in place of work. */
 export interface RunnerOptions extends Omit<
   RunnerPorts,
-  'runtime' | 'driverFor' | 'runTriggers' | 'leftovers'
+  'runtime' | 'driverFor' | 'runTriggers' | 'leftovers' | 'hasGroup'
 > {
   readonly driverFor: (resource: ResourceConfig) => Driver;
   readonly runTriggers?: (call: TriggerCall) => Promise<StepOutcome | null>;
@@ -42,6 +43,7 @@ export function createRunner(options: RunnerOptions): Runner {
   const runner = new PlanRunner({
     ...others,
     runtime: hostRuntime,
+    hasGroup: (group) => signalGroup(group, 0),
     driverFor: (resource) => asWork(driverFor(resource)),
     ...(runTriggers && {runTriggers: (call) => awaited(runTriggers(call))}),
     ...(leftovers && {

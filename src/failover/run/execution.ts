@@ -40,7 +40,7 @@ export interface Execution {
    * Resources that have a process which could not be killed. All actions of this daemon share the
    * list, because such a process may outlive its action.
    */
-  readonly lingering: Lingering & {add(key: string): unknown};
+  readonly lingering: Lingering & {add(key: string, group: number | undefined): unknown};
   /**
    * Wait for this before the probe that confirms the start of the service's last resource. No
    * further step waits for that probe, so queued starts of other services go first.

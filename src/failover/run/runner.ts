@@ -49,6 +49,8 @@ export interface RunnerPorts {
   readonly runTriggers?: Execution['runTriggers'];
   /** Actions that the previous daemon began, and that may still be running. Default: none. */
   readonly leftovers?: Leftovers;
+  /** False only if the process group is known to be gone. Default: that is never known. */
+  readonly hasGroup?: (group: number) => boolean;
   /** Maximum number of starts and stops at the same time. Default: `plansParallelMax`. */
   readonly parallelMax?: number;
   /**
@@ -121,7 +123,8 @@ export class PlanRunner {
   readonly #idle: (() => void)[] = [];
   readonly #checks = new Places(checksParallelMax);
   readonly #gate = new StartGate();
-  readonly #own = new Set<string>();
+  /** The process groups of each resource that have survived SIGKILL. */
+  readonly #stuck = new Map<string, readonly (number | undefined)[]>();
   readonly #lingering: Execution['lingering'];
   #runningStarts = 0;
   #isClosed = false;
@@ -132,8 +135,8 @@ export class PlanRunner {
     this.#lookWaitsMsMax = options.lookWaitsMsMax ?? lookWaitsMsMax;
     this.#queueMax = options.queueMax ?? 2 * servicesMax;
     this.#lingering = {
-      has: (key) => this.#own.has(key) || options.leftovers?.has(key) === true,
-      add: (key) => this.#own.add(key),
+      has: (key) => this.#isStuck(key) || options.leftovers?.has(key) === true,
+      add: (key, group) => this.#stuck.set(key, [...(this.#stuck.get(key) ?? []), group]),
     };
     this.#early = new EarlyProbes(options.runtime);
     this.#prober = new Prober({
@@ -420,6 +423,16 @@ export class PlanRunner {
       yield* kind === 'start' ? settled() : caught(runtime, what, settled, () => undefined);
     }
     return yield* executePlan(this.#executionOf(job));
+  }
+
+  /** A process that hangs in the kernel dies when its storage is back. Then probes count again. */
+  #isStuck(key: string): boolean {
+    const groups = this.#stuck.get(key);
+    if (groups === undefined) return false;
+    const {hasGroup = () => true} = this.#ports;
+    if (groups.some((group) => group === undefined || hasGroup(group))) return true;
+    this.#stuck.delete(key);
+    return false;
   }
 
   #executionOf(job: Job): Execution {

@@ -40,16 +40,16 @@ export class StepReports {
   ): StepOutcome {
     const {action, outcome} = ended;
     const {kind: phase, detail, durationMs, seen} = outcome;
-    if (outcome.lingering === true) this.#noteLingering(step);
+    if (outcome.lingering === true) this.#noteLingering(step, outcome);
     const said = {action, phase, detail, durationMs};
     this.#report(step, index, seen === undefined ? said : {...said, seen});
     return outcome;
   }
 
-  #noteLingering(step: PlanStep): void {
+  #noteLingering(step: PlanStep, {stuckGroup}: StepOutcome): void {
     const {service, lingering} = this.#execution;
     const resource = service.resources.find((one) => one.rid === step.rid);
-    if (resource !== undefined) lingering.add(lingeringKey(service, resource));
+    if (resource !== undefined) lingering.add(lingeringKey(service, resource), stuckGroup);
   }
 
   #report(

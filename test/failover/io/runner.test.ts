@@ -1,4 +1,6 @@
-import {afterEach, describe, expect, test} from 'vitest';
+import {spawn} from 'node:child_process';
+import {once} from 'node:events';
+import {afterEach, describe, expect, onTestFinished, test} from 'vitest';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {Driver, ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {resourceId, serviceName} from '../../../src/base/common/ids.ts';
@@ -308,7 +310,21 @@ describe('a start that leaves a process which can not be ended', () => {
 });
 
 describe('a resource with a process that can not be ended', () => {
-  test('is never seen down again by this daemon', async () => {
+  test('is seen down again when its process group is gone', async () => {
+    const child = spawn('sleep', ['600'], {detached: true, stdio: 'ignore'});
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const stuck = {...done, kind: 'unknown', lingering: true, stuckGroup: child.pid!} as const;
+    const down: ProbeOutcome = {state: 'down', verifiable: true, detail: 'down'};
+    use(driverOf({start: () => Promise.resolve(stuck), probe: () => Promise.resolve(down)}));
+    const web = named('web');
+    await rig.run(web);
+    expect((await rig.runner.probe(web)).state).toBe('unknown');
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+    expect((await rig.runner.probe(web)).state).toBe('down');
+  });
+
+  test('is never seen down again by this daemon if its group is not known', async () => {
     const down: ProbeOutcome = {state: 'down', verifiable: true, detail: 'down'};
     const stop = (): Promise<StepOutcome> =>
       Promise.resolve({kind: 'unknown', detail: 'stuck', durationMs: 1, lingering: true});
