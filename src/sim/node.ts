@@ -90,6 +90,8 @@ export class SimNode {
   #configSinceMs = -Infinity;
   #isDiscarded = false;
   #daemon: Daemon | null = null;
+  /** The daemon that was shutting down at the last repair. */
+  #leaver: Daemon | null = null;
 
   constructor(name: NodeName, ports: NodePorts) {
     const {clock, shape, config, chance, noise} = ports;
@@ -184,13 +186,7 @@ export class SimNode {
     );
     // The daemon can not start without saving its new incarnation number. If the write has failed,
     // retry in a second, as systemd would.
-    if (incarnation === null) {
-      const {bootId} = machine;
-      clock.at(clock.nowMs() + 1_000, () => {
-        if (machine.bootId === bootId) this.startDaemon();
-      });
-      return;
-    }
+    if (incarnation === null) return this.#startSoon();
     const before = this.isOld ? undefined : machine.storage.accepted?.config;
     const first = this.#chooseFiles();
     this.#report('up');
@@ -220,7 +216,9 @@ export class SimNode {
         onFence: () => this.#reset(),
         parallelMax: ports.shape.plans ?? plansParallelMax,
         onExit: () => {
-          if (this.#daemon === daemon) this.endDaemon();
+          if (this.#daemon !== daemon) return;
+          this.endDaemon();
+          if (this.#leaver === daemon) this.#startSoon();
         },
       },
       incarnation,
@@ -228,6 +226,21 @@ export class SimNode {
     this.#daemon = daemon;
     if (first === 'propose') daemon.give({type: 'propose', config: this.#loaded.config});
     this.#tellUnplugged();
+  }
+
+  /** Boots, or starts the daemon. One that is shutting down is started again after its exit. */
+  revive(): void {
+    if (this.#daemon?.engine.leaving !== 'no') this.#leaver = this.#daemon;
+    if (this.machine.powered) this.startDaemon();
+    else this.boot();
+  }
+
+  #startSoon(): void {
+    const {clock} = this.#ports;
+    const {bootId} = this.machine;
+    clock.at(clock.nowMs() + 1_000, () => {
+      if (this.machine.bootId === bootId) this.startDaemon();
+    });
   }
 
   #chooseFiles(): ReturnType<typeof firstConfig> {

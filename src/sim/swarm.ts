@@ -23,8 +23,8 @@ import type {ClusterShape, ServiceShape} from './shape.ts';
 /** Ten simulated minutes: eight with faults, and two without. */
 const quietFromMs = 480_000;
 export const quietMs = 120_000;
-/** A daemon takes at most this many ms to stop its services and shut down. */
-const leaveMs = 30_000;
+/** The time between the two repairs at the end of a run, ms. */
+const againMs = 30_000;
 const momentsMax = 6;
 const faultsMax = 24;
 /** Faults are injected in bursts. All faults of one burst begin within this many ms. */
@@ -238,13 +238,12 @@ export function calmOf(
 ): TimedAction[] {
   const repairs: TimedAction[] = [
     {atMs: fromMs, action: {verb: 'repair-all'}},
-    // Repair everything a second time, to restart any daemon that was still shutting down during
-    // the first repair.
-    {atMs: fromMs + leaveMs, action: {verb: 'repair-all'}},
+    // A fencing or a shutdown that was under way may switch a node off after the first repair.
+    {atMs: fromMs + againMs, action: {verb: 'repair-all'}},
   ];
   if (services === null) return repairs;
   const ha = (node: string, command: string): TimedAction => ({
-    atMs: fromMs + leaveMs + 10_000,
+    atMs: fromMs + againMs + 10_000,
     action: {verb: 'ha', node, command},
   });
   const lifts = nodes.flatMap((node) => [

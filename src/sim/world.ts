@@ -369,8 +369,7 @@ export class World {
       node.install(this.#files);
       this.#plug(name, '*', true);
       node.suspend(false);
-      if (node.machine.powered) node.startDaemon();
-      else node.boot();
+      node.revive();
     }
   }
 
