@@ -19,7 +19,7 @@ import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {holds} from '../../src/sim/checks/needs-operator.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
-import {outageExcuses} from '../../src/sim/checks/outage-excuses.ts';
+import {outageExcuses, staysDown} from '../../src/sim/checks/outage-excuses.ts';
 import {fenceExcuses, resetExcuses} from '../../src/sim/checks/needless-fence.ts';
 import {metrics} from '../../src/operator/status/metrics.ts';
 import {expectPart, expectTable} from './made.ts';
@@ -62,6 +62,8 @@ test.each([
 test('docs/safety.md has each case in which a hiccup may cost more', () => {
   const rows = outageExcuses.map(({when, costs}) => [when, `a ${costs}`]);
   expectTable('docs/safety.md', '| a hiccup costs more if | at worst |', rows);
+  const lasting = staysDown.map(({when}) => [when]);
+  expectTable('docs/safety.md', '| the service stays down if |', lasting);
 });
 
 test('docs/status.md has all that needs an operator', () => {

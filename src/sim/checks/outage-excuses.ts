@@ -1,6 +1,6 @@
 /**
  * All cases in which a hiccup may cost more than its own length, although no other node has started
- * the service. docs/safety.md prints this table.
+ * the service. docs/safety.md prints these tables.
  */
 
 import {suspendMsDefault} from '../../config/service/deadlines.ts';
@@ -10,8 +10,9 @@ import {
   leasesOf,
   stopReserveMs,
 } from '../../config/times/inequalities.ts';
+import {isPlain, parentOf} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {World} from '../world.ts';
 
@@ -33,6 +34,7 @@ export interface Hiccup {
   readonly isFenced: boolean;
   /** True if etcd had a takeover claim against the owner when its service was stopped. */
   readonly isClaimed: boolean;
+  readonly suffered: ReadonlySet<Harm>;
 }
 
 interface OutageExcuse {
@@ -137,5 +139,46 @@ export const outageExcuses: readonly OutageExcuse[] = [
     when: 'The node runs release 0.2.',
     costs: 'reset',
     covers: ({world, owner}) => world.isOld(owner),
+  },
+];
+
+function isNodeOff({world, service}: Hiccup): boolean {
+  return service.nodes.some((node) => !world.machine(node).powered);
+}
+
+/** True if the node has power, and the parents and hard affinities allow the service on it. */
+function fits({world, service: {placement}}: Hiccup, node: NodeName): boolean {
+  const runs = (name: ServiceName, on: NodeName | null): boolean =>
+    (on === null ? world.nodes : [on]).some((one) => world.machine(one).isActive(name));
+  return (
+    world.machine(node).powered &&
+    placement.parents.map(parentOf).every((parent) => runs(parent.service, parent.node)) &&
+    placement.hardAffinity.every((friend) => runs(friend, node)) &&
+    !placement.hardAntiAffinity.some((foe) => runs(foe, node))
+  );
+}
+
+/** After an excused restart or reset the service comes back by itself, except in these cases. */
+export const staysDown: readonly Omit<OutageExcuse, 'costs'>[] = [
+  {
+    when: 'Its node was reset, and it lacks `orchestrate = ha` or `takeover = proven`.',
+    covers: ({world, service, suffered}) =>
+      suffered.has('reset') && (service.orchestrate !== 'ha' || world.config.takeover === 'manual'),
+  },
+  {
+    when:
+      'The class is `data`, and a node is off. The start needs a fence device that says so, or ' +
+      '`ha confirm-dead`.',
+    covers: (hiccup) =>
+      hiccup.service.serviceClass === 'data' &&
+      isNodeOff(hiccup) &&
+      (hiccup.suffered.has('restart') || hiccup.suffered.has('reset')),
+  },
+  {
+    when: 'A node stays off, and the `parents` or hard affinities of the service fit no other one.',
+    covers: (hiccup) =>
+      isNodeOff(hiccup) &&
+      !isPlain(hiccup.service.placement) &&
+      !hiccup.service.nodes.some((node) => fits(hiccup, node)),
   },
 ];

@@ -11,7 +11,7 @@ import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.t
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import {harms, outageExcuses, type Harm, type Hiccup} from './outage-excuses.ts';
+import {harms, outageExcuses, staysDown, type Harm, type Hiccup} from './outage-excuses.ts';
 import type {Report} from './rule.ts';
 
 const hiccups: ReadonlySet<Action['verb']> = new Set([
@@ -220,7 +220,8 @@ export class Outage implements Observer {
 
   #close(episode: Episode): void {
     if (this.#episodes.get(episode.service.name) !== episode) return;
-    if (this.#judge(episode) && !this.#serves(episode) && !isOperators(episode)) {
+    const isDown = this.#judge(episode) && !this.#serves(episode);
+    if (isDown && !staysDown.some(({covers}) => covers(episode))) {
       this.#break(episode, 'the service stays down');
     }
     this.#episodes.delete(episode.service.name);
@@ -243,15 +244,4 @@ export class Outage implements Observer {
     const text = `${what} after a fault of ${Math.round(faultMs)} ms in which nobody took it over`;
     this.#report({rule: 'L6', node: owner, service: service.name, text});
   }
-}
-
-/** True if the next start needs a person, or a proof that only a person can give. */
-function isOperators({world, service, suffered}: Episode): boolean {
-  const isManual = service.orchestrate !== 'ha' || world.config.takeover === 'manual';
-  const isNodeOff = service.nodes.some((node) => !world.machine(node).powered);
-  const lacksProof = isNodeOff && service.serviceClass === 'data';
-  return (
-    (suffered.has('reset') && isManual) ||
-    (lacksProof && (suffered.has('restart') || suffered.has('reset')))
-  );
 }
