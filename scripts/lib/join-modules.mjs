@@ -92,8 +92,9 @@ export async function joinModules(dist) {
     chunkNames: 'part-[hash]',
     absWorkingDir: dist,
   });
-  // The stopper stays one file: once it has said that it is ready, it needs the disk for no code.
-  for (const program of ['guard/io/main.js', 'daemon/guard/stopper-main.js']) {
+  // The stop helper stays one file: once it has said that it is ready, it needs the disk for no
+  // code.
+  for (const program of ['guard/io/main.js', 'daemon/guard/stop-helper-main.js']) {
     const file = join(dist, program);
     await joinInto(file, {plugins: [keepPlaces(dirname(file))]});
   }

@@ -8,10 +8,10 @@ for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => u
 const {urgency} = await import('../base/os/urgency.ts');
 const {boot} = await urgency.hurryDaemon(async () => {
   const {parseOptions} = await import('./process/options.ts');
-  const {knock} = await import('../guard/io/knock.ts');
+  const {sendStartupNotice} = await import('../guard/io/startup-notice.ts');
   const {platform} = await import('../base/os/platform.ts');
   const options = parseOptions(process.argv.slice(2), {env: process.env, platform});
-  if (options.ok) knock(options.value.run);
+  if (options.ok) sendStartupNotice(options.value.run);
   return import('./boot.ts');
 });
 // Node.js writes its cache of compiled code only at a normal exit. Write it now, so that the start

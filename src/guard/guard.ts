@@ -1,7 +1,7 @@
 /**
  * The guard holds a deadline for each leased service, and lets nothing of the service run past it
  * (docs/safety.md). This class takes the orders of the daemon, and hold.ts acts on each deadline.
- * While all other nodes are off, a lookout moves the deadlines too, so they need no daemon.
+ * While all other nodes are off, a lease watcher moves the deadlines too, so they need no daemon.
  *
  * It has no clock and no operating system, so the simulator runs it too.
  */
@@ -16,7 +16,7 @@ export interface GuardPorts extends HoldPorts {
   release(service: ServiceName): void;
 }
 
-/** The lookout gets its time after at most this many stalls in a row. */
+/** The lease watcher gets its time after at most this many stalls in a row. */
 const stallsMax = 3;
 
 export class Guard {
@@ -65,7 +65,9 @@ export class Guard {
     this.#holds.get(service)?.settle(kind);
   }
 
-  /** The lookout has found that no node has taken anything over, and none can until `untilMs`. */
+  /**
+   * The lease watcher has found that no node has taken anything over, and none can until `untilMs`.
+   */
   keep(untilMs: number): void {
     this.#now.keptMs = Math.max(this.#now.keptMs, untilMs);
     this.#stallCount = 0;
@@ -151,7 +153,7 @@ export class Guard {
     return this.#dueMs;
   }
 
-  /** Only a long stall renews the wait for the lookout. */
+  /** Only a long stall renews the wait for the lease watcher. */
   #wake(nowMs: number): void {
     this.#now.wokeMs = nowMs;
     if (!this.#now.isAlone) return;

@@ -35,7 +35,7 @@ export interface Situation {
   readonly isExpecting: boolean;
   readonly mayReset: boolean;
   readonly isAlone: boolean;
-  /** The lookout has found that no node can take over until this time. */
+  /** The lease watcher has found that no node can take over until this time. */
   readonly keptMs: number;
   /** When the guard last woke from a stall. */
   readonly wokeMs: number;
@@ -43,7 +43,9 @@ export interface Situation {
 
 /** A guard that wakes this much too late was stalled, and probably the daemon with it. */
 export const stalledMs = 100;
-/** After such a stall the lookout gets this time to find that the other nodes are still off. */
+/**
+ * After such a stall the lease watcher gets this time to find that the other nodes are still off.
+ */
 export const lookMs = 1_000;
 /** After such a stall the daemon gets this time to keep an address of class `address`. */
 const graceMs = 500;
@@ -82,7 +84,7 @@ export class Hold {
   /** True if the term is the time for a stop after a missed deadline. Nothing moves it. */
   #isOvertime = false;
   /** From the kill on: when it came, how to check each resource, and when the reset follows. */
-  #struckMs = 0;
+  #killedMs = 0;
   readonly #checks = new Map<string, () => string | null>();
   #resetMs = 0;
 
@@ -152,7 +154,7 @@ export class Hold {
     this.#endWait();
   }
 
-  /** The lookout also moves a deadline that has passed, unless the guard has acted on it. */
+  /** The lease watcher also moves a deadline that has passed, unless the guard has acted on it. */
   keep(untilMs: number): void {
     if (!this.#isWaiting || this.endMs >= untilMs) return;
     this.#term = this.#kept(this.#term);
@@ -165,7 +167,7 @@ export class Hold {
     return {...term, stopMs: term.stopMs + (keptMs - term.endMs), endMs: keptMs};
   }
 
-  /** Waits for the lookout after a stall. A deadline that can still be met is met. */
+  /** Waits for the lease watcher after a stall. A deadline that can still be met is met. */
   awaitLook(nowMs: number, isAgain: boolean): void {
     const {scope, stopMs, endMs} = this.#term;
     if (scope !== 'service' || !this.#isWaiting || nowMs < stopMs) return;
@@ -207,11 +209,10 @@ export class Hold {
     if (scope === 'addresses') {
       if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
       const dueMs = Math.max(endMs, this.#sparedMs);
-      return nowMs < dueMs ? dueMs : this.#strike(nowMs);
+      return nowMs < dueMs ? dueMs : this.#kill(nowMs);
     }
     if (nowMs < this.#sparedMs) return this.#sparedMs;
-    if (this.#isOvertime && (isTaken === true || this.#phase === 'tried'))
-      return this.#strike(nowMs);
+    if (this.#isOvertime && (isTaken === true || this.#phase === 'tried')) return this.#kill(nowMs);
     const isAble = canSuspend(this.#killTargets.values());
     if (!isAble && nowMs < this.#describedMs) return this.#describedMs;
     const suspends = isAble && suspendMs !== undefined;
@@ -295,7 +296,7 @@ export class Hold {
     const {stopMs, endMs, isTaken} = this.#term;
     const phase = this.#phase;
     if (!this.#isMissed || isTaken === true || phase === 'tried' || !hasLoose(this.#killTargets)) {
-      return this.#strike(nowMs);
+      return this.#kill(nowMs);
     }
     this.#suspension?.killFrozen();
     for (const killTarget of this.#killTargets.values()) removalOf(this.#guard.ports, killTarget)();
@@ -308,11 +309,11 @@ export class Hold {
     return nowMs;
   }
 
-  #strike(nowMs: number): number {
+  #kill(nowMs: number): number {
     const {ports} = this.#guard;
     const suspension = this.#suspension;
     this.#phase = 'ending';
-    this.#struckMs = nowMs;
+    this.#killedMs = nowMs;
     // A freeze that has failed has used up a part of the time.
     if (suspension?.isSettled !== false || this.#isMissed) this.#resetMs = nowMs + checkMs;
     else if (!hasLoose(suspension.killTargets))
@@ -321,7 +322,7 @@ export class Hold {
     for (const [rid, killTarget] of suspension?.killTargets ??
       this.#guard.killTargets.get(this.#service) ??
       []) {
-      const rest = isAll ? ports.strike({...killTarget, addresses: []}) : () => null;
+      const rest = isAll ? ports.kill({...killTarget, addresses: []}) : () => null;
       const unheld = isAll && !killTarget.isWhole ? 'only its own stop ends it' : null;
       const removal = removalOf(ports, killTarget);
       this.#checks.set(rid, () => {
@@ -345,7 +346,7 @@ export class Hold {
     if (remains.length > 0 && nowMs < this.#resetMs) return Math.min(this.#resetMs, nowMs + pollMs);
     this.#phase = 'over';
     const isService = this.#term.scope === 'service';
-    const lateMs = this.#suspension === null ? Math.max(0, this.#struckMs - this.endMs) : 0;
+    const lateMs = this.#suspension === null ? Math.max(0, this.#killedMs - this.endMs) : 0;
     const news = {service: this.#service, remains, lateMs};
     if (remains.length === 0) ports.tell({...news, kind: isService ? 'ended' : 'unplugged'});
     else if (isService && mayReset) ports.reset({...news, kind: 'reset'});

@@ -7,7 +7,7 @@ type Check = () => string | null;
 /** None of these functions may throw or wait. A check says what is left to do, or null. */
 export interface ResourcePorts {
   /** Applies a kill target. Frozen processes end without running again. */
-  strike(killTarget: KillTarget): Check;
+  kill(killTarget: KillTarget): Check;
   freeze(killTarget: KillTarget): Check;
   thaw(killTarget: KillTarget): void;
 }
@@ -29,7 +29,7 @@ export class Suspension {
     for (const killTarget of killTargets.values()) {
       if (killTarget.suspend === 'freeze') this.#checks.push(ports.freeze(killTarget));
       else if (killTarget.suspend === 'end')
-        this.#checks.push(ports.strike({...killTarget, addresses: []}));
+        this.#checks.push(ports.kill({...killTarget, addresses: []}));
       else this.#checks.push(() => 'it can not be suspended');
       this.#checks.push(removalOf(ports, killTarget));
     }
@@ -42,7 +42,7 @@ export class Suspension {
 
   killFrozen(): void {
     for (const killTarget of this.killTargets.values())
-      if (killTarget.suspend === 'freeze') this.#ports.strike(killTarget);
+      if (killTarget.suspend === 'freeze') this.#ports.kill(killTarget);
   }
 }
 
@@ -52,7 +52,7 @@ export class Suspension {
  */
 export function removalOf(ports: ResourcePorts, {addresses = []}: KillTarget): Check {
   let check: Check | undefined;
-  return () => (check ??= ports.strike({addresses, isWhole: true}))();
+  return () => (check ??= ports.kill({addresses, isWhole: true}))();
 }
 
 export function canSuspend(killTargets: Iterable<KillTarget>): boolean {

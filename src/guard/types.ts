@@ -28,7 +28,9 @@ export interface GuardOrder {
   /** The daemon counts as absent if no further order follows within this time. */
   readonly quietMs: number;
   readonly mayReset: boolean;
-  /** Set while all other nodes are off. A lookout then moves the deadlines too: `Guard.keep`. */
+  /**
+   * Set while all other nodes are off. A lease watcher then moves the deadlines too: `Guard.keep`.
+   */
   readonly isAlone?: true;
   readonly terms: readonly Term[];
   /** The suspended services that have a permit to go on. `terms` has their new deadline. */

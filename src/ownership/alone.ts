@@ -15,8 +15,8 @@ export function hasMedium({media, config, arbiter}: Engine): boolean {
 }
 
 /**
- * True if no other node shows life, and the guard's lookout would see one that comes back. This
- * alone extends no deadline: only what the lookout reads does.
+ * True if no other node shows life, and the guard's lease watcher would see one that comes back.
+ * This alone extends no deadline: only what the lease watcher reads does.
  */
 export function isAlone(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isSeenOff(engine, peer)) return false;

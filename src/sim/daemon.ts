@@ -12,7 +12,7 @@ import {isPlacedByLoad} from '../config/service/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {GuardReport} from '../guard/types.ts';
 import type {LinkId, ServiceName} from '../base/common/ids.ts';
-import {SimKeeper} from './guard/keeper.ts';
+import {SimSupervisor} from './guard/supervisor.ts';
 import {SimLeftovers} from './leftovers.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import {Roughness} from './rough.ts';
@@ -34,7 +34,7 @@ export class Daemon implements ShellProcess {
   readonly #ports: DaemonPorts;
   readonly #executor: WriteAheadExecutor;
   readonly #shell: SimShell;
-  readonly #keeper: SimKeeper | null;
+  readonly #supervisor: SimSupervisor | null;
   /** What the guard reports before the engine exists. Null afterwards. */
   #firstReports: GuardReport[] | null = [];
   /**
@@ -78,8 +78,12 @@ export class Daemon implements ShellProcess {
       config,
       give: (input) => this.give(input),
     });
-    this.#keeper = this.#openKeeper();
-    this.#shell = new SimShell(this, ports, {rough: this.#rough, leftovers, keeper: this.#keeper});
+    this.#supervisor = this.#openSupervisor();
+    this.#shell = new SimShell(this, ports, {
+      rough: this.#rough,
+      leftovers,
+      supervisor: this.#supervisor,
+    });
     const nowMs = machine.localMs();
     const {engine, effects} = createEngine({
       config,
@@ -199,7 +203,7 @@ export class Daemon implements ShellProcess {
 
   reload(config: ClusterConfig): void {
     this.give({type: 'reload', config});
-    this.event(() => this.#keeper?.apply(config));
+    this.event(() => this.#supervisor?.apply(config));
   }
 
   give(input: Input): void {
@@ -239,10 +243,10 @@ export class Daemon implements ShellProcess {
     this.#shell.close();
   }
 
-  #openKeeper(): SimKeeper | null {
+  #openSupervisor(): SimSupervisor | null {
     const {guards, config} = this.#ports;
     if (guards === null) return null;
-    const keeper = new SimKeeper({
+    const supervisor = new SimSupervisor({
       life: this,
       guards,
       service: (name) => onHost(this.engine, name),
@@ -257,8 +261,8 @@ export class Daemon implements ShellProcess {
         else this.#firstReports.push(report);
       },
     });
-    keeper.open(config);
-    return keeper;
+    supervisor.open(config);
+    return supervisor;
   }
 
   /**

@@ -8,7 +8,7 @@ import type {ActionPlan, PlanId} from '../failover/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {drive} from '../base/common/work.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
-import type {SimKeeper} from './guard/keeper.ts';
+import type {SimSupervisor} from './guard/supervisor.ts';
 import type {SimLeftovers} from './leftovers.ts';
 import type {Life} from './life.ts';
 import type {Roughness} from './rough.ts';
@@ -16,11 +16,11 @@ import {SimScripts} from './scripts.ts';
 
 type Process = Life & {give(input: Input): void};
 
-/** The other parts of the daemon. A daemon of release 0.2 has no keeper of a guard. */
+/** The other parts of the daemon. A daemon of release 0.2 has no supervisor of a guard. */
 export interface Helpers {
   readonly rough: Roughness;
   readonly leftovers: SimLeftovers;
-  readonly keeper: SimKeeper | null;
+  readonly supervisor: SimSupervisor | null;
 }
 
 export class LocalServices {
@@ -33,7 +33,7 @@ export class LocalServices {
   constructor(
     process: Process,
     {machine, observer, clock, parallelMax}: DaemonPorts,
-    {rough, leftovers, keeper}: Helpers,
+    {rough, leftovers, supervisor}: Helpers,
   ) {
     this.#process = process;
     const scripts = new SimScripts({
@@ -55,7 +55,7 @@ export class LocalServices {
       parallelMax,
       onProgress: (progress) => {
         this.#running.set(progress.service, this.#open.get(progress.plan)!);
-        keeper?.step(progress);
+        supervisor?.step(progress);
         process.give({type: 'plan-progress', progress});
       },
       onResult: ({id, service}, outcome) => {

@@ -179,7 +179,7 @@ export class Resource {
   /** Runs the script. `onExit` is called once, but never before this function returns. */
   run(action: 'start' | 'stop', onExit: (exit: Exit) => void): ScriptProcess {
     // The drivers kill what they find frozen, before they run a script beside it.
-    if (this.#isFrozen) this.strike();
+    if (this.#isFrozen) this.kill();
     const mode = action === 'start' ? this.behaviour.start : this.behaviour.stop;
     const baseMs = action === 'start' ? this.behaviour.startMs : this.behaviour.stopMs;
     const takesMs = mode === 'slow' ? baseMs * slowFactor : mode === 'refuse' ? refuseMs : baseMs;
@@ -309,9 +309,9 @@ export class Resource {
    * Applies the guard's kill target: SIGKILL, or the removal of an address. Returns true if the
    * guard sees nothing of the resource afterwards.
    */
-  strike(): boolean {
+  kill(): boolean {
     const {nature} = this.behaviour;
-    this.#instance?.strike();
+    this.#instance?.kill();
     for (const process of this.#processes) if (!process.stuck) process.release();
     this.#isFrozen = false;
     if (this.#up && (nature === 'program' || nature === 'address')) {

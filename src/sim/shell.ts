@@ -33,7 +33,7 @@ export class SimShell {
   readonly #process: ShellProcess;
   readonly #ports: DaemonPorts;
   readonly #rough: Roughness;
-  readonly #keeper: Helpers['keeper'];
+  readonly #supervisor: Helpers['supervisor'];
   readonly #bootId: string;
   readonly #fencer: SimFencer;
   readonly #helpers: readonly Helper[];
@@ -42,7 +42,7 @@ export class SimShell {
     this.#process = process;
     this.#ports = ports;
     this.#rough = own.rough;
-    this.#keeper = own.keeper;
+    this.#supervisor = own.supervisor;
     this.#bootId = ports.machine.bootId;
     this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
@@ -52,7 +52,7 @@ export class SimShell {
   /** Call this when the process has ended. */
   close(): void {
     for (const helper of this.#helpers) helper.close();
-    this.#keeper?.close();
+    this.#supervisor?.close();
   }
 
   perform(effect: OutwardEffect): void {
@@ -116,7 +116,7 @@ export class SimShell {
       case 'exit':
         return onExit();
       case 'guard':
-        this.#keeper?.order(effect.order);
+        this.#supervisor?.order(effect.order);
         return;
       case 'adopt':
       case 'open-beside':
@@ -251,7 +251,7 @@ export class SimShell {
       chance: disk.chance,
       nowMs: () => machine.localMs(),
       give: (input) => {
-        if (input.type === 'slot') this.#keeper?.read(input.disk, input.node, input.bytes);
+        if (input.type === 'slot') this.#supervisor?.read(input.disk, input.node, input.bytes);
         this.#process.give(input);
       },
       onHeard: (news) => this.#ports.onSlotHeard(disk.config.id, news),

@@ -19,12 +19,12 @@ async function alone(pair: Pair, {disk}: PairOptions): Promise<void> {
   await pair.start();
   await pair.untilRuns('node1', 'node2');
   if (members !== null) await waitFor('node1 has its lease', () => members.hasLease('node1'));
-  // After a clean shutdown the long lease would keep the service, and not the lookout.
+  // After a clean shutdown the long lease would keep the service, and not the lease watcher.
   pair.daemon('node2').signal('SIGKILL');
   await pair.daemon('node2').ended;
-  await waitFor('node1 has a lookout', async () => {
+  await waitFor('node1 has a lease watcher', async () => {
     const {stdout} = await pair.node('node1').exec(['sh', '-c', 'cat /proc/[0-9]*/comm']);
-    return stdout.includes('ha-lookout');
+    return stdout.includes('ha-lease-watch');
   });
 }
 

@@ -10,7 +10,7 @@ import {
 import {hasFreezer, isToldToFreeze, setFrozen} from '../../src/base/host/freezer.ts';
 import {killAll, membersOf} from '../../src/base/host/process-set.ts';
 import {ownGroups} from '../../src/base/os/linux/cgroups.ts';
-import {freeze, strike, thaw} from '../../src/guard/io/last-steps.ts';
+import {freeze, kill, thaw} from '../../src/guard/io/last-steps.ts';
 import {until} from '../drivers/scripts.ts';
 import {removeGroups} from '../suite/own-cgroup.ts';
 
@@ -66,7 +66,7 @@ describe.each(['cgroup2', 'cgroup1'])('a frozen group of %s', (way) => {
     const {set, killTarget, written, start} = await writerIn(home!);
     await frozen(killTarget);
     const size = written();
-    const left = strike(killTarget);
+    const left = kill(killTarget);
     await until('nothing is left', () => left() === null);
     expect([written(), isToldToFreeze(set.group)]).toEqual([size, false]);
     await start();
@@ -97,7 +97,7 @@ test.skipIf(!unified || !freezer)(
       await frozen({processes: [device], isWhole: true});
       const size = written();
       expect(freeze(killTarget)()).toContain(`${pid}`);
-      const left = strike(killTarget);
+      const left = kill(killTarget);
       expect(left()).toContain(`${pid}`);
       setFrozen(device.group, false);
       await until('nothing is left', () => left() === null);

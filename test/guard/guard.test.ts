@@ -170,7 +170,7 @@ describe('the guard of a service of class address', () => {
 describe('the guard of a node that is alone', () => {
   const isAlone = true;
 
-  it('keeps the service while the lookout moves the deadline, and no longer', () => {
+  it('keeps the service while the lease watcher moves the deadline, and no longer', () => {
     const {guard, done, order, runTo, tick} = rig();
     order({}, {isAlone});
     for (let ms = 1_000; ms <= 60_000; ms += 1_000) {

@@ -12,7 +12,7 @@ test('the guard kills all services that are due before it checks the first', () 
     freeze: () => () => null,
     thaw: () => undefined,
     tell: ignore,
-    strike: ({commands}) => {
+    kill: ({commands}) => {
       if (commands !== undefined) steps.push('kill');
       return () => {
         if (commands !== undefined) steps.push('check');

@@ -20,7 +20,7 @@ export function rig(killTargets: KillTargets | null = {'app#1': program, 'ip#1':
   const guard = new Guard({
     stop: () => world.canStop,
     release: () => note('release'),
-    strike({addresses = [], processes = []}) {
+    kill({addresses = [], processes = []}) {
       if (addresses.length > 0) note('remove');
       if (processes.length > 0) note('kill');
       return () => (world.survives && processes.length > 0 ? 'alive' : null);

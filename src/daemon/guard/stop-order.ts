@@ -1,10 +1,10 @@
-/** What the guard keeps for its stopper. The guard passes it on without reading it. */
+/** What the guard keeps for its stop helper. The guard passes it on without reading it. */
 
 import {deserialize, serialize} from 'node:v8';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {DriverHost} from '../../drivers/kit/call.ts';
 
-export type StopperSetup = Pick<DriverHost, 'node' | 'environment'>;
+export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
 
 export interface StopOrder {
   readonly config: ServiceConfig;

@@ -1,4 +1,4 @@
-/** What the guard keeps for its lookout. The guard passes it on without reading it. */
+/** What the guard keeps for its lease watcher. The guard passes it on without reading it. */
 
 import {deserialize, serialize} from 'node:v8';
 import type {NodeEntry} from '../../arbitration/arbiter.ts';

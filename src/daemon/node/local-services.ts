@@ -13,7 +13,7 @@ import {expectedMs} from '../../engine/readiness/expect.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, Expectation} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {GuardKeeper, type KeeperPorts} from '../guard/keeper.ts';
+import {Supervisor, type SupervisorPorts} from '../guard/supervisor.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
 import type {Log} from '../log/log.ts';
@@ -43,7 +43,7 @@ export interface LocalServicesPorts {
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly record: WakeSetup['record'];
-  readonly guard: Pick<KeeperPorts, 'setup' | 'watch' | 'report'>;
+  readonly guard: Pick<SupervisorPorts, 'setup' | 'watch' | 'report'>;
 }
 
 export interface LocalServices {
@@ -51,7 +51,7 @@ export interface LocalServices {
   readonly leftovers: Leftovers;
   readonly news: ActionNews;
   readonly runner: Runner;
-  readonly guard: GuardKeeper;
+  readonly guard: Supervisor;
   readonly known: KnownServices;
   readonly announcements: Announcements;
   readonly wake: Wake;
@@ -102,10 +102,10 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   });
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
   const commands = serviceCommands({host: {node, environment, actions}, known, news, give});
-  const guard = new GuardKeeper({
+  const guard = new Supervisor({
     ...ports.guard,
     service: known.held,
-    stopper: {node, environment},
+    stopHelper: {node, environment},
     driverFor: registry.driverFor,
   });
   const runner = runnerOf({registry, leftovers, news, guard, known}, give);

@@ -9,12 +9,12 @@ import {unkillableMs} from '../../base/common/ending.ts';
 import type {KillTarget} from '../../base/common/kill-target.ts';
 import {isToldToFreeze} from '../../base/host/freezer.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
-import {strike} from '../../base/host/strike.ts';
+import {kill} from '../../base/host/kill.ts';
 import {answer} from './verdict.ts';
 
 type Held = Pick<KillTarget, 'commands' | 'processes'>;
 
-/** Longer than `strike` lets a command run. */
+/** Longer than `kill` lets a command run. */
 const endMsMax = 3_000 + unkillableMs;
 const pollMs = 10;
 
@@ -36,7 +36,7 @@ export async function endFrozen(held: Held, {log, signal}: DriverContext): Promi
   const processes = frozenGroups(held).map((group) => ({group}));
   if (processes.length === 0) return;
   log('its processes are frozen: sending SIGKILL');
-  const left = strike({commands: held.commands ?? [], processes, isWhole: true});
+  const left = kill({commands: held.commands ?? [], processes, isWhole: true});
   const untilMs = performance.now() + endMsMax;
   while (left() !== null && performance.now() < untilMs && !signal.aborted) await sleep(pollMs);
 }

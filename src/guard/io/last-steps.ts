@@ -8,14 +8,14 @@ import {join} from 'node:path';
 import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
 import {membersOf} from '../../base/host/process-set.ts';
 import {resetMachine} from '../../base/host/reset.ts';
-import {firstLeft, type Check} from '../../base/host/strike.ts';
+import {firstLeft, type Check} from '../../base/host/kill.ts';
 import {noteMs} from '../../base/common/ending.ts';
 import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
 import type {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';
 
-export {strike} from '../../base/host/strike.ts';
+export {kill} from '../../base/host/kill.ts';
 
 /**
  * Freezes the processes of a kill target, and does not wait. The check says what is not frozen at

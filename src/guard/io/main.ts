@@ -11,10 +11,10 @@ import {urgency} from '../../base/os/urgency.ts';
 import {checkMs, noteMs} from '../../base/common/ending.ts';
 import {Guard} from '../guard.ts';
 import type {GuardNews} from '../types.ts';
-import {listenForKnocks} from './knock.ts';
-import {drive, freeze, note, reset, strike, thaw} from './last-steps.ts';
-import {Lookout} from './lookout.ts';
-import {Stopper} from './stopper.ts';
+import {hearStartupNotices} from './startup-notice.ts';
+import {drive, freeze, note, reset, kill, thaw} from './last-steps.ts';
+import {LeaseWatcher} from './lease-watcher.ts';
+import {StopHelper} from './stop-helper.ts';
 import {lineOf, machineMs, readLines, socketPrefix} from './wire.ts';
 import type {FromGuard, GuardSetup, ToGuard} from './wire.ts';
 
@@ -31,21 +31,21 @@ let daemon: Socket | null = null;
 let pendingCount = 0;
 
 const guard: Guard = new Guard({
-  stop: (service) => inTime(() => stopper.stop(service)),
-  release: (service) => stopper.release(service),
-  strike: (killTarget) => stepInTime(() => strike(killTarget)),
+  stop: (service) => inTime(() => stopHelper.stop(service)),
+  release: (service) => stopHelper.release(service),
+  kill: (killTarget) => stepInTime(() => kill(killTarget)),
   freeze: (killTarget) => stepInTime(() => freeze(killTarget)),
   thaw,
   reset: (news) => stayFor(reset(setup.state, news).then(tell), pendingMsMax),
   tell,
 });
 const wake = drive(guard, machineMs, endIfIdle);
-const stopper = new Stopper(setup.stopper, {
+const stopHelper = new StopHelper(setup.stopper, {
   stepDone: (service, rid) => guard.stepDone(service, rid),
   stopEnded: (service, isClean) => guard.stopEnded(service, isClean),
   wake,
 });
-const lookout = new Lookout(setup.lookout, (keptMs) => {
+const leaseWatcher = new LeaseWatcher(setup.lookout, (keptMs) => {
   guard.keep(keptMs);
   if (!guard.isDaemonAbsent(machineMs())) say({keptMs});
   wake();
@@ -76,10 +76,10 @@ function hear(message: ToGuard): void {
     if (guard.keptMs > machineMs()) say({keptMs: guard.keptMs});
     say({alive: true});
   } else if ('watch' in message) {
-    lookout.watch(message.watch);
+    leaseWatcher.watch(message.watch);
   } else {
     guard.killTarget(message.service, message.killTargets);
-    if (message.stop !== undefined) stopper.describe(message.service, message.stop);
+    if (message.stop !== undefined) stopHelper.describe(message.service, message.stop);
   }
   wake();
 }
@@ -112,8 +112,8 @@ function stayFor(work: Promise<unknown>, ms: number): void {
 }
 
 function endIfIdle(): void {
-  stopper.rest();
-  if (daemon !== null || pendingCount > 0 || stopper.isBusy || !guard.isIdle) return;
+  stopHelper.rest();
+  if (daemon !== null || pendingCount > 0 || stopHelper.isBusy || !guard.isIdle) return;
   try {
     unlinkSync(socketPath);
   } finally {
@@ -129,7 +129,7 @@ process.title = 'ha-guard';
 process.on('uncaughtException', () => setTimeout(wake, 100));
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, wake);
 process.umask(0o077);
-listenForKnocks(setup.run, () => {
+hearStartupNotices(setup.run, () => {
   guard.expectDaemon();
   wake();
 });

@@ -1,6 +1,6 @@
 /**
- * The lines of JSON between the daemon, the guard and its stopper. Only root can reach the socket.
- * The times in them are those of `machineMs`, which all processes of a machine share.
+ * The lines of JSON between the daemon, the guard and its stop helper. Only root can reach the
+ * socket. The times in them are those of `machineMs`, which all processes of a machine share.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -19,9 +19,9 @@ export interface GuardSetup {
 
 export type ToGuard =
   | {readonly order: GuardOrder}
-  /** What the lookout needs, sent when it has changed. Null if none is wanted. */
+  /** What the lease watcher needs, sent when it has changed. Null if none is wanted. */
   | {readonly watch: string | null}
-  /** `stop` is what the stopper needs, and is sent when it has changed. */
+  /** `stop` is what the stop helper needs, and is sent when it has changed. */
   | {readonly service: ServiceName; readonly killTargets: KillTargets; readonly stop?: string};
 
 export type FromGuard =
@@ -30,18 +30,18 @@ export type FromGuard =
    */
   | {readonly hello: {readonly version: string; readonly found: readonly FoundHold[]}}
   | {readonly news: GuardNews; readonly atMs: number}
-  | FromLookout
+  | FromLeaseWatcher
   /** The answer to an order. */
   | {readonly alive: true};
 
 /** See `Guard.keep`. */
-export interface FromLookout {
+export interface FromLeaseWatcher {
   readonly keptMs: number;
 }
 
-export type ToStopper = {readonly stop: string} | {readonly cancel: ServiceName};
+export type ToStopHelper = {readonly stop: string} | {readonly cancel: ServiceName};
 
-export type FromStopper =
+export type FromStopHelper =
   | {readonly ready: true}
   | {readonly service: ServiceName; readonly rid: string}
   | {readonly service: ServiceName; readonly isClean: boolean};
@@ -57,7 +57,7 @@ export function machineMs(): number {
   return Number(process.hrtime.bigint() / 1_000n) / 1_000;
 }
 
-export function lineOf(message: ToGuard | FromGuard | ToStopper | FromStopper): string {
+export function lineOf(message: ToGuard | FromGuard | ToStopHelper | FromStopHelper): string {
   return `${JSON.stringify(message)}\n`;
 }
 

@@ -6,14 +6,14 @@ import {noteMs} from '../../base/common/ending.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import {resourcePorts, ticker, wakesOf} from './last-steps.ts';
-import {beginLookout, type LookoutPorts, type Watch} from './lookout.ts';
+import {beginLeaseWatcher, type LeaseWatcherPorts, type Watch} from './lease-watcher.ts';
 import type {SimProcess} from './process.ts';
-import {SimStopper, type StopOrder} from './stopper.ts';
+import {SimStopHelper, type StopOrder} from './stop-helper.ts';
 
 /** What a guard needs from its machine. */
 export interface GuardHost {
   readonly machine: Machine;
-  readonly media: Pick<LookoutPorts, 'disks' | 'etcd'>;
+  readonly media: Pick<LeaseWatcherPorts, 'disks' | 'etcd'>;
   spawn(): SimProcess;
   /** Called for all that a guard does. */
   acted(news: GuardNews): void;
@@ -36,8 +36,8 @@ export class SimGuard {
   readonly #guard: Guard;
   readonly #wake: (byMs: number) => void;
   readonly #orders = new Map<ServiceName, StopOrder>();
-  #stopper: SimStopper | null = null;
-  #lookout: SimProcess | null = null;
+  #stopHelper: SimStopHelper | null = null;
+  #leaseWatcher: SimProcess | null = null;
   #line: Line | null = null;
   #isResetting = false;
 
@@ -49,7 +49,7 @@ export class SimGuard {
       stop: (service) => this.#stop(service),
       release: (service) => {
         this.#orders.delete(service);
-        this.#stopper?.cancel(service);
+        this.#stopHelper?.cancel(service);
       },
       ...resourcePorts(host.machine),
       reset: (news) => {
@@ -92,7 +92,7 @@ export class SimGuard {
     });
   }
 
-  /** Replaces the lookout by one with this order, or by none. */
+  /** Replaces the lease watcher by one with this order, or by none. */
   watch(watch: Watch | null): void {
     const keep = (untilMs: number): void => {
       if (untilMs <= this.process.nowMs()) return;
@@ -102,10 +102,10 @@ export class SimGuard {
       });
     };
     this.process.event(() => {
-      this.#lookout?.kill();
+      this.#leaseWatcher?.kill();
       if (watch === null) return;
-      this.#lookout = this.#host.spawn();
-      beginLookout(watch, {...this.#host.media, life: this.#lookout, keep});
+      this.#leaseWatcher = this.#host.spawn();
+      beginLeaseWatcher(watch, {...this.#host.media, life: this.#leaseWatcher, keep});
     });
   }
 
@@ -113,7 +113,7 @@ export class SimGuard {
   kill(): void {
     if (!this.process.isAlive) return;
     this.process.kill();
-    this.#lookout?.kill();
+    this.#leaseWatcher?.kill();
     this.#line?.closed();
   }
 
@@ -127,21 +127,21 @@ export class SimGuard {
   #stop(service: ServiceName): boolean {
     const order = this.#orders.get(service);
     if (order === undefined) return false;
-    this.#stopper ??= new SimStopper(this.#host.spawn(), this.#host.machine, {
+    this.#stopHelper ??= new SimStopHelper(this.#host.spawn(), this.#host.machine, {
       ready: () => this.#hear(() => undefined),
       stepDone: (name, rid) => this.#hear(() => this.#guard.stepDone(name, rid)),
       stopEnded: (name, isClean) => this.#hear(() => this.#guard.stopEnded(name, isClean)),
     });
-    if (this.#stopper.isReady) this.#stopper.stop(order);
-    return this.#stopper.isReady;
+    if (this.#stopHelper.isReady) this.#stopHelper.stop(order);
+    return this.#stopHelper.isReady;
   }
 
   #tick(): number {
     const dueMs = this.#guard.tick(this.process.nowMs());
-    const isBusy = this.#stopper?.isBusy === true;
-    if (this.#stopper?.isReady === true && !isBusy) {
-      this.#stopper.process.kill();
-      this.#stopper = null;
+    const isBusy = this.#stopHelper?.isBusy === true;
+    if (this.#stopHelper?.isReady === true && !isBusy) {
+      this.#stopHelper.process.kill();
+      this.#stopHelper = null;
     }
     if (this.#line === null && !isBusy && !this.#isResetting && this.#guard.isIdle) this.kill();
     return dueMs;

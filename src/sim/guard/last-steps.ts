@@ -36,13 +36,13 @@ export function resourcePorts(machine: Machine): ResourcePorts {
   const groupsOf = ({processes = []}: KillTarget): readonly string[] =>
     processes.flatMap((set) => ('group' in set ? [set.group] : []));
   return {
-    strike(killTarget) {
+    kill(killTarget) {
       const addresses = (killTarget.addresses ?? []).map(({address}) => address);
       const resources = resourcesOf([...addresses, ...groupsOf(killTarget)]);
       // As the real check, this one kills again, but does not remove an address again.
       const isLeft = (one: Resource): boolean =>
-        one.behaviour.nature === 'address' ? one.up : !one.strike();
-      for (const one of resources) one.strike();
+        one.behaviour.nature === 'address' ? one.up : !one.kill();
+      for (const one of resources) one.kill();
       return () => (resources.filter(isLeft).length === 0 ? null : 'it has survived SIGKILL');
     },
     freeze(killTarget) {

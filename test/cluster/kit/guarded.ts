@@ -91,9 +91,11 @@ export async function killDaemon(pair: Pair): Promise<void> {
 /** The pids of the guards of node1, as the host numbers them. */
 export const guardsOf = (pair: Pair): readonly number[] => pair.node('node1').pidsOf('ha-guard');
 
-/** A guard without a daemon ends when it holds no deadline, and leaves no stopper and no socket. */
+/**
+ * A guard without a daemon ends when it holds no deadline, and leaves no stop helper and no socket.
+ */
 export async function untilGuardEnds(pair: Pair): Promise<void> {
   const node = pair.node('node1');
-  await expect.poll(() => [...guardsOf(pair), ...node.pidsOf('ha-stopper')]).toEqual([]);
+  await expect.poll(() => [...guardsOf(pair), ...node.pidsOf('ha-stop-helper')]).toEqual([]);
   expect(await node.must(['find', '/run/ha', '-name', 'guard.*'])).toBe('');
 }

@@ -3,13 +3,13 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {prepareRemoval} from '../../../src/base/host/remove-address.ts';
 import type {KillTarget} from '../../../src/base/common/kill-target.ts';
-import {freeze, strike} from '../../../src/guard/io/last-steps.ts';
+import {freeze, kill} from '../../../src/guard/io/last-steps.ts';
 
 const patienceMs = 15_000;
 
 export async function seize(killTarget: KillTarget): Promise<'done' | 'failed'> {
   await prepareRemoval();
-  return patiently(strike(killTarget));
+  return patiently(kill(killTarget));
 }
 
 export async function suspend(killTarget: KillTarget): Promise<'done' | 'failed'> {

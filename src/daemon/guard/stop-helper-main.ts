@@ -10,17 +10,17 @@ import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {buildPlan} from '../../failover/plan.ts';
 import type {PlanId} from '../../failover/types.ts';
-import {lineOf, readLines, type FromStopper, type ToStopper} from '../../guard/io/wire.ts';
+import {lineOf, readLines, type FromStopHelper, type ToStopHelper} from '../../guard/io/wire.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {endStarts} from './end-starts.ts';
-import {unpackStop, type StopOrder, type StopperSetup} from './stop-order.ts';
+import {unpackStop, type StopOrder, type StopHelperSetup} from './stop-order.ts';
 
 const plans = new Map<ServiceName, PlanId>();
 /** The services of which a start may still run. Their stop confirms nothing. */
 const doubtful = new Set<ServiceName>();
-const say = (message: FromStopper): void => void process.stdout.write(lineOf(message));
-const setup = JSON.parse(process.argv[2]!) as StopperSetup;
+const say = (message: FromStopHelper): void => void process.stdout.write(lineOf(message));
+const setup = JSON.parse(process.argv[2]!) as StopHelperSetup;
 const registry = createRegistry(setup);
 const ports = withHolds({
   driverFor: registry.driverFor,
@@ -34,7 +34,7 @@ const ports = withHolds({
 });
 const runner = createRunner(ports);
 
-function hear(message: ToStopper): void {
+function hear(message: ToStopHelper): void {
   if ('stop' in message) return void stop(unpackStop(message.stop));
   runner.abort(plans.get(message.cancel) ?? '');
   plans.delete(message.cancel);
@@ -56,12 +56,12 @@ async function stop({config, epoch}: StopOrder): Promise<void> {
 
 // The stop commands do not inherit the priority with which this process has loaded.
 await urgency.hurryDaemon(async () => undefined);
-process.title = 'ha-stopper';
+process.title = 'ha-stop-helper';
 process.umask(0o022);
 // If the guard is replaced or killed, the stops that have begun still run to their end.
 process.stdout.on('error', () => undefined);
 process.stdin.setEncoding('utf8').on(
   'data',
-  readLines((message) => hear(message as ToStopper)),
+  readLines((message) => hear(message as ToStopHelper)),
 );
 say({ready: true});

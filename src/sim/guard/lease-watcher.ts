@@ -1,4 +1,6 @@
-/** The lookout of a simulated guard. It does what src/daemon/guard/lookout-main.ts does. */
+/**
+ * The lease watcher of a simulated guard. It does what src/daemon/guard/lease-watcher-main.ts does.
+ */
 
 import type {ArbiterAnswer, ArbiterQuestion, NodeEntry} from '../../arbitration/arbiter.ts';
 import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
@@ -22,7 +24,7 @@ export interface Watch {
   readonly entry: NodeEntry;
 }
 
-export interface LookoutPorts {
+export interface LeaseWatcherPorts {
   readonly life: Life;
   readonly disks: readonly SharedDisk[];
   readonly etcd: SimEtcd | null;
@@ -31,7 +33,7 @@ export interface LookoutPorts {
 
 const loadMs = 300;
 
-export function beginLookout(watch: Watch, ports: LookoutPorts): void {
+export function beginLeaseWatcher(watch: Watch, ports: LeaseWatcherPorts): void {
   ports.life.later(loadMs, () => {
     const endsMs = ports.disks.map(() => -Infinity);
     const works = endsMs.map((_, index) => watchDisk(watch, ports, {index, endsMs}));
@@ -41,7 +43,7 @@ export function beginLookout(watch: Watch, ports: LookoutPorts): void {
 
 function* watchDisk(
   watch: Watch,
-  {life, disks, keep}: LookoutPorts,
+  {life, disks, keep}: LeaseWatcherPorts,
   {index, endsMs}: {readonly index: number; readonly endsMs: number[]},
 ): Work<void> {
   const disk = disks[index]!;
@@ -63,7 +65,10 @@ function isStill({node, slots, left}: Watch, disk: SharedDisk, peer: NodeName): 
   return typeof header !== 'string' && header.incarnation === left.get(peer);
 }
 
-function* watchArbiter({node, config, entry}: Watch, {life, etcd, keep}: LookoutPorts): Work<void> {
+function* watchArbiter(
+  {node, config, entry}: Watch,
+  {life, etcd, keep}: LeaseWatcherPorts,
+): Work<void> {
   if (config.arbiter === null || etcd === null) return;
   const {ttlMs} = config.arbiter;
   const ask = (question: ArbiterQuestion): Work<ArbiterAnswer> =>

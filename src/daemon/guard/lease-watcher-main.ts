@@ -83,7 +83,7 @@ async function watchArbiter({node, config, entry, keys}: WatchOrder): Promise<vo
   }
 }
 
-process.title = 'ha-lookout';
+process.title = 'ha-lease-watch';
 createInterface({input: process.stdin})
   .once('line', (line) => {
     const order = unpackWatch(line);

@@ -15,28 +15,28 @@ export interface StopOrder {
   readonly epoch: number;
 }
 
-export interface StopperListener {
+export interface StopHelperListener {
   ready(): void;
   stepDone(service: ServiceName, rid: string): void;
   stopEnded(service: ServiceName, isClean: boolean): void;
 }
 
-/** How long the stopper takes to load the drivers, ms. */
+/** How long the stop helper takes to load the drivers, ms. */
 const loadMs = 300;
 /** How long it waits for a start that it has ended, ms. */
 const dyingMs = 50;
 
-export class SimStopper {
+export class SimStopHelper {
   readonly process: SimProcess;
   isReady = false;
   readonly #runner: PlanRunner;
-  readonly #listener: StopperListener;
+  readonly #listener: StopHelperListener;
   readonly #machine: Machine;
   /** The services of which a start may still run. Their stop confirms nothing. */
   readonly #doubtful = new Set<ServiceName>();
   readonly #plans = new Map<ServiceName, PlanId>();
 
-  constructor(process: SimProcess, machine: Machine, listener: StopperListener) {
+  constructor(process: SimProcess, machine: Machine, listener: StopHelperListener) {
     this.process = process;
     this.#listener = listener;
     this.#machine = machine;

@@ -6,7 +6,7 @@ import {existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, it, onTestFinished} from 'vitest';
-import {GuardKeeper} from '../../../src/daemon/guard/keeper.ts';
+import {Supervisor} from '../../../src/daemon/guard/supervisor.ts';
 import {ActionRecords, markName} from '../../../src/base/host/action-records.ts';
 import {readBootId} from '../../../src/base/host/boot-id.ts';
 import {createRegistry} from '../../drivers/all-drivers.ts';
@@ -38,9 +38,9 @@ function site() {
   async function daemon(version = '1') {
     const reports: GuardReport[] = [];
     const registry = createRegistry({node: node1});
-    const keeper = new GuardKeeper({
+    const supervisor = new Supervisor({
       setup: {run: folder, state: folder, version},
-      stopper: {node: node1, environment: {HA_STATE: folder}},
+      stopHelper: {node: node1, environment: {HA_STATE: folder}},
       service: () => ({config: config.services[0]!, epoch: 1}),
       driverFor: (resource) => ({
         ...registry.driverFor(resource),
@@ -49,13 +49,13 @@ function site() {
       watch: () => expect.unreachable('no order of these tests is that of a node alone'),
       report: (report) => reports.push(report),
     });
-    onTestFinished(() => keeper.close());
-    await keeper.open(config);
+    onTestFinished(() => supervisor.close());
+    await supervisor.open(config);
     const hold = (stopInMs: number, endInMs: number): void => {
       const atMs = performance.now();
       const times = {stopMs: atMs + stopInMs, endMs: atMs + endInMs};
       const terms: Term[] = [{services: [web], scope: 'service', isStopping: false, ...times}];
-      keeper.order({atMs, quietMs: farMs, mayReset: false, terms, released: 'others'});
+      supervisor.order({atMs, quietMs: farMs, mayReset: false, terms, released: 'others'});
     };
     const holdLong = async (): Promise<void> => {
       hold(farMs, farMs);
@@ -63,7 +63,7 @@ function site() {
     };
     const guards = () => reports.filter((one) => one.kind === 'holding');
     const news = () => reports.flatMap((one) => (one.kind === 'news' ? one.news.kind : []));
-    return {keeper, reports, hold, holdLong, guards, news};
+    return {supervisor, reports, hold, holdLong, guards, news};
   }
   return {folder, up, program, daemon, guardPids};
 }
@@ -79,8 +79,8 @@ function isRunning(pid: number): boolean {
 describe('the guard process', () => {
   it('ends with a daemon that holds nothing', async () => {
     const {daemon, guardPids} = site();
-    const {keeper, guards} = await daemon();
-    await keeper.close();
+    const {supervisor, guards} = await daemon();
+    await supervisor.close();
     await waitFor('its end', () => !isRunning(guards()[0]!.pid));
     expect(guardPids()).toEqual([]);
   });
@@ -90,7 +90,7 @@ describe('the guard process', () => {
     const first = await daemon();
     await first.holdLong();
     first.hold(0, farMs);
-    await first.keeper.close();
+    await first.supervisor.close();
     await waitFor('its end', () => !isRunning(first.guards()[0]!.pid));
     expect([existsSync(up), program.signalCode]).toEqual([false, null]);
     expect((await daemon()).news()).toContain('stopped');
@@ -117,11 +117,11 @@ describe('the guard process', () => {
 
   it('kills at the deadline', async () => {
     const {daemon, program} = site();
-    const {keeper, hold, holdLong} = await daemon();
+    const {supervisor, hold, holdLong} = await daemon();
     await holdLong();
     hold(farMs, 200);
     const ended = once(program, 'exit');
-    await keeper.close();
+    await supervisor.close();
     expect(await ended).toEqual([null, 'SIGKILL']);
   });
 
@@ -129,7 +129,7 @@ describe('the guard process', () => {
     const {daemon} = site();
     const first = await daemon();
     await first.holdLong();
-    await first.keeper.close();
+    await first.supervisor.close();
     const [{pid, found}] = (await daemon()).guards() as [ReturnType<typeof first.guards>[0]];
     expect([pid, found.map(({service}) => service)]).toEqual([first.guards()[0]!.pid, [web]]);
     expect(found[0]!.endMs).toBeLessThanOrEqual(performance.now() + farMs);
@@ -139,7 +139,7 @@ describe('the guard process', () => {
     const {daemon, program} = site();
     const first = await daemon('1');
     await first.holdLong();
-    await first.keeper.close();
+    await first.supervisor.close();
     const oldPid = first.guards()[0]!.pid;
     const second = await daemon('2');
     expect([isRunning(oldPid), second.guards()[0]!.found.length]).toEqual([true, 1]);

@@ -1,19 +1,19 @@
 /**
  * Runs ordinary stops for the guard. They need the drivers and the disk, so they get a process of
- * their own, the stopper. It exists only while there is something to stop.
+ * their own, the stop helper. It exists only while there is something to stop.
  */
 
 import {startHelper, type Helper} from '../../base/host/start-helper.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Guard} from '../guard.ts';
-import {lineOf, readLines, type FromStopper, type GuardSetup} from './wire.ts';
+import {lineOf, readLines, type FromStopHelper, type GuardSetup} from './wire.ts';
 
 type Listener = Pick<Guard, 'stepDone' | 'stopEnded'> & {wake(): void};
 
-export class Stopper {
+export class StopHelper {
   readonly #program: GuardSetup['stopper'];
   readonly #listener: Listener;
-  /** What the stopper needs to know of each service. */
+  /** What the stop helper needs to know of each service. */
   readonly #orders = new Map<ServiceName, string>();
   readonly #running = new Set<ServiceName>();
   #helper: Helper | null = null;
@@ -32,7 +32,9 @@ export class Stopper {
     this.#orders.set(service, order);
   }
 
-  /** See `GuardPorts.stop`. A daemon that returns while the stopper loads keeps its services. */
+  /**
+   * See `GuardPorts.stop`. A daemon that returns while the stop helper loads keeps its services.
+   */
   stop(service: ServiceName): boolean {
     const stop = this.#orders.get(service);
     if (stop === undefined || this.#state === 'failed') return false;
@@ -48,7 +50,7 @@ export class Stopper {
     if (this.#running.has(service)) this.#helper?.tell(lineOf({cancel: service}));
   }
 
-  /** Call it after each tick of the guard. Ends a stopper that has nothing to do. */
+  /** Call it after each tick of the guard. Ends a stop helper that has nothing to do. */
   rest(): void {
     if (this.#state !== 'ready' || this.isBusy) return;
     this.#helper?.kill();
@@ -62,12 +64,12 @@ export class Stopper {
       flags: ['--disable-sigusr1'],
       isUrgent: true,
       argument: this.#program.argument,
-      onText: readLines((message) => this.#hear(message as FromStopper)),
+      onText: readLines((message) => this.#hear(message as FromStopHelper)),
       onEnd: () => this.#fail(),
     });
   }
 
-  #hear(message: FromStopper): void {
+  #hear(message: FromStopHelper): void {
     if ('ready' in message) this.#state = 'ready';
     else if ('rid' in message) this.#listener.stepDone(message.service, message.rid);
     else this.#end(message.service, message.isClean);
@@ -79,7 +81,7 @@ export class Stopper {
     this.#listener.stopEnded(service, isClean);
   }
 
-  /** The deadlines hold without it. The pause keeps a broken stopper from using up the CPU. */
+  /** The deadlines hold without it. The pause keeps a broken stop helper from using up the CPU. */
   #fail(): void {
     const pauseMs = 500;
     this.#helper = null;

@@ -9,8 +9,8 @@ import {launch} from './reset.ts';
 /** Says what is not yet as it should be, or null. */
 export type Check = () => string | null;
 
-/** See `GuardPorts.strike`. What can not be checked counts as left. */
-export function strike({addresses = [], commands = [], processes = []}: KillTarget): Check {
+/** See `GuardPorts.kill`. What can not be checked counts as left. */
+export function kill({addresses = [], commands = [], processes = []}: KillTarget): Check {
   const removals = addresses.map((one) =>
     begin(() => {
       removeAddress(one);
@@ -30,15 +30,15 @@ function endPrograms(
 ): Check {
   const groups = sets.flatMap((set) => ('group' in set ? set.group : []));
   const frozen = commands.length > 0 ? groups.filter(isToldToFreeze) : [];
-  const kill = (): Check => firstLeft(sets.map((set) => begin(() => killed(set))));
-  if (frozen.length === 0) return firstLeft([order(commands), kill()]);
-  const killFirst = (): Check => firstLeft([kill(), order(commands)]);
+  const killSets = (): Check => firstLeft(sets.map((set) => begin(() => killed(set))));
+  if (frozen.length === 0) return firstLeft([order(commands), killSets()]);
+  const killFirst = (): Check => firstLeft([killSets(), order(commands)]);
   if (!frozen.every(canShelter)) return killFirst();
   let left: Check | null = null;
   let rest: Check | null = null;
   const pending = 'its frozen processes are not killed yet';
   Promise.all(frozen.map(shelter)).then(
-    () => (left = firstLeft([order(commands, () => (rest = kill())), () => rest?.() ?? null])),
+    () => (left = firstLeft([order(commands, () => (rest = killSets())), () => rest?.() ?? null])),
     () => (left = killFirst()),
   );
   return () => (left === null ? pending : left());

@@ -14,7 +14,7 @@ import {programUrl} from '../../base/host/start-helper.ts';
 import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
-import {drive, freeze, reset, strike, thaw} from '../../guard/io/last-steps.ts';
+import {drive, freeze, reset, kill, thaw} from '../../guard/io/last-steps.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
 import type {
   FoundHold,
@@ -30,13 +30,13 @@ import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
 import {packWatch, type WatchOrder} from './watch-order.ts';
 import {dropNotes, takeNotes} from './notes.ts';
-import {packStop, type StopOrder, type StopperSetup} from './stop-order.ts';
+import {packStop, type StopOrder, type StopHelperSetup} from './stop-order.ts';
 
-export interface KeeperPorts {
+export interface SupervisorPorts {
   service(name: ServiceName): StopOrder | undefined;
   readonly driverFor: (resource: ResourceConfig) => Driver;
   readonly setup: Omit<GuardSetup, 'stopper' | 'lookout'>;
-  readonly stopper: StopperSetup;
+  readonly stopHelper: StopHelperSetup;
   watch(): WatchOrder;
   report(report: GuardReport): void;
 }
@@ -50,20 +50,20 @@ const silentLooksMax = 4;
 /** The pause before the next try to start a guard, ms. */
 const retryMs = 2_000;
 
-export class GuardKeeper {
-  readonly #ports: KeeperPorts;
+export class Supervisor {
+  readonly #ports: SupervisorPorts;
   /** The machine's clock less the engine's. */
   readonly #offsetMs = machineMs() - performance.now();
   readonly #book: KillTargetBook;
   readonly #backup: Guard;
   readonly #wakeBackup: () => void;
-  /** The configuration of each service that the guard has for its stopper. */
+  /** The configuration of each service that the guard has for its stop helper. */
   readonly #described = new Map<ServiceName, ServiceConfig>();
   readonly #measuring = setInterval(() => this.#book.again(), againMs).unref();
   #line: GuardLine | null = null;
   /** Guards that stay until their successor has answered its first order. */
   #former: GuardLine[] = [];
-  /** What the guard has for its lookout. Undefined if that is not known. */
+  /** What the guard has for its lease watcher. Undefined if that is not known. */
   #watch: string | null | undefined;
   #isWanted = false;
   #isStarting = false;
@@ -72,7 +72,7 @@ export class GuardKeeper {
   #silence = {answers: 0, looks: 0};
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(ports: KeeperPorts) {
+  constructor(ports: SupervisorPorts) {
     this.#ports = ports;
     this.#book = new KillTargetBook({
       service: (name) => ports.service(name)?.config,
@@ -88,7 +88,7 @@ export class GuardKeeper {
       {
         stop: () => false,
         release: () => undefined,
-        strike,
+        kill,
         freeze,
         thaw,
         reset: (news) => void reset(ports.setup.state, news).then((left) => this.#hear(left)),
@@ -197,10 +197,14 @@ export class GuardKeeper {
   }
 
   async #start(found: readonly FoundHold[]): Promise<void> {
-    const {setup, stopper} = this.#ports;
-    const url = programUrl(new URL('./stopper-main.js', import.meta.url)).href;
-    const lookout = programUrl(new URL('./lookout-main.js', import.meta.url)).href;
-    const whole = {...setup, lookout, stopper: {url, argument: JSON.stringify(stopper)}};
+    const {setup, stopHelper} = this.#ports;
+    const url = programUrl(new URL('./stop-helper-main.js', import.meta.url)).href;
+    const leaseWatcher = programUrl(new URL('./lease-watcher-main.js', import.meta.url)).href;
+    const whole = {
+      ...setup,
+      lookout: leaseWatcher,
+      stopper: {url, argument: JSON.stringify(stopHelper)},
+    };
     this.#isStarting = true;
     const begun = await settled(
       'starting the guard',

@@ -1,6 +1,6 @@
 /**
- * Keeps a guard beside a simulated daemon, as src/daemon/guard/keeper.ts does with processes: it
- * adopts or replaces the guard, and takes the last steps itself if the guard misses a deadline.
+ * Keeps a guard beside a simulated daemon, as src/daemon/guard/supervisor.ts does with processes:
+ * it adopts or replaces the guard, and takes the last steps itself if the guard misses a deadline.
  */
 
 import {needsGuard} from '../../config/check/guard.ts';
@@ -15,10 +15,10 @@ import type {Life} from '../life.ts';
 import type {SimGuard} from './guard.ts';
 import type {Guards} from './guards.ts';
 import {killTargetOf, resourcePorts, ticker, wakesOf} from './last-steps.ts';
-import type {Watch} from './lookout.ts';
-import type {StopOrder} from './stopper.ts';
+import type {Watch} from './lease-watcher.ts';
+import type {StopOrder} from './stop-helper.ts';
 
-export interface KeeperPorts {
+export interface SupervisorPorts {
   readonly life: Life;
   readonly guards: Guards;
   service(name: ServiceName): StopOrder | undefined;
@@ -33,19 +33,19 @@ const silentMsMax = 2_500;
 /** How long the drivers take to tell their kill targets, ms. */
 const askMs = 1;
 
-export class SimKeeper {
-  readonly #ports: KeeperPorts;
+export class SimSupervisor {
+  readonly #ports: SupervisorPorts;
   readonly #book: KillTargetBook;
   readonly #backup: Guard;
   readonly #wakeBackup: (byMs: number) => void;
   #guard: SimGuard | null = null;
   readonly #slots = new Map<string, Uint8Array>();
-  /** What the guard has for its lookout. Undefined if that is not known. */
+  /** What the guard has for its lease watcher. Undefined if that is not known. */
   #watch: Watch | null | undefined;
   #isWanted = false;
   #hasFailed = false;
 
-  constructor(ports: KeeperPorts) {
+  constructor(ports: SupervisorPorts) {
     const {life, guards} = ports;
     this.#ports = ports;
     this.#book = new KillTargetBook({

@@ -9,14 +9,14 @@ import {connect, createServer} from 'node:net';
 const pathIn = (run: string): string => `${run}/guard-knock`;
 
 /** Does nothing if no guard listens. */
-export function knock(run: string): void {
+export function sendStartupNotice(run: string): void {
   connect(pathIn(run))
     .on('error', () => undefined)
     .unref();
 }
 
-/** Calls `heard` at each knock, for as long as this process lives. */
-export function listenForKnocks(run: string, heard: () => void): void {
+/** Calls `heard` at each notice, for as long as this process lives. */
+export function hearStartupNotices(run: string, heard: () => void): void {
   const remove = (): void => rmSync(pathIn(run), {force: true});
   remove();
   process.on('exit', remove);
