@@ -87,7 +87,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'arbitration': ['common', 'config:types'],
   'failover': ['common', 'config:types'],
   'journal': ['common', 'config:types'],
-  'guard': ['common'],
+  'guard': ['common', 'config', 'arbitration', 'failover', 'heartbeat'],
   'arrays': ['common', 'config:types'],
   'zfs': ['common'],
   // What would happen: the formulas of config and the judge, over a configuration alone.

@@ -11,7 +11,7 @@ import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
 import {resetFault} from '../../base/host/reset.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
-import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
+import {againMs, KillTargetBook, reportOf} from '../../guard/kill-target-book.ts';
 import type {Driver, PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import {drive, freeze, reset, kill, thaw} from '../../guard/io/last-steps.ts';

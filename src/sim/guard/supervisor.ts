@@ -5,7 +5,7 @@
 
 import {needsGuard} from '../../config/check/guard.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {againMs, KillTargetBook, reportOf} from '../../engine/kill-target-book.ts';
+import {againMs, KillTargetBook, reportOf} from '../../guard/kill-target-book.ts';
 import type {PlanProgress} from '../../failover/types.ts';
 import {Guard} from '../../guard/guard.ts';
 import type {KillTargets, GuardNews, GuardOrder, GuardReport} from '../../guard/types.ts';

@@ -6,8 +6,8 @@
 import {leasedResources, reachOf} from '../config/check/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
-import {canSuspend} from '../guard/suspension.ts';
-import type {KillTargets, GuardOrder, GuardReport, Term} from '../guard/types.ts';
+import {canSuspend} from './suspension.ts';
+import type {KillTargets, GuardOrder, GuardReport, Term} from './types.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
