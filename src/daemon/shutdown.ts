@@ -11,6 +11,7 @@ import {inTurn} from './process/in-turn.ts';
 import {orderEnd, type EndPorts} from './requests/order-end.ts';
 import type {ServiceManager} from './start/service-manager.ts';
 import {shutdownMs} from './start/shutdown-time.ts';
+import {Deadline} from '../base/host/deadline.ts';
 
 /** Maximum time to close sockets and files at the end, ms. */
 const closeMsMax = 5_000;
@@ -58,11 +59,8 @@ export function createShutdown(ports: ShutdownPorts): Shutdown {
     if (hasEnded) return;
     hasEnded = true;
     apart('notifying the service manager', () => manager.stopping());
-    const late = new Promise<void>((resolve) => {
-      setTimeout(resolve, closeMsMax);
-    });
     await inTurn({
-      'closing everything': () => Promise.race([ports.closeAll(), late]),
+      'closing everything': () => Deadline.in(closeMsMax).race(ports.closeAll()),
       'reporting the end': () => log.info(`this daemon ended with exit code ${code}`),
     });
     ports.onEnd(code);

@@ -11,6 +11,7 @@ import {system} from '../../base/os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';
 import {gradeWatchdog} from '../watchdog.ts';
 import type {WatchdogNature, WatchdogReport} from '../watchdog.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const {watchdog} = system;
 
@@ -84,7 +85,7 @@ export class Watchdog {
     const device = this.#device;
     const atMs = this.#ports.nowMs();
     if (device === null || this.#feeding !== null || this.#isFencing || atMs >= untilMs) return;
-    this.#feeding = within(device.feed(), device.timeoutMs).then(
+    this.#feeding = answerOf(device.feed(), device.timeoutMs).then(
       () => this.#fed(atMs),
       (error: unknown) => this.#failed(device, error),
     );
@@ -96,7 +97,7 @@ export class Watchdog {
     if (device === null) return;
     const release = async (): Promise<void> => {
       await this.#feeding;
-      await within(device.release(), callMsMax);
+      await answerOf(device.release(), callMsMax);
     };
     this.#closing = release().then(
       () => this.#ports.report({state: 'released'}),
@@ -115,10 +116,10 @@ export class Watchdog {
    */
   async fence(order: WatchdogOrder): Promise<number> {
     this.#isFencing = true;
-    this.#device ??= await within(this.#openDevice(order.device, order.timeoutMs), callMsMax);
+    this.#device ??= await answerOf(this.#openDevice(order.device, order.timeoutMs), callMsMax);
     const weakness = resetsNothing(this.#device);
     if (weakness !== null) throw new Error(weakness);
-    await within(this.#device.shorten(), callMsMax);
+    await answerOf(this.#device.shorten(), callMsMax);
     return this.#device.timeoutMs;
   }
 
@@ -136,7 +137,7 @@ export class Watchdog {
 
   async #open(order: WatchdogOrder): Promise<WatchdogReport> {
     const opening = this.#openDevice(order.device, order.timeoutMs);
-    const device = await within(opening, callMsMax, () => void opening.then(releaseLate, ignore));
+    const device = await answerOf(opening, callMsMax, () => void opening.then(releaseLate, ignore));
     const {timeoutMs, identity} = device;
     const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, order);
     const mayRelease = device.nowayout !== true;
@@ -144,7 +145,7 @@ export class Watchdog {
     // can not be disarmed, and closing it would reset the node. So we keep feeding it until the
     // daemon shuts down, although peers can not count on it as proof of a reset.
     if (unfit !== null && (mayRelease || this.#isEnding)) {
-      await within(device.release(), callMsMax);
+      await answerOf(device.release(), callMsMax);
       return {state: 'failed', detail: unfit};
     }
     this.#device = device;
@@ -199,21 +200,15 @@ function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null 
  * Waits at most `ms` for `work`. On a timeout, calls `late` and rejects. The timeout does not
  * cancel `work`. The caller can use `late` to schedule a cleanup.
  */
-function within<Value>(work: Promise<Value>, ms: number, late?: () => void): Promise<Value> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      late?.();
-      reject(new DeadlineError(`the driver did not answer within ${ms} ms`));
-    }, ms);
-    const settle = (end: () => void): void => {
-      clearTimeout(timer);
-      end();
-    };
-    work.then(
-      (value) => settle(() => resolve(value)),
-      (error: unknown) => settle(() => reject(error instanceof Error ? error : new Error('?'))),
-    );
-  });
+async function answerOf<Value>(
+  work: Promise<Value>,
+  ms: number,
+  late?: () => void,
+): Promise<Value> {
+  const answer = await Deadline.in(ms).race(work.then((value) => ({value})));
+  if (answer !== undefined) return answer.value;
+  late?.();
+  throw new DeadlineError(`the driver did not answer within ${ms} ms`);
 }
 
 /**

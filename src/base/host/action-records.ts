@@ -11,6 +11,7 @@ import {join} from 'node:path';
 import {foundIn, readActionLines} from './action-lines.ts';
 import type {ActionFacts, ActionLine, FoundAction} from './action-lines.ts';
 import {startedOf} from './process-table.ts';
+import {Deadline} from './deadline.ts';
 
 /** Every process of an action gets this variable with the id of the action. */
 export const markName = 'HA_ACTION_ID';
@@ -116,7 +117,7 @@ export class ActionRecords {
     };
     const line = {id: mark, bootId: this.#bootId, ...facts};
     this.#open.set(mark, line);
-    if (await within(this.#write(line), boundMs)) return record;
+    if (await Deadline.in(boundMs).race(this.#write(line), false)) return record;
     record.ended();
     return null;
   }
@@ -209,14 +210,4 @@ async function append(file: OpenFile, bytes: Buffer): Promise<void> {
   if (bytesWritten < bytes.length)
     throw new Error(`only ${bytesWritten} of ${bytes.length} bytes were written`);
   file.bytes += bytes.length;
-}
-
-async function within(work: Promise<boolean>, boundMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), boundMs);
-  });
-  const first = await Promise.race([work, late]);
-  clearTimeout(timer);
-  return first;
 }

@@ -40,12 +40,14 @@ export class Deadline {
    * The result of `work`, or `late` at the deadline or at the signal. Rejects if `work` does so in
    * time. The work is not cancelled and may still run, so the caller must not start it again.
    */
-  async race<Value, const Late>(
+  race<Value>(work: Promise<Value>): Promise<Value | undefined>;
+  race<Value, const Late>(
     work: Promise<Value> | Value,
     late: Late,
     signal?: AbortSignal,
-  ): Promise<Value | Late> {
-    const over = Promise.withResolvers<Late>();
+  ): Promise<Value | Late>;
+  async race(work: unknown, late?: unknown, signal?: AbortSignal): Promise<unknown> {
+    const over = Promise.withResolvers<unknown>();
     const end = (): void => over.resolve(late);
     const timer = setTimeout(end, this.#timerMs);
     if (signal?.aborted === true) end();

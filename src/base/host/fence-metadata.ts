@@ -7,11 +7,11 @@
 import {stat} from 'node:fs/promises';
 import {readFenceMetadata, type FenceMetadata} from '../common/fence-agent.ts';
 import {err, ok, type Result} from '../common/result.ts';
-import {orLate} from './in-time.ts';
 import {oneAtATime} from './inspection-lanes.ts';
 import {lastLine} from './output.ts';
 import {recentChecks} from './recent-checks.ts';
 import {run, type RunResult} from './run.ts';
+import {Deadline} from './deadline.ts';
 
 /** Maximum length of the metadata. Among Debian's agents, the longest metadata is 11 kB. */
 const outputBytesMax = 256 * 1_024;
@@ -28,13 +28,13 @@ export async function fenceMetadata(
   agent: string,
   {deadlineMs, signal}: {readonly deadlineMs: number; readonly signal?: AbortSignal},
 ): Promise<Result<FenceMetadata, string>> {
-  const untilMs = performance.now() + deadlineMs;
-  const stamp = await orLate({deadlineMs, late: null}, stampOf(agent));
+  const deadline = Deadline.in(deadlineMs);
+  const stamp = await deadline.race(stampOf(agent), null);
   const known = kept.get(agent);
   if (stamp !== null && known?.stamp === stamp) return ok(known.metadata);
   const result = await run({
     argv: [agent],
-    deadlineMs: Math.max(0, untilMs - performance.now()),
+    deadlineMs: deadline.leftMs,
     input: 'action=metadata\n',
     environment: {PYTHONWARNINGS: 'ignore'},
     outputBytesMax,

@@ -7,11 +7,11 @@ import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {fstatSync, ftruncateSync, openSync} from 'node:fs';
 import {createInterface} from 'node:readline';
-import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration} from '../common/duration.ts';
 import {replaceDurably} from './durable-file.ts';
 import {fixedPath} from './fixed-path.ts';
 import type {LastingEnd, LastingOrder} from './lasting-command.ts';
+import {Deadline} from './deadline.ts';
 
 /** The output begins anew above this size, so that it can not fill the disk of the state. */
 const outputBytesMax = 16 * 1_024 * 1_024;
@@ -37,10 +37,10 @@ async function carryOut({folder, command, limitMs, environment}: LastingOrder): 
   );
   const tell = (end: LastingEnd): Promise<void> =>
     replaceDurably(`${folder}/end`, JSON.stringify(end));
-  const end = await Promise.race([ended, sleep(limitMs, null)]);
+  const end = await Deadline.in(limitMs).race(ended, null);
   if (end !== null) return tell(end);
   process.kill(-process.pid, 'SIGTERM');
-  await Promise.race([ended, sleep(graceMs)]);
+  await Deadline.in(graceMs).race(ended);
   try {
     await tell({isDone: false, how: `was ended at its time limit of ${formatDuration(limitMs)}`});
   } finally {

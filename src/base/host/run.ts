@@ -19,6 +19,7 @@ import {spawnChildIfAny} from './spawn-child.ts';
 import {recentChecks} from './recent-checks.ts';
 import {inSpawnLane} from './spawn-lanes.ts';
 import {nextTurn, spawnTurn} from './spawn-turn.ts';
+import {Deadline} from './deadline.ts';
 
 export interface RunOptions {
   /**
@@ -189,13 +190,14 @@ function finisher(
   });
 }
 
-interface Deadline {
+/** One timer and one listener for all phases of a run. */
+interface Watch {
   readonly reached: Promise<'timed-out' | 'aborted'>;
   state(): 'timed-out' | 'aborted' | null;
   close(): void;
 }
 
-function watch(options: RunOptions, startedMs: number): Deadline {
+function watch(options: RunOptions, startedMs: number): Watch {
   const {signal} = options;
   let timer: NodeJS.Timeout | undefined;
   let onAbort = (): void => {};
@@ -227,7 +229,7 @@ function watch(options: RunOptions, startedMs: number): Deadline {
 async function startInTime(
   path: string,
   options: RunOptions,
-  deadline: Deadline,
+  deadline: Watch,
 ): Promise<Child | 'timed-out' | 'aborted' | 'hangs'> {
   let isBegun = false;
   const starting = inSpawnLane(async () => {
@@ -241,25 +243,12 @@ async function startInTime(
     starting.catch(() => undefined); // No process can appear later, so ignore errors.
     return first;
   }
-  const late = await within(starting, killGraceMs(options.deadlineMs));
+  const late = await Deadline.in(killGraceMs(options.deadlineMs)).race(starting, null);
   if (late !== null) return late;
   // We return 'hangs', so the caller will not supervise the process. If the process starts later
   // after all, kill it.
   starting.then(endLate, () => undefined);
   return 'hangs';
-}
-
-/** Returns the result of `work`. Null if it takes longer than `boundMs`. */
-async function within<Value>(work: Promise<Value>, boundMs: number): Promise<Value | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), boundMs);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 function endLate(child: Child | string): void {
@@ -288,7 +277,7 @@ async function startChild(path: string, options: RunOptions): Promise<Child> {
 async function supervise(
   child: Child,
   options: RunOptions,
-  deadline: Deadline,
+  deadline: Watch,
 ): Promise<Partial<RunResult> & Pick<RunResult, 'kind'>> {
   // If the timeout has already passed during the spawn, SIGKILL follows SIGTERM without a grace
   // period.
@@ -341,7 +330,7 @@ async function supervise(
  * the event loop for the exit. The reason: if the machine was paused, the child may have exited in
  * time, but on resume the timer can fire before the daemon learns of the exit.
  */
-async function firstEnding(child: Child, deadline: Deadline): Promise<Ending> {
+async function firstEnding(child: Child, deadline: Watch): Promise<Ending> {
   const exited = child.exited.then(() => 'exit' as const);
   const first = await Promise.race([exited, deadline.reached]);
   if (first === 'exit') return first;

@@ -4,6 +4,7 @@
  */
 
 import {Places} from '../common/places.ts';
+import {Deadline} from './deadline.ts';
 
 /**
  * At most four spawns run at a time. The daemon has sixteen threads, so enough remain for other
@@ -36,10 +37,5 @@ export function inSpawnLane<Value>(make: () => Promise<Value>): Promise<Value> {
  */
 export async function spawnsSettled(): Promise<void> {
   if (underWay.size === 0) return;
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, settleMsMax);
-  });
-  await Promise.race([Promise.allSettled(underWay), late]);
-  clearTimeout(timer);
+  await Deadline.in(settleMsMax).race(Promise.allSettled(underWay));
 }

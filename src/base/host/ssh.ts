@@ -10,6 +10,7 @@
 import {createHash} from 'node:crypto';
 import type {Client, ClientChannel, ConnectConfig, ServerHostKeyAlgorithm} from 'ssh2';
 import {readPrivateKey} from './secret-file.ts';
+import {Deadline} from './deadline.ts';
 
 export interface SshTarget {
   readonly host: string;
@@ -62,11 +63,11 @@ export class SshSession {
   /** Runs a command on the machine. Never rejects. */
   async run(command: string, bounds: SshBounds): Promise<SshReply> {
     if (this.#idle !== null) clearTimeout(this.#idle);
-    const sinceMs = performance.now();
+    const deadline = Deadline.in(bounds.deadlineMs);
     const client = this.#client ?? (await connect(this.#target, bounds));
     if ('kind' in client) return client;
     this.#keep(client);
-    const deadlineMs = bounds.deadlineMs - (performance.now() - sinceMs);
+    const deadlineMs = deadline.leftMs;
     const reply = await execute(client, command, {...bounds, deadlineMs});
     if (reply.kind !== 'answered') this.close();
     else {
@@ -128,8 +129,8 @@ type Unsent = Extract<SshReply, {kind: 'unsent'}>;
 const unsent = (why: string, retry = false): Unsent => ({kind: 'unsent', why, retry});
 
 async function connect(target: SshTarget, bounds: SshBounds): Promise<Client | Unsent> {
-  const sinceMs = performance.now();
-  const key = await within(readPrivateKey(target.keyFile), bounds);
+  const deadline = Deadline.in(bounds.deadlineMs);
+  const key = await deadline.race(readPrivateKey(target.keyFile), null, bounds.signal);
   if (key === null) return unsent(`${target.keyFile}: its file system does not answer`);
   if (!key.ok) return unsent(key.fault);
   let shown = '';
@@ -137,7 +138,7 @@ async function connect(target: SshTarget, bounds: SshBounds): Promise<Client | U
     shown = hostKeyLine(blob);
     return shown === target.hostKey;
   });
-  const deadlineMs = bounds.deadlineMs - (performance.now() - sinceMs);
+  const deadlineMs = deadline.leftMs;
   const opened = await open({...config, privateKey: key.text}, {...bounds, deadlineMs});
   if (!('kind' in opened) || shown === '' || shown === target.hostKey) return opened;
   return unsent(
@@ -250,19 +251,6 @@ function guard(
     clearTimeout(timer);
     signal.removeEventListener('abort', onAbort);
   };
-}
-
-async function within<Value>(
-  work: Promise<Value>,
-  bounds: Pick<SshBounds, 'deadlineMs' | 'signal'>,
-): Promise<Value | null> {
-  const {promise, resolve} = Promise.withResolvers<null>();
-  const stop = guard(bounds, () => resolve(null));
-  try {
-    return await Promise.race([work, promise]);
-  } finally {
-    stop();
-  }
 }
 
 /**

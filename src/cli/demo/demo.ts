@@ -5,7 +5,6 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {programUrl} from '../../base/host/start-helper.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -21,6 +20,7 @@ import {play, type Failure} from './player.ts';
 import {liveScreen, plainScreen, type Screen} from './screen.ts';
 import {story} from './steps.ts';
 import {World} from './world.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /** The minimum terminal size for the live display. A smaller terminal gets plain lines. */
 const rowsMin = 24;
@@ -102,7 +102,7 @@ async function perform(stage: World, show: Show): Promise<number> {
 async function tend(stage: World, signal: AbortSignal): Promise<void> {
   const gone = aborted(signal);
   while (!signal.aborted) {
-    await Promise.race([gone, sleep(tendMs)]);
+    await Deadline.in(tendMs).race(gone);
     if (signal.aborted) return;
     // Ignore a failed restart: `revive` tries again after `reviveMs`, and until then the screen
     // shows the daemon as down.

@@ -6,7 +6,7 @@
 
 import {resolve} from 'node:path';
 import {arrayFiles} from '../../drivers/array/config/array-host.ts';
-import {readBounded, within} from '../../config/io/bounded.ts';
+import {readBounded} from '../../config/io/bounded.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../config/read/limits.ts';
 import {
@@ -23,6 +23,7 @@ import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const readMs = 5_000;
 
@@ -37,7 +38,7 @@ export async function proxy(invocation: Invocation): Promise<number> {
 }
 
 async function textIn(path: string): Promise<Result<string, string>> {
-  const read = await within(readMs, readBounded(path, fileBytesMax));
+  const read = await Deadline.in(readMs).race(readBounded(path, fileBytesMax));
   if (read === undefined) return err(`${printable(path)}: reading the file timed out`);
   if ('failure' in read) return err(`${printable(path)}: ${read.failure}`);
   return ok(decodeText(read.bytes).text);
@@ -47,7 +48,7 @@ async function load({paths}: Invocation): Promise<Result<ProxyOutcome, string>> 
   const path = `${resolve(paths.conf)}/${proxyFile}`;
   // Whoever can change this file decides which commands the hosts may send to the arrays. So the
   // proxy refuses a file that another user can change.
-  const writer = await within(readMs, foreignWriter(path));
+  const writer = await Deadline.in(readMs).race(foreignWriter(path));
   if (writer !== undefined && writer !== null) return err(writerSentence(writer));
   const text = await textIn(path);
   return text.ok ? ok(readProxyFile(text.value)) : text;

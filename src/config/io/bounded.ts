@@ -1,6 +1,5 @@
 /**
- * Reads files with limits on size and time, so that a pipe or a hung file system can not block the
- * daemon.
+ * Reads files with a limit on size, and so that a pipe can not block the daemon.
  */
 
 import {constants} from 'node:fs';
@@ -33,25 +32,6 @@ export async function readBounded(
     return {failure: isMissing(error) ? 'missing' : reasonOf(error)};
   } finally {
     await handle?.close();
-  }
-}
-
-/**
- * Returns the result of `work`. Returns `undefined` if `work` takes longer than the time limit. So
- * a hanging file system does not block the start of the daemon.
- */
-export async function within<Value>(
-  deadlineMs: number,
-  work: Promise<Value>,
-): Promise<Value | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<undefined>((resolve) => {
-    timer = setTimeout(resolve, deadlineMs, undefined);
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -12,9 +12,10 @@ import type {ConfigFiles} from '../config-files.ts';
 import {unknownHost, type HostFacts} from '../check/host-facts.ts';
 import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
-import {mapBounded, within} from './bounded.ts';
+import {mapBounded} from './bounded.ts';
 import {deviceFact} from './host.ts';
 import {platform} from '../../base/os/platform.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const deadlineMs = 5_000;
 const parallelMax = 8;
@@ -36,7 +37,7 @@ export async function judgeAccepted({
   const facts: HostFacts = {...unknownHost(nodeName), ...host};
   const devices = new Map<string, {readonly blockBytes: number; readonly bytes: number} | null>();
   await mapBounded(namedPaths({texts, directory, facts}).devices, parallelMax, async (path) => {
-    const fact = await within(deadlineMs, deviceFact(path));
+    const fact = await Deadline.in(deadlineMs).race(deviceFact(path));
     // The slots did fit. A disk that is away may have no size, which its heartbeat reports.
     if (fact !== undefined) devices.set(path, fact && {...fact, bytes: Infinity});
   });

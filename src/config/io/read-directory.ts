@@ -20,7 +20,7 @@ import {serviceOfFile} from '../service/service-names.ts';
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {agentFact} from './agent-fact.ts';
-import {isMissing, mapBounded, readBounded, reasonOf, within} from './bounded.ts';
+import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
 import {devdRules} from '../../drivers/disk/hast/config/io/devd-rules.ts';
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from '../../drivers/disk/drbd/config/io/dump.ts';
@@ -43,6 +43,7 @@ import {system} from '../../base/os/system.ts';
 import {interfaceNames} from '../../base/host/interface-state.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';
 import {platform} from '../../base/os/platform.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */
@@ -110,10 +111,7 @@ export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
   const own = outcome.findings.filter(({code}) => !refused || code !== 'HA_CONF_EMPTY');
   const services = outcome.config?.services ?? [];
   const oldFiles =
-    (await within(
-      deadlineMsDefault,
-      readdir(opensvcFolder).catch(() => []),
-    )) ?? [];
+    (await Deadline.in(deadlineMsDefault).race(readdir(opensvcFolder).catch(() => []))) ?? [];
   const meanings = await inSlices(meaningFindings(files, services, oldFiles));
   const isNew = ({file, line, code}: Finding): boolean =>
     code !== 'HA_CONF_NO_NETWORK' ||
@@ -259,7 +257,9 @@ async function readTexts(reader: Reader): Promise<Map<string, string>> {
   const texts = new Map<string, string>();
   const wanted = reader.names.filter(isConfigFile).sort();
   const reads = await mapBounded(wanted, parallelMax, (name) =>
-    within(deadlineMs, readBounded(reader.coming.locate(`${directory}/${name}`), fileBytesMax)),
+    Deadline.in(deadlineMs).race(
+      readBounded(reader.coming.locate(`${directory}/${name}`), fileBytesMax),
+    ),
   );
   for (const [index, name] of wanted.entries()) {
     const read = reads[index] ?? {failure: `no answer within ${deadlineMs} ms`};
@@ -279,7 +279,9 @@ async function readTexts(reader: Reader): Promise<Map<string, string>> {
 /** Returns the names in a folder, or the reason why they can not be read. */
 async function listNames(path: string, deadlineMs: number): Promise<readonly string[] | string> {
   try {
-    return (await within(deadlineMs, readdir(path))) ?? `no answer within ${deadlineMs} ms`;
+    return (
+      (await Deadline.in(deadlineMs).race(readdir(path))) ?? `no answer within ${deadlineMs} ms`
+    );
   } catch (error) {
     return isMissing(error) ? 'missing' : reasonOf(error);
   }
@@ -310,7 +312,7 @@ async function readFolders(reader: Reader, files: ReadonlyMap<string, string>): 
   const ports = {list, locate: (path: string) => coming.locateLink(path)};
   const lists = await mapBounded(folders, parallelMax, (folder) => {
     const path = `${directory}/${folder}`;
-    return Promise.all([list(path), within(deadlineMs, folderSum(path, ports))]);
+    return Promise.all([list(path), Deadline.in(deadlineMs).race(folderSum(path, ports))]);
   });
   for (const [index, folder] of folders.entries()) {
     const [names, sum = ''] = lists[index]!;
@@ -356,34 +358,38 @@ async function readFacts(
   const devices = new Map<string, DeviceFact>();
   const scripts = new Map<string, string>();
   await mapBounded(paths.devices, parallelMax, async (path) => {
-    const fact = await within(deadlineMs, deviceFact(path));
+    const fact = await Deadline.in(deadlineMs).race(deviceFact(path));
     if (fact !== undefined) devices.set(path, fact);
   });
   await mapBounded(paths.scripts, parallelMax, async (path) => {
     const relative = path.startsWith(files.directory) ? path.slice(files.directory.length + 1) : '';
     const kind = files.texts.has(`${relative}/`) ? 'folder' : 'file';
-    const problem = await within(deadlineMs, scriptFact(locate(path), kind));
+    const problem = await Deadline.in(deadlineMs).race(scriptFact(locate(path), kind));
     if (problem !== undefined) scripts.set(path, problem);
   });
   const programs = new Map<string, string>();
   await mapBounded(paths.programs, parallelMax, async (name) => {
-    const check = await within(deadlineMs, checkProgram(name));
+    const check = await Deadline.in(deadlineMs).race(checkProgram(name));
     if (check !== undefined) programs.set(name, check.ok ? '' : check.fault);
   });
   const credentials = new Map<string, {mode: number} | null>();
   await mapBounded(paths.credentials, parallelMax, async (path) => {
-    const fact = await within(deadlineMs, credentialFact(locate(path)));
+    const fact = await Deadline.in(deadlineMs).race(credentialFact(locate(path)));
     if (fact !== undefined) credentials.set(path, fact);
   });
   const texts = new Map<string, string | {failure: string}>();
   await mapBounded(paths.texts, parallelMax, async (path) => {
-    const read = await within(deadlineMs, readBounded(locate(path), fileBytesMax));
+    const read = await Deadline.in(deadlineMs).race(readBounded(locate(path), fileBytesMax));
     if (read !== undefined) texts.set(path, 'bytes' in read ? read.bytes.toString('utf8') : read);
   });
   for (const folder of lost) scripts.set(folder, 'missing');
-  const secret = await within(deadlineMs, secretFact(locate(`${files.directory}/secret.key`)));
+  const secret = await Deadline.in(deadlineMs).race(
+    secretFact(locate(`${files.directory}/secret.key`)),
+  );
   const watchdog =
-    paths.watchdog === null ? undefined : await within(deadlineMs, watchdogFact(paths.watchdog));
+    paths.watchdog === null
+      ? undefined
+      : await Deadline.in(deadlineMs).race(watchdogFact(paths.watchdog));
   // These facts cause only warnings. For files that change, the reload will give them.
   const stored = paths.stored.filter(({folder}) => !coming.isTouched(folder));
   return {
@@ -396,7 +402,7 @@ async function readFacts(
     ...(watchdog === undefined ? {} : {watchdog}),
     credentials,
     devices,
-    interfaces: (await within(deadlineMs, interfaceNames())) ?? null,
+    interfaces: (await Deadline.in(deadlineMs).race(interfaceNames())) ?? null,
     addresses: ownAddresses(),
     scripts,
     programs,
@@ -412,7 +418,9 @@ async function readDevdFacts(
   {programs}: NamedPaths,
   deadlineMs: number,
 ): Promise<Pick<HostFacts, 'devdRules'>> {
-  const rules = programs.includes('hastctl') ? await within(deadlineMs, devdRules()) : undefined;
+  const rules = programs.includes('hastctl')
+    ? await Deadline.in(deadlineMs).race(devdRules())
+    : undefined;
   return rules === undefined ? {} : {devdRules: rules};
 }
 
@@ -423,23 +431,25 @@ async function readAgentFacts(
 ): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches' | 'mountd' | 'holdObstacle'>> {
   const agents = new Map<string, AgentFact>();
   await mapBounded(paths.agents, askedMax, async (name) => {
-    const fact = await within(2 * deadlineMs, agentFact(name, {ask: asksAgents, deadlineMs}));
+    const fact = await Deadline.in(2 * deadlineMs).race(
+      agentFact(name, {ask: asksAgents, deadlineMs}),
+    );
     if (fact !== undefined) agents.set(name, fact);
   });
   if (!asksAgents) return {agents};
   const launches = await launchFacts(paths.commands, deadlineMs);
   const drbd = new Map<string, string>();
   await mapBounded(paths.drbd, askedMax, async (name) => {
-    const text = await within(2 * deadlineMs, drbdFact(name, deadlineMs));
+    const text = await Deadline.in(2 * deadlineMs).race(drbdFact(name, deadlineMs));
     if (text !== undefined) drbd.set(name, text);
   });
   const hasShares = paths.programs.includes('showmount');
-  const mountd = hasShares ? await within(2 * deadlineMs, mountdFact()) : undefined;
-  const hold = paths.hasHolds ? await within(2 * deadlineMs, holdObstacle()) : null;
+  const mountd = hasShares ? await Deadline.in(2 * deadlineMs).race(mountdFact()) : undefined;
+  const hold = paths.hasHolds ? await Deadline.in(2 * deadlineMs).race(holdObstacle()) : null;
   const ofShares = {...(mountd && {mountd}), ...(hold && {holdObstacle: hold})};
   const found = {agents, drbd, launches, ...ofShares};
   if (paths.units.length === 0) return found;
-  const units = await within(2 * deadlineMs, unitFacts(paths.units, {deadlineMs}));
+  const units = await Deadline.in(2 * deadlineMs).race(unitFacts(paths.units, {deadlineMs}));
   return {...found, ...(units === undefined ? {} : {units})};
 }
 
@@ -453,15 +463,19 @@ async function readFenceFacts(
   await mapBounded(paths.fencePrograms, parallelMax, async (program) => {
     const isAgent = !program.includes('/') || /\/fence_\w+$/.test(program);
     const options = {ask: ask && isAgent, deadlineMs};
-    const fact = await within(2 * deadlineMs, fenceProgramFact(coming.locate(program), options));
+    const fact = await Deadline.in(2 * deadlineMs).race(
+      fenceProgramFact(coming.locate(program), options),
+    );
     if (fact !== undefined) fencePrograms.set(program, fact);
   });
   const passwordFiles = new Map<string, number | null>();
   await mapBounded(paths.passwordFiles, parallelMax, async (path) => {
-    const mode = await within(deadlineMs, modeOf(coming.locate(path)));
+    const mode = await Deadline.in(deadlineMs).race(modeOf(coming.locate(path)));
     if (mode !== undefined) passwordFiles.set(path, mode);
   });
-  const mode = await within(deadlineMs, modeOf(coming.locate(`${files.directory}/${clusterFile}`)));
+  const mode = await Deadline.in(deadlineMs).race(
+    modeOf(coming.locate(`${files.directory}/${clusterFile}`)),
+  );
   const own = mode === undefined || mode === null ? {} : {clusterFileMode: mode};
   return {fencePrograms, passwordFiles, ...own};
 }

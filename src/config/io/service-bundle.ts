@@ -15,7 +15,8 @@ import {
 } from '../edit/bundle.ts';
 import {fileBytesMax} from '../read/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
-import {isMissing, readBounded, reasonOf, within} from './bounded.ts';
+import {isMissing, readBounded, reasonOf} from './bounded.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /** The read timeout in ms, so that a hung file system does not block a transfer. */
 const readMs = 10_000;
@@ -25,7 +26,7 @@ export async function readBundle(
   directory: string,
   service: string,
 ): Promise<Result<Bundle | null>> {
-  const read = await within(readMs, readAll(directory, service));
+  const read = await Deadline.in(readMs).race(readAll(directory, service));
   return read ?? err(tooMuch(`reading the files of ${service} timed out after ${readMs} ms`));
 }
 

@@ -4,7 +4,8 @@ import type {Stats} from 'node:fs';
 import {lstat} from 'node:fs/promises';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import type {ForeignWriter} from '../../base/common/foreign-writer.ts';
-import {mapBounded, within} from './bounded.ts';
+import {mapBounded} from './bounded.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /**
  * Returns the files that another user can change. A file on a hung file system is skipped. That is
@@ -33,7 +34,7 @@ export async function writerFacts(
   };
   const writers = new Map<string, ForeignWriter>();
   await mapBounded(paths, parallelMax, async (path) => {
-    const writer = await within(deadlineMs, foreignWriter(locate(path), {look}));
+    const writer = await Deadline.in(deadlineMs).race(foreignWriter(locate(path), {look}));
     if (writer !== undefined && writer !== null) writers.set(path, writer);
   });
   return writers;

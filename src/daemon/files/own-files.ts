@@ -1,7 +1,7 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
 import {decidingFiles} from '../../config/check/deciding-files.ts';
-import {mapBounded, within} from '../../config/io/bounded.ts';
+import {mapBounded} from '../../config/io/bounded.ts';
 import {inSlices} from '../../config/io/in-slices.ts';
 import {isConfigFile} from '../../config/io/read-directory.ts';
 import type {ClusterConfig} from '../../config/types.ts';
@@ -11,6 +11,7 @@ import {readHistory, useNext, writeNext} from './history-file.ts';
 import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
 import {messageOf, type ApplyPorts} from './ports.ts';
 import {contentOf, itemAt, listTree, parallelMax, type Item, type Tree} from './tree.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface Loaded {
   readonly files: Snapshot;
@@ -151,7 +152,7 @@ export class OwnFiles {
     const late = new Error(`reading the files takes more than ${readMs} ms`);
     if (this.#hung.size > 0) throw late;
     const reading = read();
-    const value = await within(readMs, reading);
+    const value = await Deadline.in(readMs).race(reading);
     if (value !== undefined) return value;
     const forget = (): boolean => this.#hung.delete(reading);
     this.#hung.add(reading);

@@ -8,7 +8,6 @@ import {heldAddresses, type HeldAddress} from '../../config/service/held-clients
 import type {ResourceConfig} from '../../config/types.ts';
 import {withRest} from '../../drivers/kit/call.ts';
 import {apart, settled} from '../../base/host/faults.ts';
-import {orLate} from '../../base/host/in-time.ts';
 import {filter} from '../../base/host/packet-filter.ts';
 import type {RunnerOptions} from '../../failover/io/runner.ts';
 import type {ActionPlan, Driver, DriverContext} from '../../failover/types.ts';
@@ -19,6 +18,7 @@ import {parseAddress} from '../../base/common/ip-address.ts';
 import type {Holds} from '../../base/os/parts/holds.ts';
 import {system} from '../../base/os/system.ts';
 import {startRank} from '../../drivers/types.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 interface HoldPorts {
   readonly holds: Holds | null;
@@ -48,10 +48,9 @@ export function withHolds(options: RunnerOptions, changes: Partial<HoldPorts> = 
       const holder = holders.get(name) ?? new Holder(name, {...ports, holds}, options.driverFor);
       holders.set(name, holder);
       const sinceMs = performance.now();
-      const patience = {deadlineMs: context.deadlineMs / 4, late: undefined};
-      return orLate(patience, holder.before(resource, all, context)).then(() =>
-        driver[action](resource, withRest(context, sinceMs)),
-      );
+      return Deadline.in(context.deadlineMs / 4)
+        .race(holder.before(resource, all, context))
+        .then(() => driver[action](resource, withRest(context, sinceMs)));
     };
   return {
     ...options,
@@ -140,10 +139,7 @@ class Holder {
     clearInterval(this.#renewal);
     const renew = (): void => void (this.#callCount === 0 && this.#call());
     if (wanted.length > 0) this.#renewal = setInterval(renew, this.#ports.lastsMs / 3).unref();
-    return (this.#changed = orLate(
-      {deadlineMs: this.#ports.waitMsMax, late: undefined},
-      this.#call(),
-    ));
+    return (this.#changed = Deadline.in(this.#ports.waitMsMax).race(this.#call()));
   }
 
   #call(): Promise<void> {

@@ -2,9 +2,9 @@
 
 import {unkillableMs} from '../../base/common/ending.ts';
 import {markName, type ActionRecord} from '../../base/host/action-records.ts';
-import {orLate} from '../../base/host/in-time.ts';
 import {endGroup, signalGroup} from '../../base/host/process-group.ts';
 import {readProcesses, type ProcessSeen} from '../../base/host/process-table.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface Remains {
   readonly records: readonly ActionRecord[];
@@ -43,7 +43,7 @@ export async function endRemains(remains: Remains, graceMs: number): Promise<str
 async function find(remains: Remains): Promise<readonly ProcessSeen[] | null> {
   const {marks, groups, seen} = remains;
   remains.groups = [];
-  const table = await orLate({deadlineMs: readMsMax, late: null}, readProcesses(markName));
+  const table = await Deadline.in(readMsMax).race(readProcesses(markName), null);
   if (table === null) return null;
   const isOwn = ({pid, pgid, started, mark}: ProcessSeen): boolean =>
     (mark !== null && marks.includes(mark)) ||

@@ -7,7 +7,6 @@
 import type {StepOutcome} from '../../failover/types.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import {settled} from '../../base/host/faults.ts';
-import {orLate} from '../../base/host/in-time.ts';
 import {beginPulse} from '../../base/host/kept-helper.ts';
 import {runContainer} from '../container/image/run-once.ts';
 import {copyTo as btrfs} from '../copy/btrfs/driver.ts';
@@ -17,6 +16,7 @@ import type {DriverHost} from '../kit/call.ts';
 import type {ResourceGroups} from '../kit/resource-groups.ts';
 import {callOnce} from '../task/driver.ts';
 import {lineOf, readLines, type News, type Order, type Question, type ToWorker} from './wire.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const works = {command: callOnce, container: runContainer, rsync, zfs, btrfs};
 const daemon = Number(process.argv[2]);
@@ -42,7 +42,7 @@ function hostOf({host}: Order, say: (news: News) => void): DriverHost {
     actions: {
       async begin(facts, boundMs) {
         const answer = ask({type: 'record', facts, boundMs});
-        const mark = await orLate({deadlineMs: boundMs, late: null}, answer);
+        const mark = await Deadline.in(boundMs).race(answer, null);
         if (mark === null) return null;
         const spawned = (pid: number): void => say({type: 'spawned', mark, pid});
         return {mark, spawned, ended: () => say({type: 'ended', mark})};

@@ -23,6 +23,7 @@ import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {readSecret} from '../../base/host/secret-file.ts';
 import {sentence} from '../kit/outcome.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface FencePorts {
   /** Writes lines to the log. They contain no secrets. */
@@ -190,14 +191,10 @@ async function isPermitted(
   {secondLook, signal}: FencePorts,
 ): Promise<boolean> {
   if (secondLook === undefined) return true;
-  const answered = new AbortController();
-  const options = {signal: AbortSignal.any([signal, answered.signal])};
-  const isGiven = await Promise.race([
-    secondLook.permit(level).then(() => true),
-    sleep(Math.max(0, untilMs - performance.now()), false, options).catch(() => false),
-  ]);
-  answered.abort();
-  return isGiven && !signal.aborted;
+  const given = secondLook.permit(level).then(() => true);
+  return (
+    (await Deadline.in(untilMs - performance.now()).race(given, false, signal)) && !signal.aborted
+  );
 }
 
 /**
@@ -342,13 +339,8 @@ async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access
     .map(([, value]) => value);
   const {passwordFile: path} = method;
   if (path === null) return {ok: true, password: null, secrets};
-  const late = new AbortController();
   const fault = `${path}: its file system does not answer`;
-  const read = await Promise.race([
-    readSecret(path),
-    sleep(deadlineMs, {ok: false, fault} as const, {signal: late.signal}).catch(() => null),
-  ]);
-  late.abort();
-  if (read === null || !read.ok) return {ok: false, fault: read?.fault ?? fault};
+  const read = await Deadline.in(deadlineMs).race(readSecret(path), {ok: false, fault});
+  if (!read.ok) return {ok: false, fault: read.fault};
   return {ok: true, password: read.text, secrets: [...secrets, read.text]};
 }

@@ -3,8 +3,8 @@
  * ends the running task or transfer with all its processes.
  */
 
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 interface Run {
   readonly controller: AbortController;
@@ -54,12 +54,7 @@ export class Runs {
     if (run === undefined) return nothing;
     const sinceMs = performance.now();
     run.controller.abort();
-    const late = new AbortController();
-    const ended = await Promise.race([
-      run.outcome,
-      sleep(context.deadlineMs, null, {signal: late.signal}).catch(() => null),
-    ]);
-    late.abort();
+    const ended = await Deadline.in(context.deadlineMs).race(run.outcome, null);
     const durationMs = performance.now() - sinceMs;
     if (ended === null || ended.lingering === true) {
       const detail =

@@ -3,12 +3,12 @@
 import {existsSync} from 'node:fs';
 import type {ServiceConfig} from '../../config/types.ts';
 import {checkProgram} from '../../base/host/check-program.ts';
-import {orLate} from '../../base/host/in-time.ts';
 import {overseeRuns, run, type RunOptions, type RunResult} from '../../base/host/run.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {listBytesMax} from '../../base/common/limits.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {deviceOf, isPrivate, onlyReads} from './reading.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export type Result = 'as-expected' | 'differs' | 'not-installed' | 'not-tried';
 export type Verdict = readonly [Result, string];
@@ -110,7 +110,7 @@ export async function tryOne(trial: Trial, host: Host): Promise<Tried> {
     () => trial.attempt(calls),
   ).catch((error: unknown) => verdict(false, error instanceof Error ? error.message : 'an error'));
   const late = verdict(false, 'no answer within a minute');
-  const own = await orLate({deadlineMs: trialMs, late}, work);
+  const own = await Deadline.in(trialMs).race(work, late);
   const mayLackRights = !host.isRoot && own[0] === 'differs' && calls.some(({exit}) => exit !== 0);
   const asUser: Verdict = ['not-tried', `it may need root: ${own[1]}`];
   const [result, found] = obstacles[0] ?? unfinished[0] ?? (mayLackRights ? asUser : own);

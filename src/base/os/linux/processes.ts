@@ -2,7 +2,6 @@
 
 import {readdirSync, readFileSync, readlinkSync} from 'node:fs';
 import {readdir, readFile} from 'node:fs/promises';
-import {setTimeout as sleep} from 'node:timers/promises';
 import {
   isZombie,
   meansGone,
@@ -12,6 +11,7 @@ import {
 } from '../parts/processes.ts';
 import {readEach} from '../read-each.ts';
 import {loadLibcSpawn} from './libc-spawn.ts';
+import {Deadline} from '../../host/deadline.ts';
 
 /** How long to wait for the environment of a process in uninterruptible sleep, ms. */
 const stuckMsMax = 250;
@@ -117,8 +117,9 @@ async function variablesOf(one: ProcessFacts): Promise<readonly string[]> {
   if (!hasEnvironment(one) || beingRead.has(one.pid)) return [];
   beingRead.add(one.pid);
   const reading = readProc(`${one.pid}/environ`).finally(() => beingRead.delete(one.pid));
-  const late = one.state === 'D' ? [sleep(stuckMsMax, null, {ref: false})] : [];
-  return (await Promise.race([reading, ...late]))?.split('\0') ?? [];
+  return (
+    (await (one.state === 'D' ? Deadline.in(stuckMsMax).race(reading) : reading))?.split('\0') ?? []
+  );
 }
 
 async function factsOf(pid: number): Promise<ProcessFacts | null> {

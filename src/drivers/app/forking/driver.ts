@@ -28,6 +28,7 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, refusal, unmeasured} from '../../kit/ready/answers.ts';
 import {commandReady, programReady} from '../../kit/ready/programs.ts';
 import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export function createAppDriver(host: DriverHost): Driver<AppResource> {
   /** The resources that this daemon has stopped successfully and has not started since. */
@@ -308,12 +309,6 @@ function commonState(answers: readonly ProbeOutcome[]): ProbeOutcome['state'] {
 /** Reads the launcher folder with a timeout, because its file system may hang. */
 async function readWithin(order: Order): Promise<LaunchersRead> {
   const folder = order.resource.launchers ?? '';
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<LaunchersRead>((resolve) => {
-    const fault = `${folder}: its file system does not answer`;
-    timer = setTimeout(() => resolve({ok: false, fault}), order.context.deadlineMs);
-  });
-  const first = await Promise.race([readLaunchers(folder), late]);
-  clearTimeout(timer);
-  return first;
+  const fault = `${folder}: its file system does not answer`;
+  return Deadline.in(order.context.deadlineMs).race(readLaunchers(folder), {ok: false, fault});
 }

@@ -3,7 +3,6 @@
  * whether they have all of them: see ownership/copies.ts.
  */
 
-import {orLate} from '../../../base/host/in-time.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
 import {fullDisk, hasFile, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
@@ -16,6 +15,7 @@ import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isCovered, overridden, toAwait} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
 const soonMs = 1_000;
@@ -123,7 +123,7 @@ async function share(
   const {run} = server.memory;
   if (run.isShared !== true) {
     run.barrier ??= checkpoint(server, here);
-    const isPassed = await orLate({deadlineMs: soonMs, late: null}, run.barrier);
+    const isPassed = await Deadline.in(soonMs).race(run.barrier, null);
     if (isPassed === false) run.barrier = null;
     if (isPassed !== true) return;
     let end: number | undefined;

@@ -10,7 +10,6 @@
  */
 
 import {writeFile} from 'node:fs/promises';
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {SimpleAppResource} from './type.ts';
 import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
@@ -28,13 +27,14 @@ import {inTime} from '../../../base/host/in-time.ts';
 import {LeaderRecords} from '../../../base/host/leader-records.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
 import {recentChecks} from '../../../base/host/recent-checks.ts';
-import {startProgram, type Program} from '../../../base/host/start-program.ts';
+import {startProgram} from '../../../base/host/start-program.ts';
 import {outcomeOf} from '../../kit/outcome.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {keyOf, marksOf} from '../../kit/resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
 import {answer, verdictByCodes, verdictOf} from '../../kit/verdict.ts';
 import {commandReady} from '../../kit/ready/programs.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 interface Order {
   readonly host: DriverHost;
@@ -193,7 +193,7 @@ async function begin(order: Order): Promise<StepOutcome> {
   const started = await (order.host.groups?.within({...order, role: 'main'}, launch) ??
     launch(null));
   if (!started.ok) return refuse(started.error.message);
-  const ended = await endWithin(started.value, earlyMs);
+  const ended = await Deadline.in(earlyMs).race(started.value.ended, null);
   if (ended !== null) {
     const detail =
       `${program} exited right after it was started (${ended}). ha does not keep its output: ` +
@@ -240,17 +240,6 @@ function environmentFor(order: Order, stored: StoredVariables): Readonly<Record<
     LC_ALL: 'C',
     ...environmentOf({...order, action: 'start', environment}),
   };
-}
-
-/** Waits up to `ms` for the program to exit. Returns how it ended, or null if it still runs. */
-async function endWithin({ended}: Program, ms: number): Promise<string | null> {
-  const late = new AbortController();
-  const first = await Promise.race([
-    ended,
-    sleep(ms, null, {signal: late.signal}).catch(() => null),
-  ]);
-  late.abort();
-  return first;
 }
 
 async function finish(order: Order): Promise<StepOutcome> {

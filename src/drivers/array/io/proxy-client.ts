@@ -10,6 +10,7 @@ import type {TLSSocket} from 'node:tls';
 import type {ArrayAccess} from '../config/array.ts';
 import {formOf, proxyPath, readReply} from '../rules/proxy-wire.ts';
 import type {Attempt, Way} from './attempt.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export interface ProxiedArray {
   readonly array: string;
@@ -29,10 +30,7 @@ export function byProxy(target: ProxiedArray): Way {
     close: () => undefined,
     async send(words, _table, bounds) {
       // `_table` (the request for CSV output) is ignored: the proxy always asks the array for CSV.
-      const signal = AbortSignal.any([
-        bounds.signal,
-        AbortSignal.timeout(Math.max(1, Math.round(bounds.deadlineMs))),
-      ]);
+      const signal = Deadline.in(bounds.deadlineMs).signal(bounds.signal);
       const socket = await open(target, signal).catch(textOf);
       if (typeof socket === 'string') {
         return {kind: 'unsent', why: `the proxy ${target.access.manager}: ${socket}`};

@@ -23,6 +23,7 @@ import {RateLimit} from '../../../base/common/rate-limit.ts';
 import {createArrayClient, type ArrayAccessor} from './array-client.ts';
 import type {LogFile} from './log-file.ts';
 import type {Identity} from '../../../base/host/tls-identity.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export interface ProxyLogs {
   readonly access: Pick<LogFile, 'write'>;
@@ -136,12 +137,7 @@ export class ProxyServer {
 
   async close(): Promise<void> {
     this.#server.close();
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise((resolve) => {
-      timer = setTimeout(resolve, lastMs);
-    });
-    await Promise.race([Promise.all(this.#running), late]);
-    clearTimeout(timer);
+    await Deadline.in(lastMs).race(Promise.all(this.#running));
     this.#server.closeAllConnections();
     for (const array of [...this.#arrays.values(), ...this.#former]) array.close();
   }

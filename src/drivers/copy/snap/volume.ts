@@ -5,9 +5,9 @@ import {digestText} from '../../../base/common/hash.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, withRest} from '../../kit/call.ts';
-import {orLate} from '../../../base/host/in-time.ts';
 import {sentence} from '../../kit/outcome.ts';
 import type {PlaceJob} from '../place.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 /**
  * An LVM volume or a btrfs subvolume, with the operations on its snapshot. Each resource has at
@@ -72,8 +72,8 @@ export async function output(
  */
 export function looked<Value>(job: PlaceJob, work: Promise<Value>): Promise<Result<Value, string>> {
   const deadlineMs = Math.min(10_000, withRest(job.context, job.sinceMs).deadlineMs);
-  return orLate(
-    {deadlineMs, late: err('no answer')},
+  return Deadline.in(deadlineMs).race(
     work.then(ok, (error: NodeJS.ErrnoException) => err(error.code ?? String(error))),
+    err('no answer'),
   );
 }

@@ -14,6 +14,7 @@ import type {Interface} from '../interfaces.ts';
 import {arpProbe, arpQuestion, claimant, type Bytes} from '../neighbour-packets.ts';
 import {neighboursOn} from '../neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;
@@ -84,7 +85,7 @@ async function settle(
     if (found === null) return arpSettles;
     // Ping has found a host. Wait briefly for its ARP reply too, so that the error message can name
     // its MAC address.
-    const byMac = await Promise.race([byArp, sleep(probeGapMs, null)]);
+    const byMac = await Deadline.in(probeGapMs).race(byArp, null);
     return byMac ?? found;
   });
   return Promise.race([arpSettles, pingFinds]);

@@ -6,13 +6,14 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {launchKey, type RunAs} from '../../../base/common/run-as.ts';
 import {storedPath} from '../../../base/common/stored-values.ts';
 import {checkProgram} from '../../../base/host/check-program.ts';
-import {inTime, orLate} from '../../../base/host/in-time.ts';
+import {inTime} from '../../../base/host/in-time.ts';
 import {launchRefusal} from '../../../base/host/run-as.ts';
 import {recentReads} from '../shared-read.ts';
 import {storedVariables} from '../stored.ts';
 import {allOf, isFault, notReady, ready, refusal, statMs, unknown, type Asking} from './answers.ts';
 import {pathReady} from './paths.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 interface Passed {
   /** The files that would change if the check gave another result. */
@@ -59,7 +60,7 @@ export async function programReady(asking: Asking, name: string): Promise<Readin
   const covered = onOwnStorage(asking, path);
   if (covered !== null) return covered;
   if (!(await hasPassed(path, path.includes('/') ? recentStamp : toolStamp))) {
-    const checked = await orLate({deadlineMs: statMs, late: null}, checkProgram(path));
+    const checked = await Deadline.in(statMs).race(checkProgram(path), null);
     if (checked?.ok !== true) {
       const found = checked
         ? notReady(checked.fault)

@@ -2,7 +2,7 @@
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {exportsFile} from '../../../base/os/freebsd/mountd.ts';
-import {orLate} from '../../../base/host/in-time.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 const deadlineMs = 5_000;
 /** One change follows the other, also if its caller has given up. */
@@ -24,7 +24,7 @@ function inTurn<Value>(work: () => Promise<Value>): Promise<Value | string> {
     .then(work)
     .catch((error: unknown) => `${exportsFile}: ${(error as NodeJS.ErrnoException).code}`);
   last = done;
-  return orLate({deadlineMs, late: `${exportsFile} is not responding`}, done);
+  return Deadline.in(deadlineMs).race(done, `${exportsFile} is not responding`);
 }
 
 /** The lines of a folder, or an error message. */

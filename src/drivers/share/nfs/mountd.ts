@@ -15,7 +15,6 @@ import * as mountd from '../../../base/os/freebsd/mountd.ts';
 import type {Query} from '../../../base/os/parts/storage.ts';
 import {call, withRest, type DriverHost} from '../../kit/call.ts';
 import {identify} from '../../fs/device-identity.ts';
-import {orLate} from '../../../base/host/in-time.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {allOf, notReady, unknown} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
@@ -25,6 +24,7 @@ import {linesOf, setLines} from './exports-file.ts';
 import {isSameClient} from './nfs-client.ts';
 import {statMs, type Order} from './nfs-table.ts';
 import {serverReady, upWith} from './driver.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 const pauseMs = 100;
 /** How long mountd may take to read its files. It looks up host names meanwhile. */
@@ -250,8 +250,10 @@ class Share {
   }
 
   #daemons(): Promise<mountd.Daemons | string> {
-    const limit = {deadlineMs: this.#order.context.deadlineMs, late: 'mountd does not answer'};
-    return orLate(limit, mountd.readDaemons(this.#query, this.#root));
+    return Deadline.in(this.#order.context.deadlineMs).race(
+      mountd.readDaemons(this.#query, this.#root),
+      'mountd does not answer',
+    );
   }
 
   readonly #query: Query = async (argv) => {

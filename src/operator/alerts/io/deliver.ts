@@ -1,7 +1,6 @@
 /** Sends one alert by email, webhook or command, within a time limit. Never rejects. */
 
 import type {AlertConfig, CommandWay} from '../../../config/cluster/alert.ts';
-import {orLate} from '../../../base/host/in-time.ts';
 import {quotedOutput} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {run} from '../../../base/host/run.ts';
@@ -10,6 +9,7 @@ import {agentVariables} from '../agent-variables.ts';
 import type {Message} from '../message.ts';
 import {sendMail} from './mail.ts';
 import {postHook} from './webhook.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 /** A delivery counts as failed if it is still running this many ms after its configured timeout. */
 const beyondMs = 5_000;
@@ -22,7 +22,7 @@ export async function deliver(
 ): Promise<Answer> {
   const late = {ok: false, text: `timed out after ${alert.timeoutMs / 1_000} s`};
   const deadlineMs = alert.timeoutMs + beyondMs;
-  const answer = await orLate({deadlineMs, late}, send(alert, message, sequence));
+  const answer = await Deadline.in(deadlineMs).race(send(alert, message, sequence), late);
   return {...answer, text: quotedOutput(answer.text, answerCharsMax)};
 }
 

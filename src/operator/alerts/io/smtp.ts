@@ -4,10 +4,10 @@ import {once} from 'node:events';
 import {Socket} from 'node:net';
 import {createTransport, type SendMailOptions} from 'nodemailer';
 import type {AlertConfig, MailWay} from '../../../config/cluster/alert.ts';
-import {orLate} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {greetingName} from '../mail-names.ts';
 import {authorities, connectionFault} from './authorities.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export type Letter = SendMailOptions & {readonly from: string; readonly to: string[]};
 
@@ -39,7 +39,7 @@ export async function bySmtp(mail: Letter, session: Session): Promise<readonly R
   const connection = new Socket().on('error', () => undefined);
   const deadlineMs = session.alert.timeoutMs;
   try {
-    const receipts = await orLate({deadlineMs, late: null}, converse(connection, mail, session));
+    const receipts = await Deadline.in(deadlineMs).race(converse(connection, mail, session), null);
     if (receipts === null) throw new Error(`timed out after ${deadlineMs / 1_000} s`);
     return receipts;
   } catch (error) {

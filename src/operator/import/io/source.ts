@@ -1,10 +1,11 @@
 /** The options that all importers share, and helpers to read files and resolve host names. */
 
 import {lookup, lookupService} from 'node:dns/promises';
-import {mapBounded, readBounded, within} from '../../../config/io/bounded.ts';
+import {mapBounded, readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../../config/read/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export interface SourceOptions {
   /** The file or folder of the old configuration. */
@@ -53,10 +54,7 @@ async function answersFor(
 ): Promise<ReadonlyMap<string, string>> {
   const asked = questions.slice(0, lookupsMax);
   const answers = await mapBounded(asked, lookupsAtOnce, async (one) => {
-    const answer = await within(
-      lookupMs,
-      ask(one).catch(() => null),
-    );
+    const answer = await Deadline.in(lookupMs).race(ask(one).catch(() => null));
     return [one, answer] as const;
   });
   return new Map(

@@ -2,6 +2,7 @@
 
 import type {Readable, Writable} from 'node:stream';
 import {joinLineCharsMax, parseMessage, type JoinMessage} from '../messages.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export class Channel {
   readonly #output: Writable;
@@ -29,13 +30,11 @@ export class Channel {
    */
   async next(limitMs: number): Promise<JoinMessage | null> {
     if (this.#waiting.length === 0 && !this.#isOver) {
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, limitMs);
-        this.#wake = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
+      await Deadline.in(limitMs).race(
+        new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        }),
+      );
     }
     return this.#waiting.shift() ?? null;
   }

@@ -6,6 +6,7 @@
 import type {ServingList} from '../../../base/common/serving.ts';
 import {word} from '../answers.ts';
 import type {Answer} from '../messages.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 /** Well below the interval of a load balancer, which is also its timeout. */
 const patienceMs = 100;
@@ -20,9 +21,6 @@ export async function checkService(
     const entry = serving().services.find(({service}) => service === name);
     return entry !== undefined && performance.now() < entry.untilMs ? word(200, entry.word) : null;
   };
-  const late = Promise.withResolvers<null>();
-  const timer = setTimeout(late.resolve, patienceMs, null);
-  const answer = (await Promise.race([asked, late.promise])) ?? listed() ?? (await asked);
-  clearTimeout(timer);
+  const answer = (await Deadline.in(patienceMs).race(asked)) ?? listed() ?? (await asked);
   return noAnswers.includes(answer.body) ? (listed() ?? answer) : answer;
 }

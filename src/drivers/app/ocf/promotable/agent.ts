@@ -7,7 +7,6 @@ import type {AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import {readBootId} from '../../../../base/host/boot-id.ts';
-import {orLate} from '../../../../base/host/in-time.ts';
 import type {RunResult} from '../../../../base/host/run.ts';
 import type {DriverContext} from '../../../../failover/types.ts';
 import {withRest, type DriverHost} from '../../../kit/call.ts';
@@ -15,6 +14,7 @@ import type {OcfResource} from '../type.ts';
 import type {Variables} from '../variables.ts';
 import {Board, type Role} from './board.ts';
 import {AgentFiles} from './files.ts';
+import {Deadline} from '../../../../base/host/deadline.ts';
 
 export type Action = AgentNotice['operation'] | 'monitor' | 'notify' | 'meta-data';
 
@@ -83,7 +83,7 @@ export class Agent {
     const sinceMs = performance.now();
     const before = this.#last;
     const run = async (): Promise<RunResult | null> => {
-      if ((await orLate({...order.context, late: null}, before)) === null) return null;
+      if ((await Deadline.in(order.context.deadlineMs).race(before, null)) === null) return null;
       const tools = await this.#files.begin(this.#view(order));
       const context = withRest(order.context, sinceMs);
       const result = await this.#ports.call({...order, context}, action, {...variables, ...tools});
@@ -147,7 +147,7 @@ export class Agent {
 
   async #save({context}: Order): Promise<void> {
     const saving = this.#files.save(() => this.board.lines()).then(() => '', String);
-    const fault = await orLate({deadlineMs: diskMs, late: this.#saveFault}, saving);
+    const fault = await Deadline.in(diskMs).race(saving, this.#saveFault);
     if (fault !== '' && fault !== this.#saveFault)
       context.log(`the attributes of the agent can not be saved: ${fault}`);
     this.#saveFault = fault;
