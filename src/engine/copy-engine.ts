@@ -60,7 +60,10 @@ function copyOf(value: unknown, known: Map<object, unknown>): unknown {
     return copy;
   }
   if (value instanceof Set) return new Set(value);
-  if (Object.getPrototypeOf(value) !== Object.prototype) return value;
+  if (Object.getPrototypeOf(value) !== Object.prototype) {
+    // Private fields are out of reach here, so a class whose state changes copies itself.
+    return (value as {copy?(): unknown}).copy?.() ?? value;
+  }
   const copy: Record<string, unknown> = {};
   known.set(value, copy);
   for (const [key, one] of Object.entries(value)) copy[key] = inner(one);

@@ -4,7 +4,7 @@
 
 import {fromText} from '../config/as-text.ts';
 import {renamesBetween} from '../config/edit/renames.ts';
-import type {ServiceConfig} from '../config/types.ts';
+import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {PeerView} from '../heartbeat/peer-view.ts';
 import type {PeerViewOptions} from '../heartbeat/peer-view.ts';
 import {hashName} from '../base/common/hash.ts';
@@ -41,6 +41,8 @@ import {enterNodeFreezes} from './orders/obey-node.ts';
 import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
+import {Replica, type Replication} from '../state/replica.ts';
+import {kindOf} from '../drivers/types.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -319,9 +321,6 @@ const nothingSeen = {
 const nothingAdrift = {
   rest: null,
   severedMs: null,
-  copyCut: false,
-  shared: [],
-  lackSequence: 0,
   foundRunning: false,
   byHand: false,
   dual: false,
@@ -479,13 +478,19 @@ function savedRight(
   return {rightLost: false, suspension: isSuspended ? {endMs: engine.nowMs, endedBy: null} : null};
 }
 
+function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
+  const kind = kindOf(resource);
+  if (kind.mirrors === true) return 'mirror';
+  return kind.keepsCopy?.(resource) === true ? 'script' : null;
+}
+
 /** What earlier daemons have heard about the service on other nodes. */
 function heardBefore(
   facts: ServiceFacts,
-): Pick<ServiceRuntime, 'ahead' | 'holder' | 'outlives' | 'outlasting' | 'isSpared'> {
+): Pick<ServiceRuntime, 'replica' | 'holder' | 'outlives' | 'outlasting' | 'isSpared'> {
   return {
     isSpared: facts.spared === true,
-    ahead: facts.ahead ?? null,
+    replica: new Replica(replicationOf, facts.ahead ?? null),
     holder: facts.holder ?? null,
     outlives: facts.outlives ?? null,
     outlasting: facts.outlasting ?? [],

@@ -102,7 +102,9 @@ export function runOf(engine: Engine, name: ServiceName): Omit<LastRun, 'upMs'> 
   if (service === undefined) return null;
   const isHere = runningEpoch(engine, name) !== null;
   const node = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
-  return node === null ? null : {node, epoch: service.epoch, isAhead: service.ahead === node};
+  return node === null
+    ? null
+    : {node, epoch: service.epoch, isAhead: service.replica.ahead === node};
 }
 
 /** True if this node tells the others that it could take the service over. */

@@ -24,7 +24,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {Answer, Command, Effect} from '../state/types.ts';
-import {activeStates} from '../state/types.ts';
+import {activeStates} from '../state/claims.ts';
 
 export interface Rehearsal {
   /** The response that the command would get. Null if this depends on other nodes. */

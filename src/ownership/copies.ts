@@ -8,39 +8,35 @@
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {Cause} from '../base/common/words.ts';
-import {announceService, copiesLack, hasHeard, isCopyScript} from '../state/claims.ts';
+import {announceService, copiesLack, hasHeard} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {kindOf} from '../drivers/types.ts';
 
 /**
  * True if no other node could take the service over without losing data, as far as this node knows.
  */
 export function lacksCopy(service: ServiceRuntime): boolean {
-  return service.ahead !== null || service.copyCut || copiesLack(service);
+  return service.replica.ahead !== null || service.replica.isCut || copiesLack(service);
 }
 
 /**
- * True if this probe result can be used to decide whether the peers' replicas are up to date. That
- * requires a known state for every replicated resource. A state can be `unknown`, for example,
- * while the resource's writes are blocked by an unreachable replica.
+ * Keeps what a probe says about the other replicas. It ends the doubt after a cut only if it began
+ * after that, and has a state for each mirror: writes that wait for a lost replica make it unknown.
  */
-export function tellsCopies({config}: ServiceRuntime, {resources}: ServiceProbe): boolean {
-  const isCopied = (rid: ResourceId): boolean =>
-    config.resources.some((one) => one.rid === rid && kindOf(one).mirrors === true);
-  return !resources.some(({rid, state}) => state === 'unknown' && isCopied(rid));
-}
-
-/** Keeps what each script that copies has said last. A check that fails or hangs says nothing. */
-export function noteShared(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  const before = service.shared;
-  if (!service.config.resources.some(isCopyScript)) return;
-  service.shared = probe.resources
-    .filter(({rid, shared, behind}) => shared === true || (behind !== true && before.includes(rid)))
-    .map(({rid}) => rid);
-  if (service.shared.length !== before.length) announceService(engine, service);
+export function noteCopies(
+  engine: Engine,
+  service: ServiceRuntime,
+  {probe: {resources}, isOld}: {readonly probe: ServiceProbe; readonly isOld: boolean},
+): void {
+  const {replica, config} = service;
+  const isScripted = replica.scriptsOf(config.resources).length > 0;
+  if (isScripted && replica.noteScripts(resources)) announceService(engine, service);
+  const isMirror = (rid: ResourceId): boolean =>
+    config.resources.some((one) => one.rid === rid && replica.replication(one) === 'mirror');
+  const isUnclear = resources.some(({rid, state}) => state === 'unknown' && isMirror(rid));
+  if (!isOld && !isUnclear) replica.noteCut(false);
 }
 
 /**
@@ -49,9 +45,9 @@ export function noteShared(engine: Engine, service: ServiceRuntime, probe: Servi
  */
 export function mayWriteAlone(engine: Engine, service: ServiceRuntime): boolean {
   const {resources, nodes} = service.config;
-  if (!resources.some(isCopyScript)) return false;
+  if (service.replica.scriptsOf(resources).length === 0) return false;
   const knows = (peer: PeerRuntime): boolean =>
-    copiesLack(service) && isAlive(peer) && hasHeard(engine, peer, service.lackSequence);
+    copiesLack(service) && isAlive(peer) && hasHeard(engine, peer, service.replica.lackSequence);
   return nodes
     .flatMap((node) => engine.peers.get(node) ?? [])
     .every((peer) => peer.state === 'dead' || peer.state === 'left' || knows(peer));
@@ -68,10 +64,7 @@ export function noteCopy(
   {state, unable}: Pick<PeerClaim, 'state' | 'unable'>,
 ): boolean {
   if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
-  const ahead = unable ? node : null;
-  if (service.ahead === ahead) return false;
-  service.ahead = ahead;
-  return true;
+  return service.replica.noteAhead(unable ? node : null);
 }
 
 /**
@@ -79,9 +72,10 @@ export function noteCopy(
  * replica is or may be out of date. Returns the reason if so, otherwise null.
  */
 export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
-  const {config, ordered, startForced, ahead} = service;
-  const isCopied = config.resources.some((one) => kindOf(one).mirrors === true && !one.disabled);
-  const isScripted = config.resources.some(isCopyScript);
+  const {config, ordered, startForced, replica} = service;
+  const {ahead, replication} = replica;
+  const isCopied = config.resources.some((one) => replication(one) === 'mirror' && !one.disabled);
+  const isScripted = replica.scriptsOf(config.resources).length > 0;
   if (!(isCopied || isScripted) || (ordered === 'start' && startForced)) return null;
   if (gone.some(({name}) => name === ahead)) {
     return cause(

@@ -1,10 +1,10 @@
 /** The times that the guard enforces: no other node starts the service before they have passed. */
 
-import {addressHoldMs, guardStopMs} from '../config/check/guard.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {Rights} from './rights.ts';
+import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
 
 export interface BothRights {
   readonly presumed: Rights;

@@ -64,7 +64,7 @@ function takeOver({engine, service, over}: Petition): void {
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
   service.rightlessMs = service.deferredMs = null;
-  service.shared = [];
+  service.replica.noteScripts([]);
   for (const {peer, verdict, question} of over) {
     record(engine, {
       kind: 'verdict',
@@ -119,7 +119,7 @@ function revisionOf(engine: Engine, over: readonly Over[]): number {
  * replication can fail unnoticed, for example while that node was stopping the service.
  */
 function hasOlderCopy(engine: Engine, service: ServiceRuntime): boolean {
-  const last = service.ahead ?? lastOwner(engine, service);
+  const last = service.replica.ahead ?? lastOwner(engine, service);
   const peer = last === null ? undefined : engine.peers.get(last);
   return peer !== undefined && isAlive(peer);
 }

@@ -20,8 +20,9 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
+  arbiterLeadMs,
+  promiseSlackMs,
 } from '../config/times/inequalities.ts';
-import {arbiterLeadMs, promiseSlackMs} from '../config/check/guard.ts';
 import type {DiskConfig} from '../config/types.ts';
 import {siteNodes} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';

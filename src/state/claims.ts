@@ -4,7 +4,6 @@
  * same way.
  */
 
-import type {ResourceConfig} from '../config/types.ts';
 import type {ServiceClaim} from '../heartbeat/types.ts';
 import {mix32} from '../base/common/hash.ts';
 import type {ServiceName} from '../base/common/ids.ts';
@@ -14,7 +13,6 @@ import {trackFault} from './tracking.ts';
 import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {OwnClaim, ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf, type Engine} from './state.ts';
-import {kindOf} from '../drivers/types.ts';
 
 /** The parts of a report that the checksum covers. */
 export type Said = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
@@ -114,6 +112,15 @@ export function announceService(engine: Engine, service: ServiceRuntime): void {
   engine.announce = true;
 }
 
+/** States in which the service runs or may run on the node. */
+export const activeStates: readonly ServiceState[] = [
+  'STARTING',
+  'STARTED',
+  'STOPPING',
+  'STOP_FAILED',
+  'FROZEN_START',
+];
+
 /** True if a service in this state certainly does not run. */
 export function isDown(state: ServiceState | undefined): boolean {
   return state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
@@ -162,12 +169,8 @@ export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): b
  * True if the service runs here and no other node has all of its data. This is checked again after
  * each probe.
  */
-export function copiesLack({state, probe, config, shared}: ServiceRuntime): boolean {
+export function copiesLack({state, probe, config, replica}: ServiceRuntime): boolean {
   if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
-  if (config.resources.some((one) => isCopyScript(one) && !shared.includes(one.rid))) return true;
+  if (replica.scriptsOf(config.resources).some(({rid}) => !replica.isShared(rid))) return true;
   return probe?.resources.some(({behind}) => behind === true) ?? false;
-}
-
-export function isCopyScript(resource: ResourceConfig): boolean {
-  return kindOf(resource).keepsCopy?.(resource) === true && !resource.disabled;
 }

@@ -5,11 +5,11 @@ import type {ServiceConfig} from '../config/types.ts';
 import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
-import {activeStates} from './types.ts';
+import {activeStates} from './claims.ts';
 
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
-  const ahead = service.ahead === null ? {} : {ahead: service.ahead};
+  const ahead = service.replica.ahead === null ? {} : {ahead: service.replica.ahead};
   const outlives = service.outlives === null ? {} : {outlives: service.outlives};
   const holder = service.holder === null ? {} : {holder: service.holder, ...outlives};
   const unlooked = service.look.question === 0 ? {} : {unlooked: true as const};

@@ -6,7 +6,7 @@
 
 import type {Engine} from './state.ts';
 import type {PingConfig} from '../config/types.ts';
-import {pingIntervalsKept} from '../config/cluster/ping.ts';
+import {pingIntervalsKept} from '../config/times/inequalities.ts';
 
 /**
  * True if enough ping targets answer. False if they do not, or if nothing is known yet. Null if

@@ -8,7 +8,8 @@ import type {ServiceRuntime} from './service.ts';
 import {claimOf, type Engine} from './state.ts';
 
 export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Roles {
-  const {config, ahead, ready} = service;
+  const {config, replica, ready} = service;
+  const {ahead} = replica;
   const others = config.nodes.flatMap((node) => peers.get(node) ?? []);
   const heard = others.filter(isAlive);
   const nodeIn = (...states: readonly (ServiceState | undefined)[]): NodeName | null =>

@@ -14,6 +14,7 @@ import type {LeftoverKind} from './ports.ts';
 import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
+import type {Replica} from './replica.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -96,20 +97,7 @@ export interface ServiceRuntime {
   rest: {readonly tries: number; readonly nextMs: number} | null;
   /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
-  /**
-   * True from the moment replication to another node is interrupted, until a probe has shown
-   * whether that node's replica is still up to date.
-   */
-  copyCut: boolean;
-  /** The scripts whose last word since the start was that the other copies have all data. */
-  shared: readonly ResourceId[];
-  /** The first heartbeat that has said that the other copies are behind. 0 while they are not. */
-  lackSequence: number;
-  /**
-   * The node that has newer data than our replica: it ran the service last, and has reported that
-   * our replica is out of date. Null if there is no such node.
-   */
-  ahead: NodeName | null;
+  readonly replica: Replica;
   /**
    * The peer that most recently reported the service as running or possibly running. The report may
    * date from before this daemon started.

@@ -22,7 +22,7 @@ import type {NodeLoad} from '../base/common/node-load.ts';
 import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
 import type {RunAs} from '../base/common/run-as.ts';
 import type {Selection} from '../base/common/selection.ts';
-import type {Cause, ServiceState} from '../base/common/words.ts';
+import type {Cause} from '../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
@@ -470,15 +470,6 @@ export type Effect =
       readonly cause: Cause;
       readonly method: WatchdogConfig['selfFence'];
     };
-
-/** States in which the service runs or may run on the node. */
-export const activeStates: readonly ServiceState[] = [
-  'STARTING',
-  'STARTED',
-  'STOPPING',
-  'STOP_FAILED',
-  'FROZEN_START',
-];
 
 /** The id of a command, and who sent it. */
 export interface Asked {

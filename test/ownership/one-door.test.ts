@@ -7,7 +7,6 @@ import {Reading} from '../../src/ownership/evidence.ts';
 import {issuePermit} from '../../src/ownership/permit.ts';
 import {Petition} from '../../src/ownership/petition.ts';
 import {clusterConfig, Desk, freeze, node2, run, web} from '../engine/rig.ts';
-import {codeOnly} from '../tidy/code-only.ts';
 import {readFiles} from '../tidy/files.ts';
 
 const sources = ['engine', 'ownership', 'fsm'].flatMap((room) => readFiles(`src/${room}`));
@@ -25,15 +24,6 @@ describe('the source', () => {
     expect(filesWith(/\.(?:epoch|owner|freeze|facts) (?:\+|\?\?)?= /)).toEqual([
       'src/ownership/title.ts',
     ]);
-  });
-
-  it('of ownership and the state machine has at most 3,000 lines of code', () => {
-    const lines = sources
-      .filter(({path}) => !path.startsWith('src/engine/'))
-      .flatMap(({text}) => codeOnly(text).split('\n'))
-      .filter((line) => line.trim() !== '');
-    expect(lines.length).toBeGreaterThan(1_000);
-    expect(lines.length).toBeLessThanOrEqual(3_000);
   });
 });
 

@@ -62,6 +62,15 @@ function reachedFrom(
   return reached;
 }
 
+/** These files with all that is loaded together with them. */
+export function loadedWith(
+  files: readonly TextFile[],
+  from: readonly string[],
+): readonly TextFile[] {
+  const sources = sourcesOf(files);
+  return [...reachedFrom(from, sources, loadedEdge)].map((path) => sources.get(path)!);
+}
+
 /** Files of src/ that nothing reaches from the entries. */
 export function checkReach(
   files: readonly TextFile[],

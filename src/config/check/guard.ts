@@ -1,9 +1,8 @@
 /** What the configuration alone tells about the guard's hold on a service (docs/safety.md). */
 
-import {lastStepsMs} from '../../base/common/ending.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {suspendMsDefault} from '../service/deadlines.ts';
-import {leasesOf, waitMarginMs} from '../times/inequalities.ts';
+import {leasesOf} from '../times/inequalities.ts';
 import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../types.ts';
 import {kindOf} from '../../drivers/types.ts';
 
@@ -74,41 +73,4 @@ export function resetBarrier(config: ClusterConfig, node: NodeName): string | nu
   if (config.neverReset?.includes(node) === true) return 'cluster.conf has guard_reset = no';
   if (config.watchdogs.get(node)?.selfFence === 'exit') return '[watchdog] has self_fence = exit';
   return sharesMachine(config) ? 'the nodes share one machine' : null;
-}
-
-/**
- * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
- * at that very moment, so the last steps must be over by then. The other leases have a margin.
- */
-export function arbiterLeadMs(reserveMs: number): number {
-  return Math.min(lastStepsMs, reserveMs / 2);
-}
-
-/**
- * The guard's deadline lies this long after the end of a promise. The node that gave it waits half
- * a lease longer for the stop, but if it gave it on a disk, only until that lease has expired.
- */
-export function promiseSlackMs(leaseMs: number, promisedMs: number): number {
-  return Math.max(0, Math.min(leaseMs / 2, leaseMs + waitMarginMs - promisedMs) - lastStepsMs);
-}
-
-/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
-const precedenceMs = 100;
-
-/** When the guard runs the stop that a daemon begins at `beginMs`. `endMs` is its deadline. */
-export function guardStopMs(times: Record<'beginMs' | 'endMs' | 'reserveMs', number>): number {
-  const {beginMs, endMs, reserveMs} = times;
-  return Math.min(Math.max(beginMs + precedenceMs, endMs - reserveMs), endMs);
-}
-
-/** The addresses of class `address` go this long before another node may add them. */
-const addressLeadMs = 150;
-
-/** How long the addresses of class `address` stay after the last heartbeat of the daemon. */
-export function addressHoldMs({links, disks}: ClusterConfig): number {
-  const silencesMs = [
-    ...links.map(({deadMs}) => deadMs),
-    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
-  ];
-  return Math.max(...silencesMs) - addressLeadMs;
 }

@@ -11,14 +11,10 @@ import {key} from '../read/key.ts';
 import {readSection, type Section} from '../read/section.ts';
 import type {PingConfig, Timing} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {pingIntervalsKept} from '../times/inequalities.ts';
 
 const targetsMax = limits.cluster.pingTargets.most;
 const intervalMsMin = 50;
-/**
- * A ping target counts as reachable for this many ping intervals after its last reply. So two
- * replies in a row may be lost without effect.
- */
-export const pingIntervalsKept = 3;
 
 export const pingKeys = {
   targets: key.addresses(

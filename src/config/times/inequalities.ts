@@ -15,6 +15,7 @@ import type {
   ServiceConfig,
   Timing,
 } from '../types.ts';
+import {lastStepsMs} from '../../base/common/ending.ts';
 
 export const ruleIds = [
   ...(['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8'] as const),
@@ -278,3 +279,46 @@ export function isBoundByLease(question: BoundQuestion): boolean {
   if (leaseCount === 0 || nodeCount < 2) return false;
   return need === 'P2' || (need === 'P3' && mayAttest);
 }
+
+/**
+ * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
+ * at that very moment, so the last steps must be over by then. The other leases have a margin.
+ */
+export function arbiterLeadMs(reserveMs: number): number {
+  return Math.min(lastStepsMs, reserveMs / 2);
+}
+
+/**
+ * The guard's deadline lies this long after the end of a promise. The node that gave it waits half
+ * a lease longer for the stop, but if it gave it on a disk, only until that lease has expired.
+ */
+export function promiseSlackMs(leaseMs: number, promisedMs: number): number {
+  return Math.max(0, Math.min(leaseMs / 2, leaseMs + waitMarginMs - promisedMs) - lastStepsMs);
+}
+
+/** The guard begins a stop this much later than the daemon, which says so meanwhile. */
+const precedenceMs = 100;
+
+/** When the guard runs the stop that a daemon begins at `beginMs`. `endMs` is its deadline. */
+export function guardStopMs(times: Record<'beginMs' | 'endMs' | 'reserveMs', number>): number {
+  const {beginMs, endMs, reserveMs} = times;
+  return Math.min(Math.max(beginMs + precedenceMs, endMs - reserveMs), endMs);
+}
+
+/** The addresses of class `address` go this long before another node may add them. */
+const addressLeadMs = 150;
+
+/** How long the addresses of class `address` stay after the last heartbeat of the daemon. */
+export function addressHoldMs({links, disks}: ClusterConfig): number {
+  const silencesMs = [
+    ...links.map(({deadMs}) => deadMs),
+    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
+  ];
+  return Math.max(...silencesMs) - addressLeadMs;
+}
+
+/**
+ * A ping target counts as reachable for this many ping intervals after its last reply. So two
+ * replies in a row may be lost without effect.
+ */
+export const pingIntervalsKept = 3;

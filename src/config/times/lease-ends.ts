@@ -3,8 +3,14 @@
  * cut off, or because its daemon hangs or is dead. All times count from that fault.
  */
 
-import {arbiterLeadMs, promiseSlackMs} from '../check/guard.ts';
-import {leasesOf, promiseMs, promiseReserveMs, stopReserveMs} from './inequalities.ts';
+import {
+  leasesOf,
+  promiseMs,
+  promiseReserveMs,
+  stopReserveMs,
+  arbiterLeadMs,
+  promiseSlackMs,
+} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, ServiceConfig} from '../types.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */

@@ -3,12 +3,12 @@
 import {performance} from 'node:perf_hooks';
 import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
 import {standingOrders} from '../../state/order-record.ts';
-import {activeStates} from '../../state/types.ts';
 import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {isAlive} from '../../state/peer.ts';
+import {activeStates} from '../../state/claims.ts';
 
 export interface ApplierSetup extends Pick<
   ApplyPorts,

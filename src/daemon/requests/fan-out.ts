@@ -3,10 +3,11 @@
  * service. A freeze is an order of the cluster, and goes only to the nodes that take no orders.
  */
 
-import {activeStates, type Command} from '../../state/types.ts';
+import type {Command} from '../../state/types.ts';
 import type {EngineView, NodeState, ServiceView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {activeStates} from '../../state/claims.ts';
 
 export interface FanOut {
   /**

@@ -14,8 +14,8 @@ import {remember} from '../../ownership/title.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
 import {awaited, stepOf} from './agreement.ts';
+import {activeStates} from '../../state/claims.ts';
 
 /** The pause before the daemon is asked again to put a configuration in force, ms. */
 const askAgainMs = 2_000;

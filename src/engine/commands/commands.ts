@@ -6,7 +6,7 @@
 import {isDisasterNode} from '../../config/service/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService, activeStates} from '../../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
 import {enterFreeze, forgetSilentPeers} from '../orders/obey-service.ts';
 import {answer, cause, persistChanged, record, reply} from '../../state/emit.ts';
@@ -36,7 +36,7 @@ import type {Engine} from '../../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import {activeStates, type Answer, type Command, type Asked} from '../../state/types.ts';
+import type {Answer, Command, Asked} from '../../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeTitle} from '../../ownership/title.ts';
 import {confirmDead} from './confirm-dead.ts';

@@ -55,8 +55,8 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
  */
 function cutCopy(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') withdrawHandOver(engine, service);
-  if (service.copyCut) return;
-  service.copyCut = true;
+  if (service.replica.isCut) return;
+  service.replica.noteCut(true);
   // Probe now, unless an action is running. Every action ends with a probe anyway.
   if (service.plan === null) lookAgain(engine, service);
 }

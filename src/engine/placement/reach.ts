@@ -4,7 +4,6 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {pingIntervalsKept} from '../../config/cluster/ping.ts';
 import type {TrackConfig} from '../../config/service/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
@@ -17,6 +16,7 @@ import type {Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck} from '../../state/tracking.ts';
 import type {Input} from '../../state/types.ts';
 import {pingReachable} from '../../state/ping.ts';
+import {pingIntervalsKept} from '../../config/times/inequalities.ts';
 
 export function createReach(): ReachRuntime {
   return {

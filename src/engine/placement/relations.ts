@@ -16,7 +16,7 @@ import {loadsOf, rankedName} from './load.ts';
 import {placementOrder} from './placement.ts';
 import {claimOf, markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
+import {activeStates} from '../../state/claims.ts';
 
 const downStates: readonly ServiceState[] = ['STOPPED', 'START_FAILED', 'FROZEN_STOP'];
 

@@ -95,7 +95,7 @@ export function believed({check, faults}: Answered, isOverdue: boolean): Check {
 }
 
 /** The active node knows best whether its writes arrive here. */
-function copyChecks({ahead}: ServiceRuntime): readonly AgedCheck[] {
+function copyChecks({replica: {ahead}}: ServiceRuntime): readonly AgedCheck[] {
   if (ahead === null) return [];
   const detail = `its copy lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];

@@ -28,11 +28,11 @@ import {lookAtPower} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
 import {fencesOf, isSpent} from '../../state/fences.ts';
 import {noteJudged} from '../../ownership/evidence.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
 import {needsNoProof} from '../../state/instances.ts';
+import {activeStates} from '../../state/claims.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services

@@ -19,7 +19,6 @@ import type {Reading} from '../../ownership/evidence.ts';
 import {findRival} from '../../ownership/rival.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {isUpState, presentState} from '../placement/relations.ts';
-import {isCopyScript} from '../../state/claims.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -105,7 +104,8 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
     // A probe may let a copy write alone, and in STOPPING no node would learn that it is behind.
     const isDue = (service.nextProbeMs ?? Infinity) <= nowMs;
-    if (isDue && !config.resources.some(isCopyScript)) requestProbe(engine, service);
+    if (isDue && service.replica.scriptsOf(config.resources).length === 0)
+      requestProbe(engine, service);
     return;
   }
   if (children.length > 0) {

@@ -12,7 +12,7 @@ import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
+import {activeStates} from '../../state/claims.ts';
 
 /**
  * Recomputes `config.nodes` of a service: the configured nodes, followed by removed nodes that may

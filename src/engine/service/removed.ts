@@ -15,8 +15,8 @@ import {isUpState} from '../placement/relations.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
 import {ranHere, sendEvent} from './machine.ts';
+import {activeStates} from '../../state/claims.ts';
 
 /**
  * Takes from each removed service the resources that a running service has adopted, so that its

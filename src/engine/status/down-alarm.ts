@@ -10,8 +10,8 @@ import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {activeStates} from '../../state/types.ts';
 import type {Alarm} from '../../state/alarm.ts';
+import {activeStates} from '../../state/claims.ts';
 
 /**
  * The alarm comes when the service has been down for this many dead times. Before this, an

@@ -275,7 +275,7 @@ function noteClaimsSent(
     else engine.rotation = (service.index + 1) % engine.services.length;
     if (service.toldSequence === 0) service.toldSequence = engine.sequence;
     if (service.look.askedSequence === 0) service.look.askedSequence = engine.sequence;
-    service.lackSequence = copiesLack(service) ? service.lackSequence || engine.sequence : 0;
+    service.replica.noteSent(engine.sequence, {lacks: copiesLack(service)});
     const isAwaited = service.state === 'START_READY' || service.state === 'FROZEN_START';
     if (isAwaited && service.readySequence === 0) {
       service.readySequence = engine.sequence;

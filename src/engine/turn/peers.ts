@@ -217,7 +217,7 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
       if (waits && heard.sequence >= service.readySequence) markDirty(engine, service);
       if (service.suspension !== null) markDirty(engine, service);
       // A primary may write alone as soon as the others know that they are behind.
-      if (service.lackSequence > 0 && service.ready.election?.alone === false)
+      if (service.replica.lackSequence > 0 && service.ready.election?.alone === false)
         markDirty(engine, service);
     }
   }

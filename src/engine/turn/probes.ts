@@ -13,7 +13,7 @@ import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause, ProbeState} from '../../base/common/words.ts';
-import {noteShared, tellsCopies} from '../../ownership/copies.ts';
+import {noteCopies} from '../../ownership/copies.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
@@ -31,12 +31,11 @@ import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
-import {copiesLack} from '../../state/claims.ts';
+import {copiesLack, activeStates} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isReviewing} from './stall.ts';
 import {markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/types.ts';
 import {frozenOf} from '../../state/facts.ts';
 import {strayPrimary, takeStray} from '../resources/stray-primary.ts';
 import {hasRoles} from '../../base/common/roles.ts';
@@ -84,11 +83,10 @@ export function onProbeResult(
     monitorMs !== null && resting && !hasRoles(config)
       ? engine.nowMs + service.config.monitorMs * restingProbeFactor
       : monitorMs;
-  noteShared(engine, service, probe);
-  if (!isOld && tellsCopies(service, probe)) service.copyCut = false;
+  noteCopies(engine, service, {probe, isOld});
   // While the replicas on other nodes may be out of date, those nodes can not start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.
-  if (service.copyCut || copiesLack(service)) {
+  if (service.replica.isCut || copiesLack(service)) {
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + lackingProbeMs);
   }
   markDirty(engine, service);

@@ -4,12 +4,14 @@
  */
 
 import {holdOf, type Hold} from '../../config/times/guard-hold.ts';
-import {addressHoldMs, guardStopMs, leasedResources} from '../../config/check/guard.ts';
+import {leasedResources} from '../../config/check/guard.ts';
 import {
   feedsPerTimeout,
   leasesOf,
   stopBudgetMs,
   stopReserveMs,
+  guardStopMs,
+  addressHoldMs,
 } from '../../config/times/inequalities.ts';
 import {leaseEnds, type LeaseEnds} from '../../config/times/lease-ends.ts';
 import {lastSteps} from './guard-words.ts';

@@ -9,7 +9,6 @@
  */
 
 import {view} from '../../engine/index.ts';
-import {activeStates} from '../../state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {isPlain} from '../../config/service/placement.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -18,6 +17,7 @@ import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';
 import {isMute} from './unclear-probe.ts';
 import type {Report} from './rule.ts';
+import {activeStates} from '../../state/claims.ts';
 
 const lookEveryMs = 1_000;
 /**
