@@ -222,7 +222,7 @@ inline useDisk(n, other) {
 #define isOut(n) (silent[n] >= PROMISE && diskProves(n))
 #endif
 
-/* src/ownership/petition.ts: alive, hears us, does not run it and does not go first. */
+/* src/ownership/start-request.ts: alive, hears us, does not run it and does not go first. */
 #define isAlive(n) (silent[n] < DEAD && echo[n] < DEAD)
 #ifdef ASK_NOBODY     /* planted: two that are ready both go on, and nobody is asked */
 #define goesFirst(n) true

@@ -70,7 +70,7 @@ export const serviceMachine = setup({
   },
   guards: {
     passes: ({event}, rules: readonly Rule[]) =>
-      'petition' in event && rules.every((rule) => event.petition.passes(rule)),
+      'request' in event && rules.every((rule) => event.request.passes(rule)),
     frozen: ({context}) => context.frozen !== null,
     frozenStart: ({context}) => context.frozen === 'start',
     startFailed: ({context}) => context.failed === 'start',

@@ -2,7 +2,7 @@
 
 import type {Cause, ProbeState} from '../base/common/words.ts';
 
-/** The conditions for starting resources. `ownership/petition.ts` says what each of them checks. */
+/** The conditions for starting resources. `ownership/start-request.ts` says what each of them checks. */
 export type Rule =
   | 'configured'
   | 'allowed'
@@ -36,7 +36,7 @@ export interface Proposal {
    * - `start.standby`: start resources that may be up on every node.
    */
   readonly type: 'propose' | 'resume' | 'repair' | 'start.part' | 'start.standby';
-  readonly petition: {passes(rule: Rule): boolean};
+  readonly request: {passes(rule: Rule): boolean};
 }
 
 /** What a permit allows to start. */

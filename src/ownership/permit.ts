@@ -1,6 +1,6 @@
 /**
  * Nothing starts a resource without a permit, and only this file makes permits. It makes one for a
- * transition of the service's state machine, whose guards the petition has passed.
+ * transition of the service's state machine, whose guards the start request has passed.
  */
 
 import type {ActionPlan} from '../failover/types.ts';
@@ -8,7 +8,7 @@ import type {Engine} from '../state/state.ts';
 import type {Grounds} from '../failover/grounds.ts';
 import type {Over} from './refusal.ts';
 import type {PermitScope} from '../fsm/types.ts';
-import {Petition} from './petition.ts';
+import {StartRequest} from './start-request.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Verdict} from '../arbitration/types.ts';
 import {assert} from '../base/common/assert.ts';
@@ -47,14 +47,14 @@ class Permit {
 export type {Permit};
 
 /** A permit for the whole service makes this node its owner. */
-export function issuePermit(petition: Petition, scope: PermitScope): Permit {
-  assert(petition.refusal === null, 'a refused petition gets no permit');
-  if (scope === 'service') takeOver(petition);
-  return new Permit(petition.service, scope);
+export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
+  assert(request.refusal === null, 'a refused start request gets no permit');
+  if (scope === 'service') takeOver(request);
+  return new Permit(request.service, scope);
 }
 
 /** The new epoch and all verdicts are on disk BEFORE the first resource is started. */
-function takeOver({engine, service, over}: Petition): void {
+function takeOver({engine, service, over}: StartRequest): void {
   // The new epoch must be higher than any that a silent node has used. That node may have started
   // the service once more after its last heartbeat, so add 2 instead of 1.
   const unheard = over.some(({peer}) => !peer.left);

@@ -12,7 +12,7 @@ const why: Cause = {reason: 'operator-order', detail: 'a test'};
 /** A proposal that passes every rule but this one. */
 const proposal = (type: Proposal['type'], failing?: Rule): Proposal => ({
   type,
-  petition: {passes: (rule) => rule !== failing},
+  request: {passes: (rule) => rule !== failing},
 });
 
 /** Events by a short name, so that a path reads as a sentence. */

@@ -5,7 +5,7 @@ import {buildPlan} from '../../src/failover/plan.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Reading} from '../../src/ownership/evidence.ts';
 import {issuePermit} from '../../src/ownership/permit.ts';
-import {Petition} from '../../src/ownership/petition.ts';
+import {StartRequest} from '../../src/ownership/start-request.ts';
 import {clusterConfig, Desk, freeze, node2, run, web} from '../engine/rig.ts';
 import {readFiles} from '../tidy/files.ts';
 
@@ -30,7 +30,7 @@ describe('the source', () => {
 describe('a permit', () => {
   const {engine} = new Desk(clusterConfig({}));
   const service = engine.services[0]!;
-  const petition = (): Petition => new Petition(engine, service, new Reading(engine));
+  const request = (): StartRequest => new StartRequest(engine, service, new Reading(engine));
   const planOf = (epoch: number) => {
     const built = buildPlan(service.config, {kind: 'start', epoch, count: 1});
     if (!built.ok) throw new Error(built.error.message);
@@ -38,19 +38,19 @@ describe('a permit', () => {
   };
 
   it('covers one plan of its epoch', () => {
-    const permit = issuePermit(petition(), 'repair');
+    const permit = issuePermit(request(), 'repair');
     expect(() => permit.spend(planOf(service.epoch + 1))).toThrow(/permit/);
     permit.spend(planOf(service.epoch));
     expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
   });
 
   it('for standby resources covers no others', () => {
-    const permit = issuePermit(petition(), 'standby');
+    const permit = issuePermit(request(), 'standby');
     expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
   });
 
-  it('is not made for a petition that a rule has refused', () => {
-    const refused = petition();
+  it('is not made for a start request that a rule has refused', () => {
+    const refused = request();
     expect(refused.passes('peersOut')).toBe(false);
     expect(() => issuePermit(refused, 'service')).toThrow(/permit/);
   });

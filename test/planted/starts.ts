@@ -35,9 +35,9 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'what was found running is restarted like what was started',
-    file: 'ownership/petition.ts',
-    find: 'petition.service.foundRunning ? peersOut(petition) : null',
-    replace: 'petition.service.dirty === null ? peersOut(petition) : null',
+    file: 'ownership/start-request.ts',
+    find: 'request.service.foundRunning ? peersOut(request) : null',
+    replace: 'request.service.dirty === null ? peersOut(request) : null',
     by: {scenario: 'found-running-dies'},
   },
   {

@@ -9,7 +9,7 @@ import {isPlacedByLoad} from '../../config/service/placement.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {hasLooked} from '../../ownership/fresh-probe.ts';
 import {peersOf} from '../../ownership/instance.ts';
-import type {Petition, Preferences} from '../../ownership/petition.ts';
+import type {StartRequest, Preferences} from '../../ownership/start-request.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {handedBy} from '../../ownership/title.ts';
 import {isUpState, placedNodes, stateOn} from '../placement/relations.ts';
@@ -25,7 +25,7 @@ const patienceDeads = 2;
 
 const ofInstance: Preferences = {
   ...preferences,
-  wanted: (petition) => preferences.wanted?.(petition) ?? unneeded(petition),
+  wanted: (request) => preferences.wanted?.(request) ?? unneeded(request),
   undamped: () => null,
   first: outranked,
 };
@@ -44,7 +44,7 @@ export function proposeHere(
   return refusal;
 }
 
-function unneeded({engine, service}: Petition): Refusal | null {
+function unneeded({engine, service}: StartRequest): Refusal | null {
   const {ordered, handTo, config} = service;
   const {target} = config.flex!;
   if (handTo !== 0)
@@ -108,7 +108,7 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
 }
 
 /** The best placed nodes fill the free places. If they do not, the next ones follow one by one. */
-function outranked({engine, service}: Petition): Refusal | null {
+function outranked({engine, service}: StartRequest): Refusal | null {
   const {state, ordered, config} = service;
   if (state === 'START_READY' || ordered !== null || handedBy(engine, service) !== null)
     return null;

@@ -5,7 +5,7 @@
 
 import type {PlanOutcome} from '../../failover/types.ts';
 import {Reading} from '../../ownership/evidence.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import {askPermit} from '../service/machine.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
 import {cause, notice} from '../../state/emit.ts';
@@ -24,7 +24,7 @@ export function claimElected(engine: Engine, service: ServiceRuntime): void {
   // The advskew may rise here. The other nodes raise theirs first, or one of them could preempt.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return lookAgainAt(service, sinceMs + deadMs);
-  const answered = askPermit('start.part', new Petition(engine, service, new Reading(engine)));
+  const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
   if (!answered.ok) return lookAgainAt(service, engine.nowMs + deadMs);
   if (!takeTurn(engine, service)) return;
   const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);

@@ -19,7 +19,7 @@ import {unmetStop} from '../service/stop-conditions.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Answer, Command} from '../../state/types.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
 import type {Permit} from '../../ownership/permit.ts';
@@ -99,7 +99,7 @@ function permitFor(
 ): ReturnType<typeof askPermit> {
   const standby = standbyOf(service);
   const type = rids.every((rid) => standby.includes(rid)) ? 'start.standby' : 'start.part';
-  return askPermit(type, new Petition(engine, service, new Reading(engine)));
+  return askPermit(type, new StartRequest(engine, service, new Reading(engine)));
 }
 
 function begin(

@@ -24,7 +24,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isUnfit, deadIn} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/title.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
@@ -127,12 +127,12 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     'restarting-resource',
     'waiting for restart_delay to pass before the restart on this node',
   );
-  const petition = new Petition(engine, service, new Reading(engine), {
+  const request = new StartRequest(engine, service, new Reading(engine), {
     due: () => (waitMs > 0 ? {...early, waitMs} : null),
   });
-  const answered = askPermit('repair', petition);
-  const isDoubted = petition.refusal?.rule === 'vouched';
-  if (isUnproven && (isDoubted || petition.over.length > 0)) {
+  const answered = askPermit('repair', request);
+  const isDoubted = request.refusal?.rule === 'vouched';
+  if (isUnproven && (isDoubted || request.over.length > 0)) {
     const why = cause('resource-failed', `${detail}; ${foundText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
@@ -150,7 +150,7 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
       service,
       cause(answered.cause.reason, `${detail}; ${doubt}${answered.cause.detail}`),
     );
-    const isEarly = petition.refusal?.rule === 'due';
+    const isEarly = request.refusal?.rule === 'due';
     const againMs = engine.nowMs + (isEarly ? waitMs : otherMs);
     if (isEarly) service.waitUntilMs = againMs;
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);

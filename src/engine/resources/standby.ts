@@ -19,7 +19,7 @@ import type {Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isDead} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
@@ -78,7 +78,10 @@ function followActive(
 }
 
 function startStandby(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
-  const answered = askPermit('start.standby', new Petition(engine, service, new Reading(engine)));
+  const answered = askPermit(
+    'start.standby',
+    new StartRequest(engine, service, new Reading(engine)),
+  );
   if (!answered.ok) return;
   for (const rid of rids) countRestart(engine, service, rid);
   const text = `starting ${rids.join(', ')}, because standby resources must be up on every node`;

@@ -8,7 +8,7 @@ import type {Cause} from '../../base/common/words.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import {beginSide, endSide} from './resource-plans.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
@@ -36,10 +36,10 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   service.waitUntilMs = engine.nowMs + engine.config.timing.beatMs;
   // A new guard can thaw nothing before the drivers have said what.
   if (service.side !== null || !engine.guard.measured.has(service.config.name)) return true;
-  const petition = new Petition(engine, service, reading);
-  const permit = sendResume(petition, resumed);
+  const request = new StartRequest(engine, service, reading);
+  const permit = sendResume(request, resumed);
   if (permit !== null) return resume(engine, service, permit);
-  const refusal = petition.refusal!.cause;
+  const refusal = request.refusal!.cause;
   if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown') {
     const detail = `${refusal.detail}; the suspended processes are killed`;
     return stop(engine, service, cause(refusal.reason, detail));

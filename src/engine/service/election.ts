@@ -4,7 +4,7 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {livingPeers} from '../../ownership/petition.ts';
+import {livingPeers} from '../../ownership/start-request.ts';
 import {no, ours, type Refusal} from '../../ownership/refusal.ts';
 import {handedBy, lastOwner} from '../../ownership/title.ts';
 import {isCandidate} from '../placement/candidates.ts';

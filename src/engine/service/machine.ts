@@ -20,7 +20,7 @@ import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {Petition} from '../../ownership/petition.ts';
+import {StartRequest} from '../../ownership/start-request.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {issuePermit, type Permit} from '../../ownership/permit.ts';
 import {no} from '../../ownership/refusal.ts';
@@ -61,14 +61,14 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
  * Proposes the start of the whole service, and carries out what the state machine decides.
  * `reasonFor` words the step to START_READY or STARTING.
  */
-export function sendProposal(petition: Petition, reasonFor: (to: ServiceState) => Cause): void {
-  const {engine, service} = petition;
+export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState) => Cause): void {
+  const {engine, service} = request;
   const from = service.state;
-  const scope = decide('propose', petition);
+  const scope = decide('propose', request);
   const to = stateOf(service.actor.getSnapshot());
   if (to === from) return;
-  const why = to === 'STOPPED' ? petition.refusal!.cause : reasonFor(to);
-  const permit = scope === null ? null : issuePermit(petition, scope);
+  const why = to === 'STOPPED' ? request.refusal!.cause : reasonFor(to);
+  const permit = scope === null ? null : issuePermit(request, scope);
   enter(engine, service, {from, to, cause: why});
   if (permit === null) persistChanged(engine, service);
   else startPlan(engine, service, {type: 'start', cause: why, permit});
@@ -76,11 +76,11 @@ export function sendProposal(petition: Petition, reasonFor: (to: ServiceState) =
 }
 
 /** Proposes to resume a suspended service. Returns the permit if the state machine agrees. */
-export function sendResume(petition: Petition, why: Cause): Permit | null {
-  const {engine, service} = petition;
-  const scope = decide('resume', petition);
+export function sendResume(request: StartRequest, why: Cause): Permit | null {
+  const {engine, service} = request;
+  const scope = decide('resume', request);
   if (scope === null) return null;
-  const permit = issuePermit(petition, scope);
+  const permit = issuePermit(request, scope);
   enter(engine, service, {from: 'UNKNOWN', to: stateOf(service.actor.getSnapshot()), cause: why});
   markDirty(engine, service);
   return permit;
@@ -89,17 +89,17 @@ export function sendResume(petition: Petition, why: Cause): Permit | null {
 /** Asks the state machine for a permit to start some resources. The state does not change. */
 export function askPermit(
   type: Exclude<Proposal['type'], 'propose' | 'resume'>,
-  petition: Petition,
+  request: StartRequest,
 ): {readonly ok: true; readonly permit: Permit} | Refusal {
-  const scope = decide(type, petition);
-  if (scope !== null) return {ok: true, permit: issuePermit(petition, scope)};
-  return petition.refusal ?? no('part-failed', `the service is ${petition.service.state} here`);
+  const scope = decide(type, request);
+  if (scope !== null) return {ok: true, permit: issuePermit(request, scope)};
+  return request.refusal ?? no('part-failed', `the service is ${request.service.state} here`);
 }
 
 /** Returns what the state machine permits to start, or null. */
-function decide(type: Proposal['type'], petition: Petition): PermitScope | null {
-  const {engine, service} = petition;
-  service.actor.send({type, petition});
+function decide(type: Proposal['type'], request: StartRequest): PermitScope | null {
+  const {engine, service} = request;
+  service.actor.send({type, request});
   const {status, error} = service.actor.getSnapshot();
   // XState catches the exception of a guard. A defect in a rule must end the daemon like any other.
   if (status === 'error') throw error;

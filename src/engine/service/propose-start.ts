@@ -16,7 +16,7 @@ import {awaitsOrder} from '../../ownership/other-site.ts';
 import {ranking, orderNow} from './rank.ts';
 import {no, type Over, type Refusal} from '../../ownership/refusal.ts';
 import {lastOwner, handedBy} from '../../ownership/title.ts';
-import {Petition, type Preferences, livingPeers} from '../../ownership/petition.ts';
+import {StartRequest, type Preferences, livingPeers} from '../../ownership/start-request.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import {sendProposal} from './machine.ts';
 import {weakest} from '../../ownership/permit.ts';
@@ -46,16 +46,16 @@ export function proposeStart(
   reading: Reading,
   preferred = preferences,
 ): Refusal | null {
-  const petition = new Petition(engine, service, reading, preferred);
+  const request = new StartRequest(engine, service, reading, preferred);
   const comes = service.config.failback !== undefined && !service.owner;
   const from = comes ? lastOwner(engine, service) : null;
-  sendProposal(petition, (to) => {
-    const {over} = petition;
+  sendProposal(request, (to) => {
+    const {over} = request;
     const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered === null;
     return isAgreed ? agreement(engine, service) : reasonToStart(engine, service, weakest(over));
   });
   if (comes && service.state === 'STARTING') noteArrival(engine, service, from);
-  return petition.refusal;
+  return request.refusal;
 }
 
 /** Words the reason for a start that needed no proof and no order. */

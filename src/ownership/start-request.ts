@@ -24,10 +24,10 @@ import {unlearnedOrders} from './orders-rule.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
 export type Preferences = {
-  readonly [Name in Preference]?: (petition: Petition) => Refusal | null;
+  readonly [Name in Preference]?: (request: StartRequest) => Refusal | null;
 };
 
-type Check = (petition: Petition) => Refusal | null;
+type Check = (request: StartRequest) => Refusal | null;
 
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
@@ -58,7 +58,7 @@ const instanceRules: typeof rules = {
   acknowledged: instanceAcknowledged,
 };
 
-export class Petition {
+export class StartRequest {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly reading: Reading;
@@ -96,15 +96,15 @@ export class Petition {
 }
 
 /** Each other node is alive and does not run the service, or is out with a proof. */
-function peersOut(petition: Petition): Refusal | null {
-  const passed = passOthers(petition);
+function peersOut(request: StartRequest): Refusal | null {
+  const passed = passOthers(request);
   if (!passed.ok) return passed;
-  petition.over = passed.over;
+  request.over = passed.over;
   return null;
 }
 
 /** No living node reports that it runs the service. Somebody may have moved it there by hand. */
-function alone({engine, service}: Petition): Refusal | null {
+function alone({engine, service}: StartRequest): Refusal | null {
   return firstOfLiving(engine, service, (peer) =>
     claimsToRun(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
   );
@@ -114,11 +114,11 @@ function alone({engine, service}: Petition): Refusal | null {
  * Nobody has checked the start of a service that this daemon found running, so it may also run on a
  * silent node. Its resources start only if that is ruled out.
  */
-function vouched(petition: Petition): Refusal | null {
-  return petition.service.foundRunning ? peersOut(petition) : null;
+function vouched(request: StartRequest): Refusal | null {
+  return request.service.foundRunning ? peersOut(request) : null;
 }
 
-function copyWhole({service, over}: Petition): Refusal | null {
+function copyWhole({service, over}: StartRequest): Refusal | null {
   const why = staleCopy(
     service,
     over.map(({peer}) => peer),
@@ -130,7 +130,7 @@ function copyWhole({service, over}: Petition): Refusal | null {
  * Every living node has acknowledged that this node is about to start the service. Frozen nodes
  * must acknowledge too, because they could be unfrozen at any moment.
  */
-function acknowledged({engine, service}: Petition): Refusal | null {
+function acknowledged({engine, service}: StartRequest): Refusal | null {
   const late = livingPeers(engine, service).filter(
     (peer) => !hasHeard(engine, peer, service.readySequence),
   );
@@ -139,7 +139,7 @@ function acknowledged({engine, service}: Petition): Refusal | null {
   return no('unacknowledged', `${who} not yet acknowledged that this node will start the service`);
 }
 
-function armed({engine, service}: Petition): Refusal | null {
+function armed({engine, service}: StartRequest): Refusal | null {
   const why = awaitsWatchdog(engine, service);
   return why === null ? null : no(why.reason, why.detail);
 }
