@@ -205,7 +205,7 @@ inline arrive() {
 #define byHandOver (isAlive && me.agreed && me.handed && givesWay)
 #endif
 
-/* ---- Starts and their epochs: src/ownership/title.ts ---- */
+/* ---- Starts and their epochs: src/ownership/epoch.ts ---- */
 
 #define mayStart (me.st == READY && hasRight(me) && highest < EPOCH_MAX)
 

@@ -28,7 +28,7 @@ import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
 import {hasNothing} from './change/agreement.ts';
 import {noteInForce} from './change/change.ts';
 import {topologyBarrier} from './clones/topology.ts';
-import {cedeTitle} from '../ownership/title.ts';
+import {cedeOwnership} from '../ownership/epoch.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error
@@ -156,7 +156,7 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       service.config = {...next, nodes};
       service.listed = next.nodes;
       // Of a former clone, only the node that still runs it is the owner.
-      if (before.flex !== undefined && isDown(service.state)) cedeTitle(service, service.epoch);
+      if (before.flex !== undefined && isDown(service.state)) cedeOwnership(service, service.epoch);
       if (before.removed === true) persistChanged(engine, service);
       // If the service failed to start, the new configuration may have fixed the cause, so consider
       // a retry. `isOther` is slow, so it is only called for failed services. Calling it for a

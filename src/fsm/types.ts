@@ -2,7 +2,7 @@
 
 import type {Cause, ProbeState} from '../base/common/words.ts';
 
-/** The conditions for starting resources. `ownership/start-request.ts` says what each of them checks. */
+/** The conditions for starting resources. `ownership/start-request.ts` says what each checks. */
 export type Rule =
   | 'configured'
   | 'allowed'

@@ -19,7 +19,7 @@ import {
 import {isHeld, leaseLives} from './arbiter-right.ts';
 import {isOff} from '../state/peer.ts';
 import {mayAttestP3} from './rights.ts';
-import {remember} from './title.ts';
+import {remember} from './epoch.ts';
 import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';

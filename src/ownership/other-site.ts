@@ -17,7 +17,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {no, ours, type Refusal} from './refusal.ts';
-import {handedBy, lastOwner} from './title.ts';
+import {handedBy, lastOwner} from './epoch.ts';
 
 /**
  * Applies the rules for a service with a disaster site (`drpnodes`). Returns a refusal with the

@@ -15,7 +15,7 @@ import {assert} from '../base/common/assert.ts';
 import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/question.ts';
-import {lastOwner, takeTitle} from './title.ts';
+import {lastOwner, takeOwnership} from './epoch.ts';
 import {markOf} from './arbiter-right.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
@@ -60,7 +60,7 @@ function takeOver({engine, service, over}: StartRequest): void {
   const unheard = over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
-  takeTitle(service, Math.max(service.epoch + leap, revisionOf(engine, over)));
+  takeOwnership(service, Math.max(service.epoch + leap, revisionOf(engine, over)));
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
   service.rightlessMs = service.deferredMs = null;

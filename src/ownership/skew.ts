@@ -6,7 +6,7 @@
 import type {PeerRuntime} from '../state/peer.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {remember} from './title.ts';
+import {remember} from './epoch.ts';
 
 /** True if the peer may use another configuration, by its heartbeats or by its entry in etcd. */
 export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {

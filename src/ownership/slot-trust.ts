@@ -10,7 +10,7 @@ import type {Engine} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {markAllDirty} from '../state/state.ts';
-import {remember} from './title.ts';
+import {remember} from './epoch.ts';
 
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {
   const still = (facts.stillSlots ?? []).filter((one) => one.node === node);

@@ -43,7 +43,7 @@ export interface ServiceRuntime {
   /**
    * `epoch` grows with each start of the service on any node. This is the highest value that this
    * node knows. `owner` is true if the start with this epoch happened on this node. Only
-   * ownership/title.ts changes these two, and `freeze`.
+   * ownership/epoch.ts changes these two, and `freeze`.
    */
   readonly epoch: number;
   readonly owner: boolean;

@@ -174,7 +174,7 @@ export interface Engine {
   drains: readonly Drain[];
   /** Planned moves that wait for the other nodes to be ready. Null in a dry run, which does not. */
   preparing: readonly Preparation[] | null;
-  /** Only ownership/title.ts changes this. */
+  /** Only ownership/epoch.ts changes this. */
   readonly facts: NodeFacts;
   readonly standing: Standing;
   /**

@@ -22,7 +22,7 @@ describe('the source', () => {
 
   it('has one file that writes epoch, owner and freeze', () => {
     expect(filesWith(/\.(?:epoch|owner|freeze|facts) (?:\+|\?\?)?= /)).toEqual([
-      'src/ownership/title.ts',
+      'src/ownership/epoch.ts',
     ]);
   });
 });

@@ -10,7 +10,7 @@ import type {Frame} from '../../heartbeat/types.ts';
 import {mediaMax} from '../../base/common/limits.ts';
 import {noteIncarnation} from '../../ownership/endings.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';

@@ -11,7 +11,7 @@ import {hasLooked} from '../../ownership/fresh-probe.ts';
 import {peersOf} from '../../ownership/instance.ts';
 import type {StartRequest, Preferences} from '../../ownership/start-request.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
-import {handedBy} from '../../ownership/title.ts';
+import {handedBy} from '../../ownership/epoch.ts';
 import {isUpState, placedNodes, stateOn} from '../placement/relations.ts';
 import {preferences, proposeStart} from '../service/propose-start.ts';
 import {orderNow} from '../service/rank.ts';

@@ -7,7 +7,7 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {standingOrdersMax} from '../../base/common/limits.ts';
-import {setFreeze} from '../../ownership/title.ts';
+import {setFreeze} from '../../ownership/epoch.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {obeyNodeOrders} from '../orders/obey-node.ts';

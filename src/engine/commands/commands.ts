@@ -38,7 +38,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {Answer, Command, Asked} from '../../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
-import {setFreeze, takeTitle} from '../../ownership/title.ts';
+import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
@@ -371,7 +371,7 @@ function declare(engine: Engine, service: ServiceRuntime, running: boolean, aske
     );
     return;
   }
-  if (running) takeTitle(service);
+  if (running) takeOwnership(service);
   const changed = sendEvent(engine, service, {type: 'declare', running, cause: why});
   const exit = changed || service.state === word ? exitCodes.done : exitCodes.failed;
   persistChanged(engine, service);

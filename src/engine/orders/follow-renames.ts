@@ -5,7 +5,7 @@
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 import {noteName, ordersAbout, rowsSince, standingOrders} from '../../state/order-record.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';

@@ -1,6 +1,6 @@
 /** Applies the orders about nodes: freeze, drain, and the maintenance of `--keep`. */
 
-import {setNodeFreezes, type NodeFreezes} from '../../ownership/title.ts';
+import {setNodeFreezes, type NodeFreezes} from '../../ownership/epoch.ts';
 import {noteLift} from '../service/probe-freshness.ts';
 import {longestOf, nodeOrders, ordersAbout} from '../../state/order-record.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';

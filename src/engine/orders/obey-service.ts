@@ -5,7 +5,7 @@
 
 import {proofNeeded, proofRank} from '../../arbitration/types.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import {setFreeze} from '../../ownership/title.ts';
+import {setFreeze} from '../../ownership/epoch.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {sendEvent} from '../service/machine.ts';
 import {withdrawStart} from '../service/orders.ts';

@@ -3,7 +3,7 @@
 import {hex32, mix32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {standingOrdersMax} from '../../base/common/limits.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 import {
   mergeRows,
   nodeOrders,

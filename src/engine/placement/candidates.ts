@@ -11,7 +11,7 @@ import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import {withReady} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 
 /**
  * True if the other node could start the service automatically. Nodes at the disaster site never

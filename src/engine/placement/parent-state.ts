@@ -4,7 +4,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Tie} from '../../config/service/order.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {passPeer} from '../../ownership/pass-peers.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

@@ -8,7 +8,7 @@ import {
   type ReadyClaim,
   type ReadyWord,
 } from '../../base/common/readiness.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

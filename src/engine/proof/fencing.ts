@@ -27,7 +27,7 @@ import type {FenceView} from '../../state/view.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../ownership/signs-of-life.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 
 /**
  * Creates the fencing state for a peer from the data that the previous daemon saved (`known`).

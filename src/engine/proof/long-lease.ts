@@ -10,7 +10,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import type {DiskId} from '../../base/common/ids.ts';
 import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
 import {isLeased, Rights} from '../../ownership/rights.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 import {isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';

@@ -5,7 +5,7 @@
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {Expectation} from '../../failover/types.ts';
-import {handedBy} from '../../ownership/title.ts';
+import {handedBy} from '../../ownership/epoch.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -23,7 +23,7 @@ import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isUnfit, deadIn} from './dead-resources.ts';
-import {setFreeze} from '../../ownership/title.ts';
+import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';

@@ -14,7 +14,7 @@ import {abortPlan} from './plans.ts';
 import {dateOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import {patienceMs} from '../../ownership/fresh-probe.ts';
-import {cedeTitle, setFreeze} from '../../ownership/title.ts';
+import {cedeOwnership, setFreeze} from '../../ownership/epoch.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
 
 /**
@@ -58,7 +58,7 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
       `(epoch ${claim.epoch}; a later start has a higher epoch). This node stops its own instance`,
   );
   notice(engine, 'alarm', service, why);
-  cedeTitle(service, claim.epoch);
+  cedeOwnership(service, claim.epoch);
   announceService(engine, service);
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});

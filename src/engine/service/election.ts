@@ -6,7 +6,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
 import {no, ours, type Refusal} from '../../ownership/refusal.ts';
-import {handedBy, lastOwner} from '../../ownership/title.ts';
+import {handedBy, lastOwner} from '../../ownership/epoch.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import type {Election} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

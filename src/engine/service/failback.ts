@@ -12,7 +12,7 @@ import {nextRun} from '../../base/common/schedule/next-run.ts';
 import type {WallClock} from '../../base/common/schedule/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
-import {handedBy} from '../../ownership/title.ts';
+import {handedBy} from '../../ownership/epoch.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';
 import {reachOn} from '../placement/reach.ts';
 import {companionsOf, isUpState, parentElsewhere, stateOn} from '../placement/relations.ts';

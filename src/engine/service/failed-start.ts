@@ -16,7 +16,7 @@ import {isUntilCleared, type Pace} from '../../state/facts.ts';
 import {isOff} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
-import {handedBy} from '../../ownership/title.ts';
+import {handedBy} from '../../ownership/epoch.ts';
 
 /**
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,

@@ -19,7 +19,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {hasLooked} from '../../ownership/fresh-probe.ts';
-import {takeTitle} from '../../ownership/title.ts';
+import {takeOwnership} from '../../ownership/epoch.ts';
 
 /**
  * True if an operator has frozen the service, this node or the cluster. Then the daemon must not
@@ -41,7 +41,7 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const why = cause('adopted', detail);
   notice(engine, 'warning', service, why);
   if (service.state === 'START_READY') sendEvent(engine, service, {type: 'yield', cause: why});
-  if (other === undefined) takeTitle(service);
+  if (other === undefined) takeOwnership(service);
   else ask(engine, service);
   sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }

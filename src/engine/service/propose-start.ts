@@ -15,7 +15,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {awaitsOrder} from '../../ownership/other-site.ts';
 import {ranking, orderNow} from './rank.ts';
 import {no, type Over, type Refusal} from '../../ownership/refusal.ts';
-import {lastOwner, handedBy} from '../../ownership/title.ts';
+import {lastOwner, handedBy} from '../../ownership/epoch.ts';
 import {StartRequest, type Preferences, livingPeers} from '../../ownership/start-request.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import {sendProposal} from './machine.ts';

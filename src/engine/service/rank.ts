@@ -12,7 +12,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 
 /**
  * Returns a refusal if another node should start the service. These rules are checked in this

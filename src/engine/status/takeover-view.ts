@@ -9,7 +9,7 @@ import type {Takeover} from '../../config/times/takeover.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 import {allMeans, isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/tell.ts';
 import {isDamped} from '../service/propose-start.ts';

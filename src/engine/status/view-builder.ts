@@ -36,7 +36,7 @@ import type {
   ServiceView,
   WatchdogView,
 } from '../../state/view.ts';
-import {lastOwner} from '../../ownership/title.ts';
+import {lastOwner} from '../../ownership/epoch.ts';
 import {pendingAlarms, proposalView, agreesOnFiles} from './change-view.ts';
 import {isNodeFrozen, nodeOrders, ordersAbout} from '../../state/order-record.ts';
 import {hasOrdersOf} from '../../state/standing.ts';

@@ -39,7 +39,7 @@ import {keepStandby} from '../resources/standby.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive, isShut} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {setFreeze} from '../../ownership/title.ts';
+import {setFreeze} from '../../ownership/epoch.ts';
 import {proposeHere} from '../clones/number.ts';
 import {tendInstance} from '../clones/retire.ts';
 import {obeyOrders} from '../orders/obey-service.ts';

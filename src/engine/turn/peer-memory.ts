@@ -14,7 +14,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import {dateOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import type {NodeFacts, PeerFacts} from '../../state/saved-state.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 import {isConfigNews} from '../change/change.ts';
 
 /** The longest maintenance period that a peer may announce: one day, in ms. */

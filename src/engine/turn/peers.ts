@@ -27,7 +27,7 @@ import {noteOutlives} from '../../state/guard.ts';
 import {heardAgeMs, markAllDirty, markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view.ts';
-import {cedeTitle} from '../../ownership/title.ts';
+import {cedeOwnership} from '../../ownership/epoch.ts';
 import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
 import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
@@ -307,7 +307,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const isNewWord = noteCopy(service, peer.name, claim);
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
-      cedeTitle(service, epoch);
+      cedeOwnership(service, epoch);
       engine.claimsDigest = null;
     }
     if (isNewWord || isNewEpoch || isMoved) persistChanged(engine, service);

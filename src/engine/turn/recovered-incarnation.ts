@@ -10,7 +10,7 @@
 import {cause, notice, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
 import {markAllDirty} from '../../state/state.ts';
-import {remember} from '../../ownership/title.ts';
+import {remember} from '../../ownership/epoch.ts';
 
 /**
  * Raises our incarnation if the peers remember a higher one for this node. It does so only after

@@ -1,6 +1,6 @@
 /**
- * The title to a service: its epoch, its owner and its freeze, and the freezes of the node. These
- * fields are read-only everywhere else, so this file has every way in which they change.
+ * The ownership of a service: its epoch, its owner and its freeze, and the freezes of the node.
+ * These fields are read-only everywhere else, so this file has every way in which they change.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -13,30 +13,30 @@ import {claimOf, markAllDirty} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import {isDown} from '../state/claims.ts';
 
-type Title = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
+type Ownership = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
 
 /** Makes this node the owner under a new epoch, which is higher than any that it knows. */
-export function takeTitle(service: ServiceRuntime, epoch = service.epoch + 1): void {
+export function takeOwnership(service: ServiceRuntime, epoch = service.epoch + 1): void {
   assert(epoch > service.epoch, 'a new epoch must be higher than the last one');
-  const title: Title = service;
-  title.epoch = epoch;
-  title.owner = true;
+  const ownership: Ownership = service;
+  ownership.epoch = epoch;
+  ownership.owner = true;
 }
 
 /**
  * Records that another node has started the service. The epoch never decreases. An instance of a
  * clone that may run keeps its owner.
  */
-export function cedeTitle(service: ServiceRuntime, epoch: number): void {
-  const title: Title = service;
-  title.epoch = Math.max(service.epoch, epoch);
-  title.owner &&= service.config.flex !== undefined && !isDown(service.state);
+export function cedeOwnership(service: ServiceRuntime, epoch: number): void {
+  const ownership: Ownership = service;
+  ownership.epoch = Math.max(service.epoch, epoch);
+  ownership.owner &&= service.config.flex !== undefined && !isDown(service.state);
 }
 
 /** Freezes the service on this node. Null ends the freeze. */
 export function setFreeze(service: ServiceRuntime, freeze: FreezeInfo | null): void {
-  const title: Title = service;
-  title.freeze = freeze;
+  const ownership: Ownership = service;
+  ownership.freeze = freeze;
 }
 
 export type NodeFreezes = Pick<NodeFacts, 'frozen' | 'drained' | 'clusterFrozen'>;
