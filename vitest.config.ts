@@ -4,11 +4,11 @@ import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config';
 import {BaseSequencer, type TestSpecification} from 'vitest/node';
 import {pinned} from './test/screens/pinned.ts';
 import {needOf, testFiles, type Need} from './test/suite/needs.ts';
-import {slow, slowRank} from './test/suite/slow.ts';
+import {isFast, long, longRank} from './test/suite/fast.ts';
 
 /** `fast` for `npm test`, `slow` for `npm run test:slow`; anything else is both. */
 const part = process.env['HA_TEST_PART'];
-const files = testFiles().filter((path) => part !== (slowRank(path) === -1 ? 'slow' : 'fast'));
+const files = testFiles().filter((path) => part !== (isFast(path) ? 'slow' : 'fast'));
 
 function project(
   need: Need,
@@ -30,11 +30,11 @@ function project(
 }
 
 /** A long file that starts last would keep the run waiting for it alone. */
-class SlowFirst extends BaseSequencer {
+class LongFirst extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
     const rankOf = ({moduleId}: TestSpecification): number => {
-      const rank = slowRank(relative(this.ctx.config.root, moduleId));
-      return rank === -1 ? slow.length : rank;
+      const rank = longRank(relative(this.ctx.config.root, moduleId));
+      return rank === -1 ? long.length : rank;
     };
     const ranked = (await super.sort(specifications)).map((one) => ({one, rank: rankOf(one)}));
     return ranked.toSorted((left, right) => left.rank - right.rank).map(({one}) => one);
@@ -46,7 +46,7 @@ export default defineConfig({
   test: {
     ...pinned,
     globalSetup: 'test/suite/own-cgroup.ts',
-    sequence: {sequencer: SlowFirst},
+    sequence: {sequencer: LongFirst},
     projects: [
       project('pure', {
         // Node itself loads each module, once for all files.

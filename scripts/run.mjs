@@ -9,47 +9,55 @@ import {testCleanRoot} from './lib/clean-root.mjs';
 import {fuzz} from './lib/fuzz.mjs';
 import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
-import {benchPackages, installPackages, machinePackages} from './lib/packages.mjs';
+import {
+  benchPackages,
+  installPackages,
+  machinePackages,
+  packagePackages,
+  wanted,
+} from './lib/packages.mjs';
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
-import {
-  test,
-  testFolder,
-  testMachines,
-  testPackages,
-  testRecipes,
-  testUpgrade,
-} from './lib/test.mjs';
+import {test, testFolder, testRecipes, testUpgrade} from './lib/test.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
 const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
+const suites = (command) => (args) => run(['node', 'test/suite/main.ts', command, ...args]);
 
-async function bench(args) {
-  installPackages();
-  installPackages(machinePackages);
-  installPackages(benchPackages);
-  return (await build()) || run(['node', 'test/bench/main.ts', ...args]);
+/** A program of test/ that starts real nodes. `more`: the packages that only it needs. */
+async function program(name, args, more = {}) {
+  installPackages({...wanted, ...more});
+  return (await build()) || run(['node', `test/${name}/main.ts`, ...args]);
+}
+
+/** Without a terminal nobody can try the cluster, or press Ctrl-C. */
+async function start(args) {
+  const stays = process.stdin.isTTY && process.stdout.isTTY;
+  const once = stays || args.includes('--once') ? [] : ['--once'];
+  return (await build()) || run(['bin/ha', 'demo', ...once, ...args]);
 }
 
 const verbs = {
-  'start': async (args) => (await build()) || run(['bin/ha', 'demo', ...args]),
+  start,
   'test': anyTests,
+  'test:nightly': suites('nightly'),
+  'test:release': suites('release'),
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args),
   'test:replicas': (args) => testFolder('replicas', args),
   'test:search': (args) => testFolder('search', args),
-  'test:vm': testMachines,
-  'test:load': async (args) => (await build()) || run(['node', 'test/load/main.ts', ...args]),
+  'test:vm': (args) => testFolder('vm', args, machinePackages),
+  'test:load': (args) => program('load', args),
   'test:upgrade': testUpgrade,
-  'test:packages': testPackages,
+  'test:packages': (args) => testFolder('packages', args, packagePackages),
   'build': () => build(),
   prepare,
   'package': async (args) => (await build()) || run(['node', 'scripts/package/main.mjs', ...args]),
   'lint': () => lint(),
   'format': () => run(prettier),
-  'chaos': async (args) => (await build()) || run(['node', 'test/chaos/main.ts', ...args]),
-  bench,
+  'chaos': (args) => program('chaos', args),
+  'bench': (args) => program('bench', args, {...machinePackages, ...benchPackages}),
   'sim': async (args) => (await build()) || run(['bin/ha', 'simulate', ...args]),
   'sim:planted': (args) => run(['node', 'test/planted/main.ts', ...args]),
   fuzz,

@@ -1,5 +1,5 @@
-// `npm test`: checks, then the tests, then the names of those that did not run and why. A skip is
-// tolerated on a developer's machine only: where CI is set it is a failure.
+// `npm test`: the tests, then the names of those that did not run and why. A skip is tolerated on a
+// developer's machine only: where CI is set it is a failure.
 
 import {spawnSync} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
@@ -7,7 +7,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {build} from './build.mjs';
 import {lint} from './lint.mjs';
-import {installPackages, machinePackages, packagePackages} from './packages.mjs';
+import {installPackages, wanted} from './packages.mjs';
 import {root, run, say} from './process.mjs';
 
 const reporter = './scripts/lib/totals-reporter.mjs';
@@ -27,13 +27,39 @@ function readTotals(path) {
 /** More failed tests than this are only counted, so that the end of the output stays readable. */
 const failedShown = 30;
 
+const foldersShown = 6;
+
+/** What `npm test` has not run, and what runs it. `left`: the test files. */
+function sayLeft(left) {
+  const counts = new Map();
+  for (const folder of left.map((path) => path.split('/', 2).join('/'))) {
+    counts.set(folder, (counts.get(folder) ?? 0) + 1);
+  }
+  const largest = [...counts].sort((one, other) => other[1] - one[1]).slice(0, foldersShown);
+  const others = left.length - largest.reduce((sum, [, count]) => sum + count, 0);
+  const rows = [
+    ...largest.map(([folder, count]) => [count, `in ${folder}`]),
+    [others, `in ${counts.size - largest.length} other places`],
+  ];
+  say(`left to the gate: lint, and ${left.length} test files that take long, start programs or`);
+  say('need root:');
+  for (const [count, place] of rows) say(`${String(count).padStart(5)} ${place}`);
+  say('  npm run lint              types, lint rules and format');
+  say('  npm test -- test/daemon   all tests of one folder or file');
+  say('  .ci/run                   the gate: as root on Debian, installs packages, 45 minutes');
+  say('longer ones: npm run test:nightly -- --list, npm run test:release -- --list');
+}
+
 /** Prints what failed or was skipped, and the totals as the last line. True if all is well. */
-function conclude(totals, {lintFailed}) {
+function conclude(totals, {part, lintFailed}) {
   if (totals === null) {
     say('the tests ended without a result');
     return false;
   }
   const {passed, failed, skipped, errors} = totals;
+  if (part === 'fast') {
+    sayLeft(totals.left);
+  }
   for (const one of skipped) {
     say(`skipped: ${one.name} (${one.reason})`);
   }
@@ -43,6 +69,9 @@ function conclude(totals, {lintFailed}) {
   const refused = skipped.length > 0 && (process.env.CI ?? '') !== '';
   if (refused) {
     say('in CI nothing may be skipped');
+  }
+  if (skipped.length > 0 && !refused) {
+    say('as root on Debian, npm run test:slow -- FILE installs the packages that a test needs');
   }
   if (lintFailed) {
     say('the checks before the tests failed: see the top, or run npm run lint');
@@ -79,80 +108,54 @@ async function vitest(args, totalsPath, part) {
 }
 
 /**
- * Without arguments the checks and the fast tests, with `--all` the slow ones too, with `--slow`
- * those alone. Other arguments select tests, without the checks. Resolves to the exit code.
+ * Without arguments the fast tests, with `--slow` the others, with `--all` the checks and both.
+ * Other arguments select among all tests. Only `--slow` and `--all` install packages of the system.
+ * Resolves to the exit code.
  */
 export async function test(args) {
   const selection = args.filter((arg) => arg !== '--all' && arg !== '--slow');
-  const part = args.includes('--slow') ? 'slow' : args.length === 0 ? 'fast' : 'all';
-  const checked = part !== 'slow' && selection.length === 0;
-  installPackages();
+  if (selection.length < args.length) installPackages();
   const built = await build();
   if (built !== 0) {
     return built;
   }
-  return runTests(selection, {part, lintFailed: checked && (await lint()) !== 0});
+  if (selection.length > 0) return runTests(selection);
+  if (args.includes('--all')) return runTests([], {lintFailed: (await lint()) !== 0});
+  return runTests([], {part: args.includes('--slow') ? 'slow' : 'fast'});
 }
 
 /** `npm run test:recipes [-- PAGE...]`: on bare machines, and past the first failover. */
 export function testRecipes(pages) {
   Object.assign(process.env, {BARE: '1', LONG: '1'});
-  return test((pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`));
+  const files = (pages.length === 0 ? [''] : pages).map((page) => `test/recipes/${page}`);
+  return test([...files, '--slow']);
 }
 
-/** `npm run test:documents`, `test:replicas` and `test:search`: what is too long for the gate. */
-export async function testFolder(name, args) {
-  installPackages();
-  const config = ['--config', `test/${name}/vitest.config.ts`];
-  return (await build()) || runTests([...config, ...args], {lintFailed: false});
-}
-
-/** `npm run test:vm`: what needs a kernel of its own, in virtual machines. */
-export async function testMachines(args) {
-  installPackages();
-  installPackages(machinePackages);
-  // The machines run it as it is installed.
-  const built = await build();
-  if (built !== 0) {
-    return built;
-  }
-  return runTests(['--config', 'test/vm/vitest.config.ts', ...args], {lintFailed: false});
-}
-
-/** `npm run test:packages`: machines that install and upgrade the packages. */
-export async function testPackages(args) {
-  installPackages();
-  installPackages(packagePackages);
-  const built = await build();
-  if (built !== 0) {
-    return built;
-  }
-  return runTests(['--config', 'test/packages/vitest.config.ts', ...args], {lintFailed: false});
+/** A folder with a vitest.config.ts of its own. `more`: the packages that only it needs. */
+export async function testFolder(name, args, more = {}) {
+  installPackages({...wanted, ...more});
+  return (await build()) || runTests(['--config', `test/${name}/vitest.config.ts`, ...args]);
 }
 
 /**
  * `npm run test:upgrade [-- COMMIT]`: daemons of that version and of this one in one cluster. The
  * old one is built from the history, so this needs a clone that has it.
  */
-export async function testUpgrade(args) {
+export function testUpgrade(args) {
   const [commit, ...rest] = args;
   const names = commit !== undefined && !commit.startsWith('-');
   if (names) process.env.HA_OLD_COMMIT = commit;
-  installPackages();
-  const built = await build();
-  if (built !== 0) {
-    return built;
-  }
-  const config = ['--config', 'test/upgrade/vitest.config.ts'];
-  return runTests([...config, ...(names ? rest : args)], {lintFailed: false});
+  return testFolder('upgrade', names ? rest : args);
 }
 
-async function runTests(args, {part = 'all', lintFailed}) {
+async function runTests(args, {part = 'all', lintFailed = false} = {}) {
+  // The product refuses files that a group can write, also those that a test has made.
+  process.umask(0o022);
   const directory = mkdtempSync(join(tmpdir(), 'ha-test-'));
   try {
     const totalsPath = join(directory, 'totals.json');
     const code = await vitest(args, totalsPath, part);
-    return conclude(readTotals(totalsPath), {lintFailed}) ? code : 1;
+    return conclude(readTotals(totalsPath), {part, lintFailed}) ? code : 1;
   } finally {
     rmSync(directory, {recursive: true, force: true});
   }

@@ -1,9 +1,11 @@
 // A vitest reporter that writes the totals, and each failed or skipped test with its reason, to the
 // file that HA_TEST_TOTALS names. scripts/lib/test.mjs prints them last and judges them. It also
-// tells of a failure at once, and keeps the time of each file in the one that HA_TEST_TIMES names.
+// tells of a failure at once, shows the progress, and keeps the time of each file in the one that
+// HA_TEST_TIMES names.
 
 import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
+import {testFiles} from '../../test/suite/needs.ts';
 import {say} from './process.mjs';
 
 function nameOf(module, test) {
@@ -39,7 +41,23 @@ function noteTime(path, module) {
   writeFileSync(path, `${lines.join('\n')}\n`);
 }
 
+const progressMs = 20_000;
+
 export default class TotalsReporter {
+  #done = 0;
+  #progress;
+
+  onTestRunStart(files) {
+    // On a terminal vitest counts them itself.
+    if (process.stdout.isTTY && process.env.CI === undefined) return;
+    const beginMs = performance.now();
+    const tell = () => {
+      const seconds = Math.round((performance.now() - beginMs) / 1_000);
+      say(`${this.#done} of ${files.length} test files are done after ${seconds} s`);
+    };
+    this.#progress = setInterval(tell, progressMs).unref();
+  }
+
   onTestCaseResult(test) {
     const result = test.result();
     if (result.state === 'failed') {
@@ -48,6 +66,7 @@ export default class TotalsReporter {
   }
 
   onTestModuleEnd(module) {
+    this.#done += 1;
     const errors = module.errors();
     if (errors.length > 0) {
       say(`fails: ${module.relativeModuleId} (${errorOf({errors})})`);
@@ -59,7 +78,10 @@ export default class TotalsReporter {
   }
 
   onTestRunEnd(modules, unhandledErrors) {
-    const totals = {passed: 0, failed: [], skipped: [], errors: unhandledErrors.length};
+    clearInterval(this.#progress);
+    const ran = new Set(modules.map((module) => module.relativeModuleId));
+    const left = testFiles().filter((path) => !ran.has(path));
+    const totals = {passed: 0, failed: [], skipped: [], errors: unhandledErrors.length, left};
     for (const module of modules) {
       totals.errors += module.errors().length;
       for (const test of module.children.allTests()) {

@@ -3,15 +3,16 @@
  * Figures stand beside something measured in the same run where there is such a thing, because
  * machines differ. Run it on a machine that has nothing else to do.
  *
- *   npm run bench -- [PART...] [--json FILE] [--idle SECONDS] [--runs CRASHES]
+ *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,probes,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
  *                            reload,growth,web,ready,patroni,hiccups]
  *                    [--commands "status,explain SVC"] [--events switch,last-path]
  *
- * `growth`, `reload` and `hiccups` take long and run only if they are named. `--commands` selects
- * lines of `growth`, and `--events` those of `hiccups`. If one of their targets is missed, the exit
- * code is 1. With `PUBLISH=1` each part replaces its figures in docs/figures.json.
+ * `growth`, `reload` and `hiccups` take long and run only if they are named, or with `--all`.
+ * `--commands` selects lines of `growth`, and `--events` those of `hiccups`. If one of their
+ * targets is missed, the exit code is 1. With `PUBLISH=1` each part replaces its figures in
+ * docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -54,6 +55,7 @@ const busyShare = 0.25;
 const {values, positionals} = parseArgs({
   allowPositionals: true,
   options: {
+    all: {type: 'boolean'},
     json: {type: 'string'},
     only: {type: 'string'},
     idle: {type: 'string'},
@@ -115,7 +117,8 @@ async function withDaemons(
 
 async function main(): Promise<number> {
   const named = [...positionals, ...(values.only?.split(',') ?? [])];
-  const names = named.length > 0 ? named : Object.keys(benches).filter((name) => !long.has(name));
+  const usual = Object.keys(benches).filter((name) => values.all === true || !long.has(name));
+  const names = named.length > 0 ? named : usual;
   const unknown = names.filter((name) => benches[name] === undefined);
   if (unknown.length > 0 || !(idleMs > 0) || !(Number.isInteger(runs) && runs > 0)) {
     const known = Object.keys(benches).join(', ');

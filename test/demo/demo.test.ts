@@ -6,7 +6,9 @@ import {fileURLToPath} from 'node:url';
 import {expect, onTestFinished, test} from 'vitest';
 import {naming} from '../naming.ts';
 
-const program = fileURLToPath(new URL('../../bin/ha', import.meta.url));
+const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url));
+const demo = [pathOf('bin/ha'), 'demo'];
+const npmStart = [process.execPath, pathOf('scripts/run.mjs'), 'start'];
 /** The story has a deadline for each step; this only ends a demo that hangs. */
 const demoMs = 150_000;
 
@@ -16,8 +18,11 @@ interface Played {
   readonly directory: string;
 }
 
-function play(args: readonly string[], onText: (text: string) => void = () => {}) {
-  const child = spawn(program, ['demo', ...args], {
+function play(
+  [program = '', ...args]: readonly string[],
+  onText: (text: string) => void = () => {},
+) {
+  const child = spawn(program, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let text = '';
@@ -67,7 +72,8 @@ function expectNothingLeft({directory}: Played): void {
 }
 
 test('the demo plays its takeover and sees each step from outside', {timeout: demoMs}, async () => {
-  const played = await play(['--once']).ended;
+  // Without a terminal `npm start` ends by itself.
+  const played = await play(npmStart).ended;
   const steps = played.text.split('\n').filter((line) => /^\d\. /.test(line));
   expect(played.text).toContain('The demo succeeded: 9 of 9 steps were confirmed.');
   expectExit(played, 0);
@@ -85,7 +91,7 @@ test(
     onTestFinished(() => rmSync(directory, {recursive: true}));
     const launcher = join(directory, 'broken');
     writeFileSync(launcher, '#!/bin/sh\n[ "$1" = status ] && exit 3\n[ "$1" = stop ]\n');
-    const played = await play(['--once', '--launcher', launcher]).ended;
+    const played = await play([...demo, '--once', '--launcher', launcher]).ended;
     expect(played.text).toEqual(naming(/Step 2 failed: /, 'ha unfreeze web'));
     expect(played.text).toEqual(naming(/HTTP .* node1; seen: nobody/));
     expectExit(played, 1);
@@ -94,7 +100,7 @@ test(
 );
 
 test('a demo that is told to end takes everything with it', {timeout: demoMs}, async () => {
-  const {child, ended} = play([], (text) => {
+  const {child, ended} = play(demo, (text) => {
     // The service runs by then, apart from its daemon.
     if (/^3\. /m.test(text)) child.kill('SIGTERM');
   });

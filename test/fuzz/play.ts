@@ -1,5 +1,5 @@
 /**
- * Plays a property against spoiled input. `npm test` plays few rounds, always the same ones, so
+ * Plays a property against spoiled input. The gate plays few rounds, always the same ones, so
  * that it fails for a change alone; `npm run fuzz` plays as many as it is told, of its own seed.
  */
 

@@ -1,7 +1,8 @@
 /**
- * `npm run mutants FILE [COUNT]`: changes one expression of a source file at a time and asks
+ * `npm run mutants [FILE [COUNT]]`: changes one expression of a source file at a time and asks
  * whether its tests notice. Prints what survived, and how many did not. COUNT: so many, spread
- * evenly over the file, instead of all.
+ * evenly over the file, instead of all. Without a file it tries all of them, and exits with 1 if
+ * the tests notice less than the manual says.
  */
 
 import {spawn} from 'node:child_process';
@@ -11,12 +12,14 @@ import {join} from 'node:path';
 import {createInterface} from 'node:readline';
 import {projectRoot} from '../tidy/files.ts';
 import {describe, mutantsOf} from './mutants.ts';
-import {testsOf} from './subjects.ts';
+import {files, promised, testsOf} from './subjects.ts';
 
 /** A change that makes a loop endless is noticed by that. */
 const silenceMsMax = 60_000;
 
-const [file = '', count = ''] = process.argv.slice(2);
+const [named, count = ''] = process.argv.slice(2);
+
+const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
 
 /** Every so many-th, so that each part of the file has its share. */
 function spread(total: number, wanted: number): readonly number[] {
@@ -27,11 +30,12 @@ function spread(total: number, wanted: number): readonly number[] {
 /** Runs the mutants of these numbers until one takes the process with it; says which are left. */
 async function ask(
   tree: string,
+  file: string,
   numbers: readonly number[],
   survivors: number[],
 ): Promise<readonly number[]> {
   // The last one may have left its change there.
-  writeFileSync(join(tree, 'src', file), source);
+  writeFileSync(join(tree, 'src', file), sourceOf(file));
   const probe = join(projectRoot, 'test/mutants/probe.ts');
   const args = [probe, tree, file, numbers.join(','), ...testsOf(file)];
   const child = spawn(process.execPath, args, {
@@ -66,26 +70,51 @@ async function ask(
   return numbers.slice(next);
 }
 
+interface Score {
+  readonly noticed: number;
+  readonly tried: number;
+}
+
+/** Prints the score, and returns it in percent. */
+function tell(name: string, {noticed, tried}: Score): number {
+  const percent = (100 * noticed) / tried;
+  process.stdout.write(`${name}: ${noticed} of ${tried} were noticed, ${percent.toFixed(1)} %\n`);
+  return percent;
+}
+
+async function scoreOf(file: string): Promise<Score> {
+  const source = sourceOf(file);
+  const mutants = mutantsOf(source);
+  const all = spread(mutants.length, count === '' ? Infinity : Number(count));
+  const tree = mkdtempSync(join(tmpdir(), 'ha-mutants-'));
+  const survivors: number[] = [];
+  try {
+    for (const part of ['src', 'test']) {
+      cpSync(join(projectRoot, part), join(tree, part), {recursive: true});
+    }
+    symlinkSync(join(projectRoot, 'node_modules'), join(tree, 'node_modules'));
+    writeFileSync(join(tree, 'package.json'), '{"type": "module"}\n');
+    for (let left = all; left.length > 0;) left = await ask(tree, file, left, survivors);
+  } finally {
+    rmSync(tree, {recursive: true, force: true});
+  }
+  for (const number of survivors) {
+    process.stdout.write(`${describe(source, mutants[number]!)}\n`);
+  }
+  const score = {noticed: all.length - survivors.length, tried: all.length};
+  tell(file, score);
+  return score;
+}
+
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
 
-const source = readFileSync(join(projectRoot, 'src', file), 'utf8');
-const mutants = mutantsOf(source);
-const all = spread(mutants.length, count === '' ? Infinity : Number(count));
-const tree = mkdtempSync(join(tmpdir(), 'ha-mutants-'));
-const survivors: number[] = [];
-try {
-  for (const part of ['src', 'test']) {
-    cpSync(join(projectRoot, part), join(tree, part), {recursive: true});
-  }
-  symlinkSync(join(projectRoot, 'node_modules'), join(tree, 'node_modules'));
-  writeFileSync(join(tree, 'package.json'), '{"type": "module"}\n');
-  for (let left = all; left.length > 0;) left = await ask(tree, left, survivors);
-} finally {
-  rmSync(tree, {recursive: true, force: true});
+const core = {noticed: 0, tried: 0};
+for (const file of named === undefined ? files : [named]) {
+  const {noticed, tried} = await scoreOf(file);
+  if (!promised.files.test(file)) continue;
+  core.noticed += noticed;
+  core.tried += tried;
 }
-for (const number of survivors) {
-  process.stdout.write(`${describe(source, mutants[number]!)}\n`);
+if (named === undefined) {
+  process.exitCode = tell('the verdict and the machine', core) >= promised.percentMin ? 0 : 1;
 }
-const killed = all.length - survivors.length;
-const percent = ((100 * killed) / all.length).toFixed(1);
-process.stdout.write(`${file}: ${killed} of ${all.length} were noticed, ${percent} %\n`);

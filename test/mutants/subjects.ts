@@ -21,8 +21,13 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   'arbitration/watchdog.ts': ['test/arbitration/watchdog.test.ts'],
 };
 
+export const files = Object.keys(subjects);
+
+/** Of the changes of these files together the tests notice so many: docs/safety-evidence.md. */
+export const promised = {files: /^(?:fsm|ownership)\//, percentMin: 97};
+
 export function testsOf(file: string): readonly string[] {
   const tests = subjects[file];
   if (tests !== undefined) return tests;
-  throw new Error(`expected one of ${Object.keys(subjects).join(', ')}, found "${file}"`);
+  throw new Error(`expected one of ${files.join(', ')}, found "${file}"`);
 }

@@ -1,4 +1,4 @@
-/** The seeds of `npm test`. test/search/ goes on from here. */
+/** The seeds of the gate. test/search/ goes on from here. */
 
 import {seedsTest} from './seeds-test.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import {existsSync, globSync, readFileSync} from 'node:fs';
-import {dirname, join} from 'node:path';
+import {basename, dirname, join} from 'node:path';
 import {codeOnly} from '../tidy/code-only.ts';
 import {projectRoot} from '../tidy/files.ts';
 import {usedImportsOf} from '../tidy/imports.ts';
@@ -18,7 +18,9 @@ import {usedImportsOf} from '../tidy/imports.ts';
 export type Need = 'pure' | 'processes' | 'root' | 'cluster';
 
 /** Folders with a command and a vitest.config.ts of their own. */
-export const apart = ['documents', 'packages', 'replicas', 'search', 'upgrade', 'vm'];
+export const apart = globSync('test/*/vitest.config.ts', {cwd: projectRoot}).map((path) =>
+  basename(dirname(path)),
+);
 
 const harmless =
   /^(?:vitest|fast-check|xstate|zod|node:(?:assert|buffer|crypto|fs|os|path|url|util|zlib)\b.*)$/;
@@ -65,7 +67,7 @@ export function needOf(path: string): Need {
   return 'pure';
 }
 
-/** Every test file of `npm test` and `npm run test:slow`. */
+/** Every test file of the gate. */
 export function testFiles(): readonly string[] {
   const exclude = apart.map((name) => `test/${name}/**`);
   return globSync('test/**/*.test.ts', {cwd: projectRoot, exclude});

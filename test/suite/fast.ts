@@ -1,0 +1,68 @@
+/**
+ * The fast test files, which are those of `npm test`, and the order in which the files start. A run
+ * writes the time of each file to node_modules/.cache/test-times.txt.
+ */
+
+import {matchesGlob} from 'node:path';
+import {needOf} from './needs.ts';
+
+/**
+ * Files that take more than about ten seconds, as patterns below test/, without `.test.ts`. They
+ * start first, in this order.
+ */
+export const long: readonly string[] = [
+  'recipes/two-sites',
+  'cluster/pacemaker-migration',
+  'recipes/*',
+  'cluster/**/*',
+
+  'model/*',
+  'daemon/process/boundary*',
+  'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
+  'daemon/{daemon,two-daemons,launcher,bad-input,refused-files,state-directory,foreign-writer}',
+  'daemon/{tasks/tasks,files/former-files}',
+  'drivers/zfs/{copy,host-id,origin,zpool}',
+  'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
+  'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',
+  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-killTarget,share/tgt}',
+  'drivers/{fs/{unmount-share,volume},nginx,postgresql/driver,share-nfs,fence}',
+  'host/spawn-lanes',
+  'arbitration/io/etcd',
+  'arrays/io/*',
+  'cli/{array,drill,dr}',
+  'planted/quick',
+  'conformance/**/*',
+  'demo/*',
+  'web/{page/*,tls,lasting}',
+  'witness/port',
+  'alerts/stories',
+
+  'sim/scenarios',
+  'engine/placement/placement',
+  'sim/{swarm,workday}',
+  'forecast/simulated',
+  'import/pacemaker-placement',
+  'config/opensvc/generated',
+];
+
+/** What `npm test` shows even if that takes long or starts programs. The demo has real daemons. */
+export const essential: readonly string[] = [
+  '{fsm,ownership,config,promises,demo}/**/*',
+  'sim/scenarios',
+];
+
+export const isNamed = (path: string, pattern: string): boolean =>
+  matchesGlob(path, `test/${pattern}.test.ts`);
+
+/** The place of the first pattern of `long` that names the file, or -1. */
+export function longRank(path: string): number {
+  return long.findIndex((pattern) => isNamed(path, pattern));
+}
+
+/** A new test that waits, or needs root or a package, is left to the gate without being listed. */
+export function isFast(path: string): boolean {
+  const need = needOf(path);
+  if (need !== 'pure' && need !== 'processes') return false;
+  if (essential.some((pattern) => isNamed(path, pattern))) return true;
+  return need === 'pure' && longRank(path) === -1;
+}
