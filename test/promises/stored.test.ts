@@ -16,8 +16,8 @@ import {readHistory} from '../../src/daemon/files/history-file.ts';
 import {readAccepted} from '../../src/daemon/files/accepted-files.ts';
 import {readFacts} from '../../src/daemon/saved-state/facts-store.ts';
 import {FolderRecords} from '../../src/daemon/sync/folders/records.ts';
-import {LagHistory} from '../../src/daemon/sync/lag-history.ts';
-import {SyncRecords} from '../../src/daemon/sync/records.ts';
+import {lagHistory} from '../../src/daemon/sync/replica-status.ts';
+import {syncedSums} from '../../src/daemon/sync/send-files.ts';
 import {ActionRecords} from '../../src/base/host/action-records.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
 import {LeaderRecords} from '../../src/base/host/leader-records.ts';
@@ -89,14 +89,14 @@ async function notesOf(state: string): Promise<unknown> {
     await history.load();
     return jobs.map((job) => history.lastOf(job)).find((run) => run !== null) ?? null;
   };
-  const [sums, lags] = [new SyncRecords(state), new LagHistory(state)];
+  const [sums, lags] = [syncedSums(state), lagHistory(state)];
   await Promise.all([sums.load(), lags.load()]);
   return {
     task: await runs('schedule.json', 'job/task#1'),
     scheduledCopy: await runs('copies.json', 'files/sync#1'),
     copied: await runs('copied.json', 'files/sync#1@node2', 'files/sync#1'),
-    sum: sums.of('files'),
-    lags: lags.of('files/sync#1'),
+    sum: sums.get('files') ?? null,
+    lags: lags.get('files/sync#1') ?? [],
     alerts: await readBook(state),
     folders: await new FolderRecords(state).of('files/sync#1'),
   };

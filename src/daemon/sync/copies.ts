@@ -36,9 +36,8 @@ import {filesView} from './files-view.ts';
 import {hasReplicas, replicasCode} from './lazy.ts';
 import type {End} from './ports.ts';
 import {receiveFiles} from './receive-files.ts';
-import {SyncRecords} from './records.ts';
 import type {Replicas} from './replicas.ts';
-import {filesTargets, sendFiles, type FilesOrder} from './send-files.ts';
+import {filesTargets, sendFiles, syncedSums, type FilesOrder} from './send-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
 
 export type CopyRequest = Extract<
@@ -105,7 +104,7 @@ const orderMsMax = dayMs;
 
 export class Copies {
   readonly #ports: CopiesPorts;
-  readonly #records: SyncRecords;
+  readonly #records: ReturnType<typeof syncedSums>;
   readonly #compare: Compare;
   #made: Replicas | undefined;
   /** For each service, the checksum of the configuration files that the daemon has loaded. */
@@ -123,7 +122,7 @@ export class Copies {
   constructor(ports: CopiesPorts, arrays: ArrayPorts) {
     this.#ports = ports;
     this.#arrays = arrays;
-    this.#records = new SyncRecords(ports.state);
+    this.#records = syncedSums(ports.state);
     // The files on disk are those of a proposal, if there is one.
     this.#compare = new Compare({...ports, config: () => ports.proposed?.() ?? ports.config()});
   }

@@ -4,13 +4,12 @@
  * The nodes tell each other their records, since a node that was off has not seen a run.
  */
 
-import {readFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
-import {replaceDurably} from '../../base/host/durable-file.ts';
+import {SavedMap} from '../../base/host/saved-map.ts';
 import type {LastRun} from '../../base/common/copy-readiness.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
 
 type Run = Pick<LastRun, 'node' | 'epoch'>;
@@ -30,24 +29,21 @@ const copyTypes = /\.(?:handover|origin|subvolume|drbd|hast|hp3par|symsrdfs|post
 
 export class LastRuns {
   readonly #ports: RunPorts;
-  readonly #runs = new Map<string, Run>();
+  readonly #runs: SavedMap<Run>;
   /** When this daemon first saw each run, by the monotonic clock. */
   readonly #seenMs = new WeakMap<Run, number>();
   #found: {readonly all: unknown; readonly copied: readonly ServiceConfig[]} | null = null;
-  #writing: Promise<unknown> = Promise.resolve();
-  #isDue = false;
 
   constructor(ports: RunPorts) {
     this.#ports = ports;
+    const print = (): string => `${JSON.stringify(this.told())}\n`;
+    // The configuration limits what is written.
+    const format = {most: Infinity, read: readRun, print, isDurable: true};
+    this.#runs = new SavedMap(join(ports.state, fileName), format);
   }
 
-  async load(): Promise<void> {
-    try {
-      const saved: unknown = JSON.parse(await readFile(join(this.#ports.state, fileName), 'utf8'));
-      for (const [name, run] of runsIn(saved)) if (!this.#runs.has(name)) this.#runs.set(name, run);
-    } catch {
-      // This is the first start, or the file is damaged. The other nodes tell what they know.
-    }
+  load(): Promise<void> {
+    return this.#runs.load();
   }
 
   /** Null if the service is not known to have run anywhere. */
@@ -72,10 +68,9 @@ export class LastRuns {
 
   /** Takes the later runs that another node has told. */
   take(told: unknown): void {
-    const theirs = new Map(runsIn(told));
     for (const {name, nodes} of this.#copied()) {
-      const run = theirs.get(name);
-      if (run === undefined || !nodes.includes(run.node) || this.#look(name) !== null) continue;
+      const run = readRun((told as ToldRuns | null | undefined)?.[name]);
+      if (run === null || !nodes.includes(run.node) || this.#look(name) !== null) continue;
       if (run.epoch <= (this.#runs.get(name)?.epoch ?? 0)) continue;
       this.#runs.set(name, run);
       this.#save();
@@ -87,8 +82,8 @@ export class LastRuns {
     if (moveRecords(this.#runs, names)) this.#save();
   }
 
-  async close(): Promise<void> {
-    await this.#writing;
+  close(): Promise<void> {
+    return this.#runs.close();
   }
 
   #look(service: ServiceName): ReturnType<RunPorts['runOf']> {
@@ -112,25 +107,12 @@ export class LastRuns {
     return this.#found.copied;
   }
 
-  /** Changes that come during a write share the next one. */
   #save(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    const written = this.#writing.then(() => {
-      this.#isDue = false;
-      const text = `${JSON.stringify(this.told())}\n`;
-      return replaceDurably(join(this.#ports.state, fileName), text);
-    });
-    this.#writing = written.catch(() => null);
-    apart('saving where services ran last', () => written);
+    apart('saving where services ran last', () => this.#runs.save());
   }
 }
 
-function runsIn(value: unknown): readonly (readonly [string, Run])[] {
-  if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([name, run]) => {
-    const {node, epoch} = (run ?? {}) as Record<string, unknown>;
-    if (typeof node !== 'string' || !Number.isSafeInteger(epoch)) return [];
-    return [[name, {node: node as NodeName, epoch: epoch as number}] as const];
-  });
+function readRun(value: unknown): Run | null {
+  const {node, epoch} = (value ?? {}) as Partial<Run>;
+  return typeof node === 'string' && Number.isSafeInteger(epoch) ? {node, epoch: epoch!} : null;
 }

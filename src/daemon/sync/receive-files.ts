@@ -19,6 +19,7 @@ import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {Request} from '../../operator/control/types.ts';
 import {run} from '../../base/host/run.ts';
+import type {SavedMap} from '../../base/host/saved-map.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -27,13 +28,12 @@ import {filesRid} from '../../base/common/sync-verbs.ts';
 import {errorsFirst, findingLine} from '../log/findings-text.ts';
 import {bundleEntries} from './entries.ts';
 import {askPeer, membersOf, type End, type SyncPorts} from './ports.ts';
-import type {SyncRecords} from './records.ts';
 
 export type Offer = Extract<Request, {readonly op: 'sync-offer'}>;
 
 export interface ReceiveContext {
   readonly ports: SyncPorts;
-  readonly records: SyncRecords;
+  readonly records: SavedMap<string>;
   /** Masks a secret. Masked values can be compared, but do not reveal the secret. */
   readonly hide: (value: string) => string;
 }
@@ -61,7 +61,7 @@ export async function receiveFiles(
   if (!held.ok) return {exit: exitCodes.failed, text: held.error.message};
   const verdict = judgeOffer(heldFiles(held.value, offer, context), offer);
   if (verdict === 'same') {
-    await records.note(service, offer.sum);
+    await records.keep(service, offer.sum);
     return {exit: exitCodes.done, text: 'already has the same files'};
   }
   const received = await fetchFiles(from, offer, ports);
@@ -80,7 +80,7 @@ function heldFiles(
   {ports, records}: ReceiveContext,
 ): Parameters<typeof judgeOffer>[0] {
   if (bundle === null) return null;
-  const base = records.of(service);
+  const base = records.get(service) ?? null;
   const runs = ports.mayRun(service);
   return {sum: sumOf(bundle), changedMs: changedMsOf(bundle), base, runs};
 }
@@ -186,7 +186,7 @@ async function install(
     return {exit: exitCodes.failed, text};
   }
   await installed.keep();
-  await records.note(name, sum);
+  await records.keep(name, sum);
   ports.log(name, filesRid, `installed the configuration files from ${from}: ${lines.join('; ')}`);
   const said = [`updated (${lines.length} changed)`, ...lines.map((line) => `  ${line}`)];
   if (ports.config().digest !== judged.config.digest) {

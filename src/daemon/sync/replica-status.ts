@@ -7,20 +7,25 @@
  * - `SERVICE/RID`: this node receives the data.
  */
 
+import {join} from 'node:path';
 import type {DataCopyResource} from '../../drivers/types.ts';
 import {mainNodes} from '../../config/service/sites.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {DatasetTime} from '../../drivers/copy/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';
 import type {CopyLag, CopyRefusal, CopyView} from '../../base/common/copy-view.ts';
-import type {LagTrace} from '../../base/common/lag-trace.ts';
+import {lagHoursMax, withCopy, type LagHour, type LagTrace} from '../../base/common/lag-trace.ts';
+import {SavedMap} from '../../base/host/saved-map.ts';
 import {moveRecords, type NewNames} from '../../base/common/new-names.ts';
 import {copyTargets, type DataCopy} from './copy-targets.ts';
-import {LagHistory} from './lag-history.ts';
 import {isLate, lagText} from './late-copies.ts';
 import type {SyncPorts} from './ports.ts';
 
 const historyName = 'copied.json';
+/** Maximum number of replicas whose lag is recorded, one per resource and receiver. */
+const lagsMax = 512;
+/** The lags are only displayed. So they are saved rarely, and a crash may lose so many ms. */
+const lagsRestMs = 600_000;
 
 const needsUpdate = (lag: CopyLag): boolean => isLate(lag) || lag.refusal !== undefined;
 
@@ -29,7 +34,8 @@ export class ReplicaStatus {
   /** The last successful transfers. */
   readonly #history: RunHistory;
   /** The replication lag of the last few days. */
-  readonly #lags: LagHistory;
+  readonly #lags: SavedMap<readonly LagHour[]>;
+  #lagsTimer: NodeJS.Timeout | null = null;
   /** Why the last transfer to each node failed. A successful transfer removes the entry. */
   readonly #faults = new Map<string, Pick<CopyLag, 'fault' | 'refusal'>>();
   /** For each replica, the timestamps of its datasets after the last transfer from this node. */
@@ -40,7 +46,7 @@ export class ReplicaStatus {
   constructor(ports: SyncPorts) {
     this.#ports = ports;
     this.#history = new RunHistory(ports.state, historyName);
-    this.#lags = new LagHistory(ports.state);
+    this.#lags = lagHistory(ports.state);
   }
 
   async load(): Promise<void> {
@@ -50,20 +56,21 @@ export class ReplicaStatus {
 
   rename(names: NewNames): void {
     this.#history.rename(names);
-    this.#lags.rename(names);
+    if (moveRecords(this.#lags, names)) this.#saveLagsLater();
     for (const records of [this.#faults, this.#datasets]) moveRecords(records, names);
   }
 
   async close(): Promise<void> {
     await this.#history.close();
-    await this.#lags.close();
+    if (this.#lagsTimer !== null) await this.#saveLags();
   }
 
   /** Records that the replica is current as of `asOfMs`. */
   note(key: string, {asOfMs, detail}: {readonly asOfMs: number; readonly detail: string}): void {
     const atMs = this.#ports.wallMs();
     this.#history.renew(key, {begunMs: asOfMs, endedMs: atMs, ok: true, detail});
-    this.#lags.note(key, {atMs, asOfMs});
+    this.#lags.put(key, withCopy(this.#lags.get(key) ?? [], {atMs, asOfMs}));
+    this.#saveLagsLater();
   }
 
   noteDatasets(key: string, datasets: readonly DatasetTime[]): void {
@@ -108,7 +115,7 @@ export class ReplicaStatus {
       rid,
       node,
       maxMs,
-      hours: this.#lags.of(key),
+      hours: this.#lags.get(key) ?? [],
     }));
   }
 
@@ -168,4 +175,33 @@ export class ReplicaStatus {
     const several = datasets.length === 0 ? {} : {datasets};
     return {node, ageMs, maxMs, fault: null, ...this.#faults.get(key), ...several};
   }
+
+  #saveLagsLater(): void {
+    this.#lagsTimer ??= setTimeout(() => void this.#saveLags(), lagsRestMs).unref();
+  }
+
+  #saveLags(): Promise<void> {
+    clearTimeout(this.#lagsTimer!);
+    this.#lagsTimer = null;
+    return this.#lags.save();
+  }
+}
+
+type Row = readonly [hour: number, worstS: number, asOfS: number];
+
+const isRow = (value: unknown): value is Row =>
+  Array.isArray(value) && value.length === 3 && value.every(Number.isSafeInteger);
+
+export function lagHistory(state: string): SavedMap<readonly LagHour[]> {
+  const toHour = ([hour, worstS, asOfS]: Row): LagHour => ({hour, worstS, asOfS});
+  const toRow = ({hour, worstS, asOfS}: LagHour): Row => [hour, worstS, asOfS];
+  return new SavedMap<readonly LagHour[]>(join(state, 'lags.json'), {
+    most: lagsMax,
+    read: (rows) =>
+      Array.isArray(rows) ? rows.filter(isRow).slice(-lagHoursMax).map(toHour) : null,
+    print(all) {
+      const rows = Object.entries(all).map(([key, hours]) => [key, hours.map(toRow)]);
+      return JSON.stringify(Object.fromEntries(rows));
+    },
+  });
 }

@@ -3,18 +3,30 @@
  * daemon has itself loaded without errors are sent. Each receiver decides whether to install them.
  */
 
+import {join} from 'node:path';
 import {changedMsOf} from '../../config/edit/bundle.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {mainNodes} from '../../config/service/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {servicesMax} from '../../base/common/limits.ts';
+import {SavedMap} from '../../base/host/saved-map.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import {askPeer, type End, type SyncPorts} from './ports.ts';
-import type {SyncRecords} from './records.ts';
 
 /** How long a receiver may take to read, check, write and load the files, ms. */
 const offerMs = 120_000;
+
+/**
+ * The checksum of each service's files from when they were last sent or received. A different one
+ * later means that somebody has edited them on this node. If it is lost, the newer files win.
+ */
+export const syncedSums = (state: string): SavedMap<string> =>
+  new SavedMap(join(state, 'sync.json'), {
+    most: servicesMax,
+    read: (sum) => (typeof sum === 'string' ? sum : null),
+  });
 
 export interface FilesOrder {
   readonly service: ServiceConfig;
@@ -31,7 +43,7 @@ export interface FilesOrder {
 
 export interface SendContext {
   readonly ports: SyncPorts;
-  readonly records: SyncRecords;
+  readonly records: SavedMap<string>;
   /** Returns the checksum of the files that the daemon has loaded. Null if it is unknown. */
   readonly loadedSum: (service: string) => string | null;
   readonly progress: (text: string) => void;
@@ -89,7 +101,7 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
     service: service.name,
     sum,
     changedMs: changedMsOf(read.value),
-    base: context.records.of(service.name),
+    base: context.records.get(service.name) ?? null,
     force,
     dryRun: order.dryRun,
   } as const;
@@ -98,7 +110,7 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
     targets.map(async (node) => ({node, ...(await askPeer(ports, node, offer, offerMs))})),
   );
   const taken = ends.some(({exit}) => exit === exitCodes.done);
-  if (taken && !order.dryRun) await context.records.note(service.name, sum);
+  if (taken && !order.dryRun) await context.records.keep(service.name, sum);
   for (const {node, text} of ends) ports.log(service.name, filesRid, `${node}: ${firstLine(text)}`);
   const worst = Math.max(...ends.map(({exit}) => exit));
   return {exit: worst, text: ends.map(({node, text}) => `${node}: ${text}`).join('\n')};

@@ -3,10 +3,10 @@
  * again on the same day. If the file is lost, each task may run once more.
  */
 
-import {readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import type {JobRun} from '../../base/common/schedule/types.ts';
-import {moveRecords, newKey, type NewNames} from '../../base/common/new-names.ts';
+import {newKey, type NewNames} from '../../base/common/new-names.ts';
+import {SavedMap} from '../../base/host/saved-map.ts';
 
 export const historyFileName = 'schedule.json';
 /** Maximum number of tasks in the file. If there are more, the oldest records are removed. */
@@ -14,28 +14,17 @@ const jobsMax = 4_096;
 const detailCharsMax = 200;
 
 export class RunHistory {
-  readonly #path: string;
-  readonly #runs = new Map<string, JobRun>();
-  #writing: Promise<void> = Promise.resolve();
-  #isDirty = false;
+  readonly #runs: SavedMap<JobRun>;
   /** A run that began before a rename ends under the old name. */
   #names: NewNames = new Map();
 
   constructor(directory: string, fileName: string = historyFileName) {
-    this.#path = join(directory, fileName);
+    const read = (run: unknown): JobRun | null => (isRun(run) ? run : null);
+    this.#runs = new SavedMap(join(directory, fileName), {most: jobsMax, read});
   }
 
-  /** Reads the file of an earlier daemon. A file that can not be read counts as empty. */
-  async load(): Promise<void> {
-    try {
-      const data: unknown = JSON.parse(await readFile(this.#path, 'utf8'));
-      if (typeof data !== 'object' || data === null) return;
-      for (const [job, run] of Object.entries(data).slice(-jobsMax)) {
-        if (isRun(run)) this.#runs.set(job, run);
-      }
-    } catch {
-      // The file is missing or damaged. Each task then runs as if it had never run before.
-    }
+  load(): Promise<void> {
+    return this.#runs.load();
   }
 
   lastOf(job: string): JobRun | null {
@@ -52,14 +41,7 @@ export class RunHistory {
     const known = this.#runs.get(job);
     if (known !== undefined && known.begunMs > run.begunMs) return;
     if (known?.begunMs === run.begunMs && run.endedMs === null) return;
-    this.#runs.delete(job);
-    this.#runs.set(job, {...run, detail: run.detail.slice(0, detailCharsMax)});
-    for (const oldest of this.#runs.keys()) {
-      if (this.#runs.size <= jobsMax) break;
-      this.#runs.delete(oldest);
-    }
-    this.#isDirty = true;
-    this.#writing = this.#writing.then(() => this.#write());
+    void this.#runs.keep(job, {...run, detail: run.detail.slice(0, detailCharsMax)});
   }
 
   /**
@@ -73,27 +55,11 @@ export class RunHistory {
 
   rename(names: NewNames): void {
     this.#names = names;
-    if (!moveRecords(this.#runs, names)) return;
-    this.#isDirty = true;
-    this.#writing = this.#writing.then(() => this.#write());
+    void this.#runs.rename(names);
   }
 
-  async close(): Promise<void> {
-    await this.#writing;
-  }
-
-  async #write(): Promise<void> {
-    if (!this.#isDirty) return;
-    this.#isDirty = false;
-    const temporary = `${this.#path}.tmp`;
-    try {
-      const text = `${JSON.stringify(Object.fromEntries(this.#runs), null, 1)}\n`;
-      await writeFile(temporary, text, {mode: 0o600});
-      await rename(temporary, this.#path);
-    } catch {
-      // Ignore the error. The journal is on the same disk, so a disk fault also makes the journal's
-      // writes fail, and the daemon reports those.
-    }
+  close(): Promise<void> {
+    return this.#runs.close();
   }
 }
 

@@ -5,11 +5,10 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import {readFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {replaceDurably} from '../../../base/host/durable-file.ts';
+import {SavedMap} from '../../../base/host/saved-map.ts';
 import {servicesMax} from '../../../base/common/limits.ts';
-import {moveRecords, type NewNames} from '../../../base/common/new-names.ts';
+import type {NewNames} from '../../../base/common/new-names.ts';
 
 export interface FolderRecord {
   /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */
@@ -51,24 +50,30 @@ const foldersMax = 8;
 const recordsMax = 4 * servicesMax;
 
 export class FolderRecords {
-  readonly #path: string;
-  readonly #records = new Map<string, CopyRecord>();
+  readonly #records: SavedMap<CopyRecord>;
   #id = randomBytes(8).toString('hex');
-  #loading: Promise<void> | null = null;
-  #writing: Promise<unknown> = Promise.resolve();
 
   constructor(state: string) {
-    this.#path = join(state, fileName);
+    this.#records = new SavedMap(join(state, fileName), {
+      most: recordsMax,
+      read: (record) => (isRecord(record) ? record : null),
+      unwrap: ({id, copies}) => {
+        if (typeof id === 'string') this.#id = id;
+        return copies;
+      },
+      print: (copies) => `${JSON.stringify({id: this.#id, copies})}\n`,
+      isDurable: true,
+    });
   }
 
   /** Tells this node from every other one, also from an earlier installation with its name. */
   async id(): Promise<string> {
-    await this.#load();
+    await this.#records.load();
     return this.#id;
   }
 
   async of(key: string): Promise<CopyRecord> {
-    await this.#load();
+    await this.#records.load();
     return this.#records.get(key) ?? blank;
   }
 
@@ -78,27 +83,15 @@ export class FolderRecords {
 
   /** Resolves when the change is on disk. Rejects if it is only in memory. */
   async change(key: string, edit: (record: CopyRecord) => Partial<CopyRecord>): Promise<void> {
-    await this.#load();
+    await this.#records.load();
     const before = this.#records.get(key) ?? blank;
-    this.#records.delete(key);
-    this.#records.set(key, {...before, ...edit(before)});
-    if (this.#records.size > recordsMax) this.#records.delete(this.#records.keys().next().value!);
-    await this.#write();
+    await this.#records.keep(key, {...before, ...edit(before)});
   }
 
   async rename(names: NewNames): Promise<void> {
     if (names.size === 0) return;
-    await this.#load();
-    if (moveRecords(this.#records, names)) await this.#write();
-  }
-
-  async #write(): Promise<void> {
-    const written = this.#writing.then(() => {
-      const all = {id: this.#id, copies: Object.fromEntries(this.#records)};
-      return replaceDurably(this.#path, `${JSON.stringify(all)}\n`);
-    });
-    this.#writing = written.catch(() => null);
-    await written;
+    await this.#records.load();
+    await this.#records.rename(names);
   }
 
   changeFolder(
@@ -112,28 +105,8 @@ export class FolderRecords {
     });
   }
 
-  async close(): Promise<void> {
-    await this.#writing;
-  }
-
-  #load(): Promise<void> {
-    this.#loading ??= this.#read();
-    return this.#loading;
-  }
-
-  async #read(): Promise<void> {
-    try {
-      const {id, copies} = JSON.parse(await readFile(this.#path, 'utf8')) as {
-        id: unknown;
-        copies: object;
-      };
-      if (typeof id === 'string') this.#id = id;
-      for (const [key, record] of Object.entries(copies)) {
-        if (isRecord(record)) this.#records.set(key, record);
-      }
-    } catch {
-      // This is the first start, or the file is damaged. So no origin is known.
-    }
+  close(): Promise<void> {
+    return this.#records.close();
   }
 }
 
