@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import type {Bundle} from '../../src/config/edit/bundle.ts';
-import {finishInstalls, installBundle} from '../../src/config/io/install-bundle.ts';
+import {finishInstalls, installBundle} from '../../src/daemon/files/install.ts';
 import {readBundle} from '../../src/config/io/service-bundle.ts';
 import {afterCut, cutsOf} from './cuts.ts';
 

@@ -9,9 +9,9 @@ import {otherName} from '../files/judge-files.ts';
 import {findingLine, warningLines} from '../log/findings-text.ts';
 import {foldersAbove, isFolder, partsOf} from '../files/marks.ts';
 import type {Change, Contents} from '../files/marks.ts';
-import {alikeFolders, movesFor, type Move, type Sides} from './moves.ts';
+import {alikeFolders, movesFor, type Sides} from './moves.ts';
 import {refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
-import {stagedRoot, type Place} from '../files/stage.ts';
+import {stagedRoot, type Move, type Place} from '../files/stage.ts';
 import {loadCode} from '../reload/load-code.ts';
 
 export interface Checked {

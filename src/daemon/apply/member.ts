@@ -23,7 +23,7 @@ import type {OwnFiles} from '../files/own-files.ts';
 import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
 import {serviceChanges} from './service-changes.ts';
 import {fetchContents, type Offer} from './source.ts';
-import {finishStage, installStaged, stageFiles, stageMoves} from '../files/stage.ts';
+import {finishStage, installStaged, stageChanges, stageMoves, stageOf} from '../files/stage.ts';
 
 export interface Claim {
   readonly change: string;
@@ -107,7 +107,7 @@ export class Member {
       const isOver = performance.now() > lock.untilMs || isOff(this.#ports.peers().get(lock.node));
       if (isOver) await this.release(lock.change);
     } else if (this.#isUnfinished) {
-      await finishStage(this.#ports.place);
+      await finishStage(stageOf(this.#ports.place));
       this.#isUnfinished = false;
       await this.#files.open();
       await this.#ports.reload('ha apply');
@@ -152,7 +152,7 @@ export class Member {
     }
     this.#staged = null;
     try {
-      await installStaged(this.#ports.place, changes);
+      await installStaged(stageOf(this.#ports.place), changes);
     } catch (error) {
       this.#isUnfinished = true;
       return refusal('HA_APPLY_STORAGE', `the files can not be installed: ${messageOf(error)}`);
@@ -209,10 +209,10 @@ export class Member {
     const key = sumsIn(changes.filter(([path]) => path === keyFile));
     const contents: Contents = await fetchContents(this.#ports, from, key, offer.history.contents);
     const history = pruned(offer.history);
-    await stageFiles(place, changes, contents);
+    await stageChanges(stageOf(place), changes, contents);
     const checked = await checkStaged(this.#ports, {changes, held, marks, contents});
     if (!checked.ok) return checked;
-    await stageMoves(place, checked.value.moves);
+    await stageMoves(stageOf(place), checked.value.moves);
     const head = headOf(history)!;
     const isKnown = head.id === headOf(own)?.id;
     if (!isKnown) await writeNext(place.state, history);
@@ -242,7 +242,7 @@ export class Member {
 
   async #drop(): Promise<void> {
     this.#staged = null;
-    await finishStage(this.#ports.place);
+    await finishStage(stageOf(this.#ports.place));
   }
 }
 

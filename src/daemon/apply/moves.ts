@@ -5,9 +5,7 @@
 
 import {lstat, readdir} from 'node:fs/promises';
 import {digestOf, isFolder, type Marks} from '../files/marks.ts';
-
-/** Both paths are relative to the configuration directory. */
-export type Move = readonly [from: string, to: string];
+import type {Move} from '../files/stage.ts';
 
 /** The carried files of this node, and those that it is to have. */
 export interface Sides {

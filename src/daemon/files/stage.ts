@@ -10,37 +10,83 @@ import {chmod, lstat, mkdir, open, readdir, readFile, rename, rm, symlink} from 
 import {dirname} from 'node:path';
 import {isBackup} from '../../config/edit/bundle.ts';
 import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
-import {replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
+import {replaceDurably, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';
-import {foldersAbove, isFolder, partsOf, type Change, type Contents} from './marks.ts';
-import type {Move} from '../apply/moves.ts';
+import {
+  foldersAbove,
+  isFolder,
+  partsOf,
+  type Change,
+  type Contents,
+  type Kind,
+  type Mark,
+} from './marks.ts';
 import {parallelMax} from './tree.ts';
 
 export type Place = Pick<DaemonOptions, 'conf' | 'state' | 'nodeName'>;
 
-/** It has the name of the node, because several nodes may share the directory. */
-const stageOf = ({conf, nodeName}: Place): string => `${conf}/.apply-${nodeName}`;
+/** Both paths are relative to the configuration directory. */
+export type Move = readonly [from: string, to: string];
+
+export interface Stage {
+  readonly conf: string;
+  /** The staging folder. It lies in `conf`, because nothing can be renamed between file systems. */
+  readonly folder: string;
+  /** The state directory, if the next history is installed with the files. */
+  readonly state?: string;
+}
+
+/** A change. Its file waits in `new`, unless it names another part of the staging folder. */
+export type Step = readonly [...change: Change, from?: 'old'];
+
+/** The list that installs the new files, or the one that takes them back. */
+type List = 'staged' | 'back';
+type Write = (to: string, path: string, mark: Mark) => Promise<void>;
+
+/** The stage of `ha apply` has the name of the node, because nodes may share the directory. */
+export const stageOf = ({conf, state, nodeName}: Place): Stage => ({
+  conf,
+  state,
+  folder: `${conf}/.apply-${nodeName}`,
+});
 
 /** The folder that has the new files under their relative paths. */
-export const stagedRoot = (place: Place): string => `${stageOf(place)}/new`;
+export const stagedRoot = (place: Place): string => `${stageOf(place).folder}/new`;
 
-/** Writes the new files to the staging folder. They are on disk when the promise resolves. */
-export async function stageFiles(
-  place: Place,
+/** Stages the files of `ha apply`. */
+export async function stageChanges(
+  stage: Stage,
   changes: readonly Change[],
   contents: Contents,
 ): Promise<void> {
   if (changes.length === 0) return;
-  const root = stagedRoot(place);
+  await stageFiles(stage, 'staged', changes, async (to, path, mark) => {
+    // The numbers of users differ between nodes. So a file keeps the owner that it has here.
+    const before = await lookAt(`${stage.conf}/${path}`);
+    const owner = before?.isFile() === true && process.geteuid?.() === 0 ? {owner: before} : {};
+    const parts = partsOf(mark);
+    await writeStaged(to, {...parts, ...owner, bytes: contents.get(parts.sum)!});
+  });
+}
+
+/** Has the files and links written to the staging folder. They are on disk when it resolves. */
+export async function stageFiles(
+  stage: Stage,
+  list: List,
+  changes: readonly Change[],
+  write: Write,
+): Promise<void> {
+  const root = `${stage.folder}/${list === 'back' ? 'old' : 'new'}`;
   const coming = changes.flatMap(([path, mark]) => (mark === null ? [] : [{path, mark}]));
   const folders = new Set(
     coming.flatMap(({path, mark}) => [...foldersAbove(path), ...(isFolder(mark) ? [path] : [])]),
   );
   await mkdir(root, {recursive: true, mode: 0o700});
   for (const folder of [...folders].sort()) await mkdir(`${root}/${folder}`, {mode: 0o700});
-  const failures = await mapBounded(coming, parallelMax, ({path, mark}) =>
-    writeStaged({to: `${root}/${path}`, old: `${place.conf}/${path}`, mark}, contents).then(
+  const files = coming.filter(({mark}) => !isFolder(mark));
+  const failures = await mapBounded(files, parallelMax, ({path, mark}) =>
+    write(`${root}/${path}`, path, mark).then(
       () => null,
       // Every write must have ended before the caller removes the folder.
       (error: unknown) => error as Error,
@@ -48,27 +94,31 @@ export async function stageFiles(
   );
   const failure = failures.find((one) => one !== null);
   if (failure !== undefined) throw failure;
-  await replaceWhole(`${stageOf(place)}/staged`, JSON.stringify(changes));
-  const written = [...[...folders].map((one) => `${root}/${one}`), root, place.conf];
+  const steps = list === 'back' ? changes.map((one): Step => [...one, 'old']) : changes;
+  await replaceWhole(`${stage.folder}/${list}`, JSON.stringify(steps));
+  const written = [...[...folders].map((one) => `${root}/${one}`), root, stage.folder, stage.conf];
   await mapBounded(written, parallelMax, syncDirectory);
 }
 
-async function writeStaged(
-  {to, old, mark}: {readonly to: string; readonly old: string; readonly mark: string},
-  contents: Contents,
-): Promise<void> {
-  const {kind, mode, sum} = partsOf(mark);
-  if (kind === 'link') await symlink(contents.get(sum)!, to);
-  if (kind !== 'file') return;
+export interface Staged {
+  readonly kind: Kind;
+  readonly mode: number;
+  /** The content of a file, or the target of a link. */
+  readonly bytes: Buffer;
+  readonly owner?: Pick<Stats, 'uid' | 'gid'>;
+  /** The time of modification, ms since 1970. */
+  readonly changedMs?: number;
+}
+
+export async function writeStaged(to: string, staged: Staged): Promise<void> {
+  const {kind, mode, bytes, owner, changedMs} = staged;
+  if (kind === 'link') return symlink(bytes, to);
   const file = await open(to, 'wx', 0o600);
   try {
-    await file.writeFile(contents.get(sum)!);
-    // The numbers of users differ between nodes. So a file keeps the owner that it has here.
-    const before = await lookAt(old);
-    if (before?.isFile() === true && process.geteuid?.() === 0) {
-      await file.chown(before.uid, before.gid);
-    }
+    await file.writeFile(bytes);
+    if (owner !== undefined) await file.chown(owner.uid, owner.gid);
     await file.chmod(mode);
+    if (changedMs !== undefined) await file.utimes(changedMs / 1_000, changedMs / 1_000);
     await file.sync();
   } finally {
     await file.close();
@@ -76,51 +126,58 @@ async function writeStaged(
 }
 
 /** Adds to the staged files what the installation is to move. */
-export async function stageMoves(place: Place, moves: readonly Move[]): Promise<void> {
-  if (moves.length === 0) return;
-  await replaceWhole(`${stageOf(place)}/moves`, JSON.stringify(moves));
-  await syncDirectory(stageOf(place));
+export async function stageMoves({folder}: Stage, moves: readonly Move[]): Promise<void> {
+  if (moves.length > 0) await replaceDurably(`${folder}/moves`, JSON.stringify(moves));
 }
 
 /** Installs the staged files and the next history. */
-export async function installStaged(place: Place, changes: readonly Change[]): Promise<void> {
-  if (changes.length === 0) return useNext(place.state);
-  await advance(stageOf(place), 'staged', 'remove');
-  await finishStage(place);
+export async function installStaged(stage: Stage, changes: readonly Change[]): Promise<void> {
+  if (changes.length === 0) return useNext(stage.state!);
+  await beginStage(stage, 'staged');
+  await finishStage(stage);
 }
 
+/** From now on this list is completed, in place of any other that has begun. */
+export const beginStage = ({folder}: Stage, list: List): Promise<void> =>
+  advance(folder, list, 'remove');
+
 /**
- * Completes an installation that has begun, and drops one that has not. Every step may be repeated.
- * Call this BEFORE the configuration is read.
+ * Completes an installation that has begun, and drops one that has not. Call this BEFORE the
+ * configuration is read.
  */
-export async function finishStage(place: Place): Promise<void> {
-  const {conf, state} = place;
-  const stage = stageOf(place);
-  const removing = await readList<Change>(`${stage}/remove`);
+export async function finishStage(stage: Stage): Promise<void> {
+  const hasBegun = await completeStage(stage);
+  if (stage.state !== undefined) await (hasBegun ? useNext : dropNext)(stage.state);
+  await dropStage(stage);
+}
+
+/** Returns false if no installation has begun. Every step may be repeated. */
+export async function completeStage(stage: Stage): Promise<boolean> {
+  const {conf, folder} = stage;
+  const removing = await readList<Step>(`${folder}/remove`);
   if (removing !== null) {
-    for (const one of (await readList<Move>(`${stage}/moves`)) ?? []) await move(conf, one);
+    for (const one of (await readList<Move>(`${folder}/moves`)) ?? []) await move(conf, one);
     const gone = removing.filter(([, mark]) => mark === null);
-    for (const [path] of gone.toReversed()) await remove(`${conf}/${path}`);
+    for (const [path] of gone.toReversed()) await remove(conf, path);
     await syncParents(conf, gone);
-    // The removals must not be repeated later: a folder in their paths may have become a link.
-    await advance(stage, 'remove', 'place');
+    await advance(folder, 'remove', 'place');
   }
-  const placing = removing ?? (await readList<Change>(`${stage}/place`));
-  if (placing === null) await dropNext(state);
-  else {
-    const coming = placing.filter(([, mark]) => mark !== null);
-    for (const [path, mark] of coming) await put(place, path, mark!);
-    await syncParents(conf, coming);
-    await useNext(state);
-  }
-  if ((await lookAt(stage)) === null) return;
-  await rm(stage, {recursive: true, force: true});
+  const placing = removing ?? (await readList<Step>(`${folder}/place`));
+  const coming = (placing ?? []).filter(([, mark]) => mark !== null);
+  for (const step of coming) await put(stage, step);
+  await syncParents(conf, coming);
+  return placing !== null;
+}
+
+export async function dropStage({conf, folder}: Stage): Promise<void> {
+  if ((await lookAt(folder)) === null) return;
+  await rm(folder, {recursive: true, force: true});
   await syncDirectory(conf);
 }
 
-async function advance(stage: string, from: string, to: string): Promise<void> {
-  await rename(`${stage}/${from}`, `${stage}/${to}`);
-  await syncDirectory(stage);
+async function advance(folder: string, from: string, to: string): Promise<void> {
+  await rename(`${folder}/${from}`, `${folder}/${to}`);
+  await syncDirectory(folder);
 }
 
 async function readList<One>(path: string): Promise<readonly One[] | null> {
@@ -139,20 +196,25 @@ async function move(conf: string, paths: Move): Promise<void> {
 }
 
 /** A folder stays if it still holds a file of this node. */
-async function remove(path: string): Promise<void> {
+async function remove(conf: string, relative: string): Promise<void> {
+  // Behind a link lie the files of somebody else.
+  for (const folder of foldersAbove(relative)) {
+    if ((await lookAt(`${conf}/${folder}`))?.isDirectory() !== true) return;
+  }
+  const path = `${conf}/${relative}`;
   const found = await lookAt(path);
   if (found === null) return;
   if (found.isDirectory() && !(await readdir(path)).every(isBackup)) return;
   await rm(path, {recursive: true, force: true});
 }
 
-async function put(place: Place, path: string, mark: string): Promise<void> {
-  const [from, to] = [`${stagedRoot(place)}/${path}`, `${place.conf}/${path}`];
+async function put({conf, folder}: Stage, [path, mark, part]: Step): Promise<void> {
+  const [from, to] = [`${folder}/${part ?? 'new'}/${path}`, `${conf}/${path}`];
   const old = await lookAt(to);
   if (isFolder(mark)) {
     if (old?.isDirectory() === false) await rm(to);
     await mkdir(to, {recursive: true, mode: 0o700});
-    await chmod(to, partsOf(mark).mode);
+    await chmod(to, partsOf(mark!).mode);
   } else if ((await lookAt(from)) !== null) {
     if (old?.isDirectory() === true) await rm(to, {recursive: true});
     await mkdir(dirname(to), {recursive: true, mode: 0o700});
@@ -160,14 +222,14 @@ async function put(place: Place, path: string, mark: string): Promise<void> {
   }
 }
 
-async function syncParents(conf: string, changes: readonly Change[]): Promise<void> {
+async function syncParents(conf: string, changes: readonly Step[]): Promise<void> {
   const folders = new Set(changes.map(([path]) => dirname(`${conf}/${path}`)));
   await mapBounded([...folders], parallelMax, async (folder) => {
     if ((await lookAt(folder)) !== null) await syncDirectory(folder);
   });
 }
 
-async function lookAt(path: string): Promise<Stats | null> {
+export async function lookAt(path: string): Promise<Stats | null> {
   try {
     return await lstat(path);
   } catch (error) {

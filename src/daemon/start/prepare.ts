@@ -5,7 +5,7 @@
  */
 
 import {join} from 'node:path';
-import {finishInstalls} from '../../config/io/install-bundle.ts';
+import {finishInstalls} from '../files/install.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import {ActionRecords} from '../../base/host/action-records.ts';
@@ -24,7 +24,7 @@ import {err, ok} from '../../base/common/result.ts';
 import type {HaError, Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
-import {finishStage} from '../files/stage.ts';
+import {finishStage, stageOf} from '../files/stage.ts';
 import {claimDirectory} from './directories.ts';
 import {noNodeFacts} from '../saved-state/facts-format.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
@@ -120,7 +120,7 @@ async function confOfStart(
 async function finishSync(options: DaemonOptions): Promise<HaError | null> {
   try {
     await finishInstalls(options.conf);
-    await finishStage(options);
+    await finishStage(stageOf(options));
     return null;
   } catch (cause) {
     return storageError('write', options.conf, cause);

@@ -13,7 +13,7 @@ import {
   type OfferVerdict,
 } from '../../config/edit/bundle.ts';
 import {differenceLines} from '../../config/edit/differences.ts';
-import {installBundle} from '../../config/io/install-bundle.ts';
+import {installBundle} from '../files/install.ts';
 import {readConfigDirectory, reparseBundle} from '../../config/io/read-directory.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';

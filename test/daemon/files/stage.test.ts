@@ -6,7 +6,12 @@ import {readMarks} from '../../../src/daemon/files/carried.ts';
 import {headOf, noHistory, pruned, withGeneration} from '../../../src/daemon/files/history.ts';
 import {readHistory, writeNext} from '../../../src/daemon/files/history-file.ts';
 import {changesBetween} from '../../../src/daemon/files/marks.ts';
-import {finishStage, installStaged, stageFiles} from '../../../src/daemon/files/stage.ts';
+import {
+  finishStage,
+  installStaged,
+  stageChanges,
+  stageOf,
+} from '../../../src/daemon/files/stage.ts';
 import {listTree} from '../../../src/daemon/files/tree.ts';
 import {inFolder} from '../../limits/edge.ts';
 
@@ -51,15 +56,15 @@ function cutAfter(steps: number): Promise<{readonly has: string; readonly isCut:
     const [before, after] = [await filesIn(place.conf), await filesIn(`${path}/new`)];
     const changes = changesBetween(before.marks, after.marks);
     const fields = {kind: 'apply', author: 'root', node: 'node1', at: '', what: ''} as const;
-    await stageFiles(place, changes, after.contents);
+    await stageChanges(stageOf(place), changes, after.contents);
     await writeNext(place.state, pruned(withGeneration(noHistory, after, fields)));
     power.steps = steps;
-    const isCut = await installStaged(place, changes).then(
+    const isCut = await installStaged(stageOf(place), changes).then(
       () => false,
       () => true,
     );
     power.steps = Infinity;
-    await finishStage(place);
+    await finishStage(stageOf(place));
     const history = await readHistory(place.state);
     const isNew = history.ok && headOf(history.value) !== null;
     expect((await filesIn(place.conf)).marks).toEqual(isNew ? after.marks : before.marks);

@@ -6,7 +6,7 @@
 import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
 import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
-import type {StagedFiles} from './place-files.ts';
+import type {StagedFiles} from './guest-files.ts';
 
 /** Timeout for a response that needs no input from an operator, ms. */
 const answerMs = 60_000;

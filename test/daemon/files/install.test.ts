@@ -15,9 +15,9 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Bundle} from '../../../src/config/edit/bundle.ts';
-import {finishInstalls, installBundle} from '../../../src/config/io/install-bundle.ts';
+import {finishInstalls, installBundle} from '../../../src/daemon/files/install.ts';
 import {readBundle, sumOf} from '../../../src/config/io/service-bundle.ts';
-import {canMount, smallDisk} from '../../daemon/small-disk.ts';
+import {canMount, smallDisk} from '../small-disk.ts';
 import {naming} from '../../naming.ts';
 
 let base: string;
@@ -120,9 +120,26 @@ describe('files of a service', () => {
         mkdirSync(join(conf, '.sync-web/new', path, '..'), {recursive: true});
         renameSync(join(conf, path), join(conf, '.sync-web/new', path));
       }
-      expect(await finishInstalls(conf)).toEqual(['web']);
+      await finishInstalls(conf);
       expect(tree(conf)).toEqual({...other, ...after});
     }
+  });
+
+  test('that are taken back bring back what is never copied, as the same files', async () => {
+    const before = {...folder, 'web.d/.env': 'of this node'};
+    make(conf, before);
+    const {ino} = lstatSync(join(conf, 'web.conf'));
+    await (await installBundle(conf, await bundleOf({'web.conf': 'new text'}))).undo();
+    expect([tree(conf), lstatSync(join(conf, 'web.conf')).ino]).toEqual([before, ino]);
+  });
+
+  test('keep their times, and leave alone what is never copied', async () => {
+    make(conf, {...folder, 'web.d/.env': 'of this node'});
+    const {service, entries} = await bundleOf(newFolder);
+    const dated = entries.map((entry) => ({...entry, changedMs: 5_000}));
+    await (await installBundle(conf, {service, entries: dated})).keep();
+    expect(tree(conf)).toEqual({...newFolder, 'web.d/.env': 'of this node'});
+    expect(lstatSync(join(conf, 'web.conf')).mtimeMs).toBe(5_000);
   });
 
   test.runIf(canMount)('that can not all be put in place are taken back', async () => {
@@ -160,7 +177,7 @@ describe('files of a service', () => {
       '.sync-web/new/': '',
       '.sync-web/new/web.conf': 'half',
     });
-    expect(await finishInstalls(conf)).toEqual([]);
+    await finishInstalls(conf);
     expect(tree(conf)).toEqual(folder);
   });
 
@@ -182,5 +199,40 @@ describe('files of a service', () => {
     expect(await readBundle(conf, 'web')).toMatchObject({
       error: {message: naming('web.d/dump', '524288 bytes')},
     });
+  });
+});
+
+describe('an installation that release 0.3 has left', () => {
+  const paths = (files: Tree): string[] => Object.keys(files).map((one) => one.replace(/\/$/, ''));
+
+  /** `now` is in the directory, `waiting` in the part of the staging folder that is still needed. */
+  async function finished(
+    direction: 'forth' | 'back',
+    [before, after]: readonly [Tree, Tree],
+    [now, waiting]: readonly [Tree, Tree],
+  ): Promise<Tree> {
+    const {entries} = await bundleOf(after);
+    const held = paths(before);
+    const surplus = held.filter((path) => !paths(after).includes(path));
+    const intent = JSON.stringify({service: 'web', direction, entries, surplus, held});
+    make(conf, {...now, '.sync-web/': '', '.sync-web/intent.json': intent});
+    make(join(conf, '.sync-web', direction === 'forth' ? 'new' : 'old'), waiting);
+    await finishInstalls(conf);
+    return tree(conf);
+  }
+
+  test.each(cases)('%s: is completed', async (_name, before, after) => {
+    expect(await finished('forth', [before, after], [before, after])).toEqual(after);
+  });
+
+  test.each(cases)('%s: is taken back, if that had begun', async (_name, before, after) => {
+    expect(await finished('back', [before, after], [after, before])).toEqual(before);
+  });
+
+  test('removes nothing behind a link that has replaced a folder', async () => {
+    make(join(base, 'far'), {S10web: 'of somebody else'});
+    const after = {'web.conf': 'new text', 'web.d': `-> ${base}/far`};
+    expect(await finished('forth', [folder, after], [after, {}])).toEqual(after);
+    expect(readdirSync(join(base, 'far'))).toEqual(['S10web']);
   });
 });

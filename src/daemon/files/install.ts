@@ -1,0 +1,160 @@
+/**
+ * An installation that can be taken back: of the files of a service, or of those that `ha join`
+ * brings. The way back is staged together with the new files, so it needs no space later.
+ */
+
+import {link, readdir, readFile, readlink, symlink} from 'node:fs/promises';
+import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bundle.ts';
+import {isMissing} from '../../config/io/bounded.ts';
+import {replaceDurably} from '../../base/host/durable-file.ts';
+import {isFolder, markOf, noSum, partsOf, type Change, type Kind, type Marks} from './marks.ts';
+import {
+  beginStage,
+  completeStage,
+  dropStage,
+  finishStage,
+  lookAt,
+  stageFiles,
+  writeStaged,
+  type Stage,
+  type Staged,
+  type Step,
+} from './stage.ts';
+
+export interface Installation {
+  /** Puts the new files in place. If that fails, it restores the old ones and rejects. */
+  place(): Promise<void>;
+  /** Ends the installation, and keeps the files that are in place. */
+  keep(): Promise<void>;
+  /** Ends it, and restores the old files. */
+  undo(): Promise<void>;
+}
+
+const prefix = '.sync-';
+
+/** Stages `entries` to replace all that is `held`. In both a folder comes before its contents. */
+export async function stageEntries(
+  stage: Stage,
+  entries: ReadonlyMap<string, Staged>,
+  held: Marks = new Map(),
+): Promise<Installation> {
+  const coming = new Map(
+    [...entries].map(([path, {kind, mode}]) => [path, markOf(kind, mode, noSum)]),
+  );
+  const replacing = (old: Marks, next: Marks): readonly Change[] => [
+    ...[...old.keys()].filter((path) => !next.has(path)).map((path): Change => [path, null]),
+    ...next,
+  ];
+  try {
+    await stageFiles(stage, 'back', replacing(coming, held), async (to, path, mark) => {
+      const old = `${stage.conf}/${path}`;
+      // A second name keeps owner and times. Some systems would follow a link to make it.
+      await (partsOf(mark).kind === 'link' ? symlink(await readlink(old), to) : link(old, to));
+    });
+    await stageFiles(stage, 'staged', replacing(held, coming), (to, path) =>
+      writeStaged(to, entries.get(path)!),
+    );
+  } catch (error) {
+    await dropStage(stage);
+    throw error;
+  }
+  const undo = async (): Promise<void> => {
+    await beginStage(stage, 'back');
+    await finishStage(stage);
+  };
+  const place = async (): Promise<void> => {
+    try {
+      await beginStage(stage, 'staged');
+      await completeStage(stage);
+    } catch (error) {
+      await undo();
+      throw error;
+    }
+  };
+  return {place, undo, keep: () => dropStage(stage)};
+}
+
+/** Puts the files of a service in place. If this fails, it restores the old files and rejects. */
+export async function installBundle(
+  conf: string,
+  {service, entries}: Bundle,
+): Promise<Omit<Installation, 'place'>> {
+  const stage = {conf, folder: `${conf}/${prefix}${service}`};
+  // An interrupted installation may hold the only copy of the old files.
+  await finishInstall(stage);
+  const coming = new Map(
+    entries.map(({path, content, ...entry}) => {
+      const bytes = Buffer.from(content, entry.kind === 'link' ? 'utf8' : 'base64');
+      return [path, {...entry, bytes}];
+    }),
+  );
+  const held = new Map<string, string>();
+  const hold = async (path: string): Promise<void> => {
+    const mark = await markAt(`${conf}/${path}`);
+    if (mark !== null) held.set(path, mark);
+    if (!isFolder(mark)) return;
+    for (const name of await readdir(`${conf}/${path}`)) {
+      // What is never copied stays, unless its folder goes.
+      if (!isLeftOut(name) || coming.get(path)?.kind !== 'folder') await hold(`${path}/${name}`);
+    }
+  };
+  for (const name of rootNames(service)) await hold(name);
+  const installation = await stageEntries(stage, coming, held);
+  await installation.place();
+  return installation;
+}
+
+/** Finishes what a crash has interrupted. Call this BEFORE the configuration is read. */
+export async function finishInstalls(conf: string): Promise<void> {
+  const names = await readdir(conf).catch((error: unknown) => {
+    if (isMissing(error)) return [];
+    throw error;
+  });
+  for (const name of names.filter((one) => one.startsWith(prefix))) {
+    await finishInstall({conf, folder: `${conf}/${name}`});
+  }
+}
+
+async function finishInstall(stage: Stage): Promise<void> {
+  const steps = await stepsOfIntent(stage);
+  if (steps !== null) await replaceDurably(`${stage.folder}/remove`, JSON.stringify(steps));
+  await finishStage(stage);
+}
+
+/** What releases up to 0.3 wrote in place of the lists. */
+interface Intent {
+  readonly service: string;
+  readonly direction: 'forth' | 'back';
+  readonly entries: readonly {readonly path: string; readonly kind: Kind; readonly mode: number}[];
+  /** The paths that were there before, and those of them that go. */
+  readonly held: readonly string[];
+  readonly surplus: readonly string[];
+}
+
+/** Returns null if there is no whole intent. Then such a release has replaced nothing yet. */
+async function stepsOfIntent({conf, folder}: Stage): Promise<readonly Step[] | null> {
+  const intent = await readFile(`${folder}/intent.json`, 'utf8')
+    .then((text) => JSON.parse(text) as Intent | null)
+    .catch(() => null);
+  if (!Array.isArray(intent?.entries) || !folder.endsWith(`/${prefix}${intent.service}`))
+    return null;
+  const {direction, entries, held, surplus}: Intent = intent;
+  if (direction === 'forth') {
+    const coming = entries.map(({path, kind, mode}): Step => [path, markOf(kind, mode, noSum)]);
+    return [...surplus.map((path): Step => [path, null]), ...coming];
+  }
+  const steps = entries.flatMap(({path}): Step[] => (held.includes(path) ? [] : [[path, null]]));
+  for (const path of held) {
+    const [old, now] = [await markAt(`${folder}/old/${path}`), await markAt(`${conf}/${path}`)];
+    // `old` has only what was replaced. Its folders were made to hold that.
+    if (old !== null && !(isFolder(old) && isFolder(now))) steps.push([path, old, 'old']);
+  }
+  return steps;
+}
+
+async function markAt(path: string): Promise<string | null> {
+  const found = await lookAt(path);
+  if (found === null) return null;
+  const kind = found.isDirectory() ? 'folder' : found.isSymbolicLink() ? 'link' : 'file';
+  return markOf(kind, found.mode & modeMax, noSum);
+}

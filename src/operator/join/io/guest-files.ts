@@ -1,0 +1,104 @@
+/**
+ * Installs the cluster's files on the joining machine, either all of them or none. They are staged
+ * first, and put in place when the inviting node has confirmed the join. Nothing that exists is
+ * replaced.
+ */
+
+import {randomBytes} from 'node:crypto';
+import {lstat, mkdir, readFile, readlink} from 'node:fs/promises';
+import {dirname} from 'node:path';
+import {stageEntries} from '../../../daemon/files/install.ts';
+import type {Staged} from '../../../daemon/files/stage.ts';
+import type {JoinEntry, JoinFile} from '../messages.ts';
+
+export interface StagedFiles {
+  /**
+   * Puts the files in place. If a different file already has one of their names, throws
+   * an error and places no file.
+   */
+  place(): Promise<void>;
+  /** Removes the staged files. */
+  drop(): Promise<void>;
+}
+
+export interface Staging extends StagedFiles {
+  /** The names in `more` under which this machine has something else, which it keeps. */
+  readonly kept: readonly string[];
+}
+
+const secretMode = 0o600;
+
+export async function stageFiles(
+  directory: string,
+  files: readonly JoinFile[],
+  more: readonly JoinEntry[] = [],
+): Promise<Staging> {
+  await mkdir(directory, {recursive: true, mode: 0o755});
+  const {wanted, kept} = await sortOut(directory, more);
+  const all: readonly JoinEntry[] = [...wanted, ...files];
+  const entries = new Map<string, Staged>();
+  for (const entry of all) {
+    if (await isThere(directory, entry)) continue;
+    const {name, type: kind = 'file', base64} = entry;
+    const mode = name === 'secret.key' ? secretMode : entry.mode;
+    entries.set(name, {kind, mode, bytes: Buffer.from(base64, 'base64')});
+  }
+  const folder = `${directory}/.join.${randomBytes(6).toString('hex')}`;
+  const installation = await stageEntries({conf: directory, folder}, entries);
+  const drop = (): Promise<void> => installation.keep();
+  const place = async (): Promise<void> => {
+    try {
+      for (const entry of all) await isThere(directory, entry);
+      await installation.place();
+    } finally {
+      await drop();
+    }
+  };
+  return {place, drop, kept};
+}
+
+/**
+ * Finds the entries that can be placed. Each lies in a real folder that came before it, so that no
+ * link leads it out of the directory.
+ */
+async function sortOut(
+  directory: string,
+  more: readonly JoinEntry[],
+): Promise<{readonly wanted: readonly JoinEntry[]; readonly kept: readonly string[]}> {
+  const folders = new Set(['.']);
+  const wanted: JoinEntry[] = [];
+  const kept: string[] = [];
+  for (const entry of more) {
+    if (!folders.has(dirname(entry.name)) || (await standing(directory, entry)) === 'other') {
+      kept.push(entry.name);
+      continue;
+    }
+    wanted.push(entry);
+    if (entry.type === 'folder') folders.add(entry.name);
+  }
+  return {wanted, kept};
+}
+
+async function standing(
+  directory: string,
+  {name, base64, type}: JoinEntry,
+): Promise<'missing' | 'same' | 'other'> {
+  const path = `${directory}/${name}`;
+  const facts = await lstat(path).catch(() => null);
+  if (facts === null) return 'missing';
+  if (type === 'folder') return facts.isDirectory() ? 'same' : 'other';
+  if (!(type === 'link' ? facts.isSymbolicLink() : facts.isFile())) return 'other';
+  const content = await (type === 'link' ? readlink(path, 'buffer') : readFile(path));
+  return content.equals(Buffer.from(base64, 'base64')) ? 'same' : 'other';
+}
+
+/**
+ * True if the entry already exists with the same content. Throws if something else exists under
+ * that name.
+ */
+async function isThere(directory: string, entry: JoinEntry): Promise<boolean> {
+  const found = await standing(directory, entry);
+  if (found !== 'other') return found === 'same';
+  const path = `${directory}/${entry.name}`;
+  throw new Error(`${path} already exists with different content. Move it away first`);
+}
