@@ -12,10 +12,9 @@ import {codeOnly} from './tidy/code-only.ts';
 import {checkDependencies, checkOpenings} from './tidy/documents.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
 import {checkForbiddenText} from './tidy/forbidden-text.ts';
-import {checkImports} from './tidy/imports.ts';
+import {checkLibraries} from './tidy/imports.ts';
 import {checkPort} from './tidy/port.ts';
 import {checkPinned, checkQuotes, findQuotes} from './tidy/prose.ts';
-import {checkPurity} from './tidy/purity.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
 import {
   checkFocus,
@@ -34,9 +33,8 @@ const sample = (path: string, ...lines: readonly string[]): TextFile => ({
 
 describe('the project', () => {
   test.each<readonly [string, Check]>([
-    ['imports only what the table of rooms allows', checkImports],
+    ['uses each library only in its place', checkLibraries],
     ['has no files that import each other in a circle', checkCircles],
-    ['keeps time, chance and the system out of the pure rooms', checkPurity],
     ['keeps what only one system has behind the port', checkPort],
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
@@ -56,21 +54,8 @@ describe('the project', () => {
   });
 });
 
-describe('imports', () => {
+describe('libraries', () => {
   test.each([
-    ['common nothing', 'src/base/common/a.ts', "import {x} from '../../config/b.ts';"],
-    ['a room no other room', 'src/fsm/a.ts', "import {x} from '../heartbeat/b.ts';"],
-    ['a room config only as types', 'src/fsm/a.ts', "import {x} from '../config/b.ts';"],
-    ['status only types of engine', 'src/status/a.ts', "import {x} from '../engine/b.ts';"],
-    ['a pure room not its io', 'src/journal/a.ts', "import {x} from './io/b.ts';"],
-    ['a pure room nothing of node', 'src/engine/a.ts', "import {x} from 'node:fs/promises';"],
-    ['the simulator no drivers', 'src/sim/a.ts', "import {x} from '../drivers/b.ts';"],
-    ['the simulator no io', 'src/sim/a.ts', "import {x} from '../journal/io/b.ts';"],
-    ['a folder none above it', 'src/state/a.ts', "import type {X} from '../turn/b.ts';"],
-    ['a folder no file beside it', 'src/cli/verbs/a.ts', "import {run} from '../run.ts';"],
-    ['no folder that the table lacks', 'src/engine/a.ts', "import {x} from './odd/b.ts';"],
-    ['the client no daemon', 'src/cli/a.ts', "import {x} from '../daemon/b.ts';"],
-    ['the daemon no client', 'src/daemon/a.ts', "import {x} from '../cli/b.ts';"],
     ['dgram only in heartbeat/io', 'src/daemon/a.ts', "import {x} from 'node:dgram';"],
     ['children only in host', 'src/cli/a.ts', "import {x} from 'node:child_process';"],
     ['koffi only in host', 'src/daemon/a.ts', "await import('koffi');"],
@@ -78,23 +63,20 @@ describe('imports', () => {
     ['pino only in daemon and io', 'src/cli/a.ts', "import {x} from 'pino';"],
     ['no package that is not listed', 'src/cli/a.ts', "import {x} from 'left-pad';"],
     ['the ending is written', 'src/cli/a.ts', "import {x} from './b.js';"],
-    ['re-exports count', 'src/base/common/a.ts', "export * from '../config/b.ts';"],
-    ['bare imports count', 'src/base/common/a.ts', "import '../../config/b.ts';"],
-    ['over several lines', 'src/base/common/a.ts', "import {\n  x,\n} from '../config/b.ts';"],
+    ['re-exports count', 'src/base/common/a.ts', "export * from 'pino';"],
+    ['bare imports count', 'src/base/common/a.ts', "import 'pino';"],
+    ['over several lines', 'src/base/common/a.ts', "import {\n  x,\n} from 'pino';"],
   ])('%s', (_title, path, line) => {
-    expect(checkImports([sample(path, line)])).toHaveLength(1);
+    expect(checkLibraries([sample(path, line)])).toHaveLength(1);
   });
 
   test('what the table grants passes', () => {
     const files = [
       sample('src/fsm/a.ts', "import type {X} from '../config/types.ts';", "import 'xstate';"),
       sample('src/heartbeat/io/a.ts', "import {x} from 'node:dgram';", "import '../frame.ts';"),
-      sample('src/cli/a.ts', "const sim = await import('../sim/run.ts');"),
-      sample('src/engine/turn/a.ts', "import '../state/b.ts';", "import './c.ts';"),
-      sample('src/engine/a.ts', "import './turn/b.ts';", "import './c.ts';"),
       sample('src/daemon/a.ts', "import {x} from '../base/host/run.ts';", "import 'pino';"),
     ];
-    expect(checkImports(files)).toEqual([]);
+    expect(checkLibraries(files)).toEqual([]);
   });
 });
 
@@ -129,21 +111,7 @@ describe('a circle of imports', () => {
   });
 });
 
-describe('purity', () => {
-  test.each([
-    'const now = Date.now();',
-    'const now = new Date();',
-    'setTimeout(f, 1);',
-    'const x = Math.random();',
-    'const home = process.env;',
-    'console.log(1);',
-    'const x = `${performance.now()}`;',
-    'const id = crypto.randomUUID();',
-  ])('%s', (line) => {
-    expect(checkPurity([sample('src/engine/a.ts', line)])).toHaveLength(1);
-    expect(checkPurity([sample('src/engine/io/a.ts', line)])).toHaveLength(0);
-  });
-
+describe('the code of a file', () => {
   test('comments, strings and regular expressions are not code', () => {
     const lines = [
       '// Date.now() is banned',
@@ -153,7 +121,7 @@ describe('purity', () => {
       'const c = /["\'`]/; const d = "Date.now()";',
       'const e = new Date(ms).toISOString();',
     ];
-    expect(checkPurity([sample('src/engine/a.ts', ...lines)])).toEqual([]);
+    expect(codeOnly(lines.join('\n')).match(/Date|Math/g)).toEqual(['Date']);
   });
 
   test('blanking keeps every position', () => {

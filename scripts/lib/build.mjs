@@ -1,9 +1,12 @@
-// src -> dist with tsc, and the page of the HTTP port with esbuild, only where a source is newer
-// than the last build. The new tree takes the place of the old one in one rename, so that a failed
-// build leaves the last good one in use.
+// src -> .build with tsc, one project after the other, and from there to dist. The page of the HTTP
+// port is made by esbuild. Nothing is done unless a source is newer than the last build. The new
+// tree takes the place of the old one in one rename, so that a failed build leaves the last good
+// one in use.
 
 import {
+  copyFileSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   renameSync,
   rmSync,
@@ -11,7 +14,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-import {join} from 'node:path';
+import {dirname, join} from 'node:path';
 import {joinModules} from './join-modules.mjs';
 import {root, run, say} from './process.mjs';
 
@@ -26,12 +29,23 @@ function stale() {
   if (!existsSync(stamp)) {
     return true;
   }
-  const sources = readdirSync(join(root, 'src'), {recursive: true}).map((name) =>
-    join(root, 'src', name),
+  const inputs = ['src', 'projects'].flatMap((folder) =>
+    namesIn(folder).map((name) => join(root, folder, name)),
   );
-  const settings = ['tsconfig.json', 'tsconfig.build.json', 'package-lock.json'];
-  const inputs = [...sources, ...settings.map((name) => join(root, name))];
-  return newestMs(inputs) > statSync(stamp).mtimeMs;
+  return newestMs([...inputs, join(root, 'package-lock.json')]) > statSync(stamp).mtimeMs;
+}
+
+const namesIn = (folder) => readdirSync(join(root, folder), {recursive: true});
+
+/** Goes by the sources, because tsc keeps the output of a file that was deleted. */
+function copyCompiled(target) {
+  const sources = namesIn('src').filter((name) => /(?<!\.d)\.ts$/.test(name));
+  for (const source of sources.filter((name) => !name.startsWith('operator/web/page/'))) {
+    mkdirSync(dirname(join(target, source)), {recursive: true});
+    for (const name of ['.js', '.js.map'].map((ending) => source.replace(/\.ts$/, ending))) {
+      copyFileSync(join(root, '.build', name), join(target, name));
+    }
+  }
 }
 
 /** Builds when stale; resolves to the exit code. */
@@ -44,10 +58,11 @@ export async function build() {
   const fresh = join(root, `dist.${process.pid}.tmp`);
   const old = join(root, `dist.${process.pid}.old.tmp`);
   try {
-    const code = await run(['tsc', '-p', 'tsconfig.build.json', '--outDir', fresh]);
+    const code = await run(['tsc', '-b', 'projects/cli.json']);
     if (code !== 0) {
       return code;
     }
+    copyCompiled(fresh);
     const pageCode = await buildPage(join(fresh, 'page'));
     if (pageCode !== 0) {
       return pageCode;

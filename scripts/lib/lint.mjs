@@ -3,7 +3,7 @@
 import {run, say} from './process.mjs';
 
 const checks = [
-  ['tsc', '-p', 'tsconfig.json'],
+  ['tsc', '-b'],
   ['tsc', '-p', 'src/operator/web/page/tsconfig.json'],
   ['oxlint', '--type-aware', '--deny-warnings'],
   ['prettier', '--check', '--log-level=warn', '--cache', '.'],

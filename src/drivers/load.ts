@@ -3,10 +3,55 @@
 import {lazy} from '../base/common/lazy.ts';
 import type {Driver} from '../failover/types.ts';
 import type {DriverHost} from './kit/call.ts';
-import {resourceTypes, type ResourceConfig, type ResourceOf} from './types.ts';
+import type {ResourceConfig, ResourceOf} from './types.ts';
 
 type TypeName = ResourceConfig['type'];
-type Files = {[Type in TypeName]: Awaited<ReturnType<(typeof resourceTypes)[Type][1]>>};
+
+/** Each file exports one function `create...Driver`. A type without a row does not compile. */
+const files = {
+  'script': () => import('./script/driver.ts'),
+  'ip': () => import('./ip/address/adopting.ts'),
+  'ip.carp': () => import('./ip/carp/driver.ts'),
+  'ip.netns': () => import('./ip/netns/driver.ts'),
+  'sync.hp3par': () => import('./array/hp3par/driver.ts'),
+  'sync.symclone': () => import('./array/symclone/driver.ts'),
+  'sync.symsrdfs': () => import('./array/symsrdfs/driver.ts'),
+  'disk.scsireserv': () => import('./disk/scsireserv/driver.ts'),
+  'disk.loop': () => import('./disk/loop/driver.ts'),
+  'disk.vg': () => import('./disk/vg/driver.ts'),
+  'disk.lv': () => import('./disk/lv/driver.ts'),
+  'disk.md': () => import('./disk/md/driver.ts'),
+  'disk.crypt': () => import('./disk/crypt/driver.ts'),
+  'disk.raw': () => import('./disk/raw/driver.ts'),
+  'disk.zpool': () => import('./disk/zpool/driver.ts'),
+  'disk.hast': () => import('./disk/hast/driver.ts'),
+  'disk.drbd': () => import('./disk/drbd/driver.ts'),
+  'fs.flag': () => import('./fs/flag/driver.ts'),
+  'fs.directory': () => import('./fs/directory/driver.ts'),
+  'fs.volume': () => import('./fs/directory/driver.ts'),
+  'fs': () => import('./fs/mount/driver.ts'),
+  'fs.origin': () => import('./copy/zfs/origin.ts'),
+  'fs.subvolume': () => import('./copy/btrfs/origin.ts'),
+  'fs.handover': () => import('./copy/rsync/hand-over.ts'),
+  'share.nfs': () => import('./share/nfs/of-system.ts'),
+  'share.iscsi': () => import('./share/iscsi/driver.ts'),
+  'container.lxc': () => import('./container/lxc/driver.ts'),
+  'container.image': () => import('./container/image/driver.ts'),
+  'app.simple': () => import('./app/simple/driver.ts'),
+  'app': () => import('./app/forking/driver.ts'),
+  'app.ocf': () => import('./app/ocf/driver.ts'),
+  'app.systemd': () => import('./app/systemd/driver.ts'),
+  'app.rc': () => import('./app/rc/driver.ts'),
+  'app.postgresql': () => import('./app/postgresql/driver.ts'),
+  'task': () => import('./task/driver.ts'),
+  'task.container': () => import('./task/driver.ts'),
+  'task.rsync': () => import('./copy/rsync/driver.ts'),
+  'task.zfs': () => import('./copy/zfs/driver.ts'),
+  'task.btrfs': () => import('./copy/btrfs/driver.ts'),
+  'task.snapshot': () => import('./copy/snapshot/driver.ts'),
+} satisfies Record<TypeName, () => Promise<object>>;
+
+type Files = {[Type in TypeName]: Awaited<ReturnType<(typeof files)[Type]>>};
 type Fitting = {[Type in TypeName]: (host: DriverHost) => Omit<Driver<ResourceOf<Type>>, 'type'>};
 /** A row whose file has no driver for its type is a compile error here. */
 type Checked<All extends Fitting> = All;
@@ -19,7 +64,7 @@ type Factories = Checked<{[Type in TypeName]: FactoryIn<Files[Type]>}>;
 export type DriverOf<Type extends TypeName> = ReturnType<Factories[Type]>;
 
 const factories = new Map(
-  Object.entries(resourceTypes).map(([type, [, read]]) => [
+  Object.entries(files).map(([type, read]) => [
     type,
     lazy(`the driver ${type}`, async () => factoryIn(await read())),
   ]),

@@ -1,7 +1,6 @@
 /**
- * All types of resources. A row has the declaration of a type, and the file of its driver, which
- * exports one function `create...Driver`. That file is loaded when a configuration names the type
- * (load.ts). Resources start in the order of their families (base/common/families.ts).
+ * The declarations of all types of resources. Their drivers are listed in load.ts. Resources start
+ * in the order of their families (base/common/families.ts).
  */
 
 import type {StoredValue} from '../base/common/stored-values.ts';
@@ -47,53 +46,53 @@ import {volumeKind} from './fs/volume/type.ts';
 import {familyOf, resourceFamilies} from '../base/common/families.ts';
 
 export const resourceTypes = {
-  'script': [scriptKind, () => import('./script/driver.ts')],
-  'ip': [ipKind, () => import('./ip/address/adopting.ts')],
-  'ip.carp': [carpKind, () => import('./ip/carp/driver.ts')],
-  'ip.netns': [containerAddressKind, () => import('./ip/netns/driver.ts')],
-  'sync.hp3par': [hp3parKind, () => import('./array/hp3par/driver.ts')],
-  'sync.symclone': [symcloneKind, () => import('./array/symclone/driver.ts')],
-  'sync.symsrdfs': [symsrdfsKind, () => import('./array/symsrdfs/driver.ts')],
-  'disk.scsireserv': [scsiReservationKind, () => import('./disk/scsireserv/driver.ts')],
-  'disk.loop': [loopKind, () => import('./disk/loop/driver.ts')],
-  'disk.vg': [vgKind, () => import('./disk/vg/driver.ts')],
-  'disk.lv': [lvKind, () => import('./disk/lv/driver.ts')],
-  'disk.md': [mdKind, () => import('./disk/md/driver.ts')],
-  'disk.crypt': [cryptKind, () => import('./disk/crypt/driver.ts')],
-  'disk.raw': [rawKind, () => import('./disk/raw/driver.ts')],
-  'disk.zpool': [zpoolKind, () => import('./disk/zpool/driver.ts')],
-  'disk.hast': [hastKind, () => import('./disk/hast/driver.ts')],
-  'disk.drbd': [drbdKind, () => import('./disk/drbd/driver.ts')],
-  'fs.flag': [flagKind, () => import('./fs/flag/driver.ts')],
-  'fs.directory': [directoryKind, () => import('./fs/directory/driver.ts')],
-  'fs.volume': [volumeKind, () => import('./fs/directory/driver.ts')],
-  'fs': [fsKind, () => import('./fs/mount/driver.ts')],
-  'fs.origin': [zfsOriginKind, () => import('./copy/zfs/origin.ts')],
-  'fs.subvolume': [subvolumeOriginKind, () => import('./copy/btrfs/origin.ts')],
-  'fs.handover': [handOverKind, () => import('./copy/rsync/hand-over.ts')],
-  'share.nfs': [nfsShareKind, () => import('./share/nfs/of-system.ts')],
-  'share.iscsi': [iscsiShareKind, () => import('./share/iscsi/driver.ts')],
-  'container.lxc': [lxcKind, () => import('./container/lxc/driver.ts')],
-  'container.image': [imageKind, () => import('./container/image/driver.ts')],
-  'app.simple': [simpleAppKind, () => import('./app/simple/driver.ts')],
-  'app': [appKind, () => import('./app/forking/driver.ts')],
-  'app.ocf': [ocfKind, () => import('./app/ocf/driver.ts')],
-  'app.systemd': [systemdKind, () => import('./app/systemd/driver.ts')],
-  'app.rc': [rcKind, () => import('./app/rc/driver.ts')],
-  'app.postgresql': [postgresqlKind, () => import('./app/postgresql/driver.ts')],
-  'task': [taskKind, () => import('./task/driver.ts')],
-  'task.container': [containerTaskKind, () => import('./task/driver.ts')],
-  'task.rsync': [rsyncKind, () => import('./copy/rsync/driver.ts')],
-  'task.zfs': [zfsCopyKind, () => import('./copy/zfs/driver.ts')],
-  'task.btrfs': [btrfsCopyKind, () => import('./copy/btrfs/driver.ts')],
-  'task.snapshot': [snapshotKind, () => import('./copy/snapshot/driver.ts')],
+  'script': scriptKind,
+  'ip': ipKind,
+  'ip.carp': carpKind,
+  'ip.netns': containerAddressKind,
+  'sync.hp3par': hp3parKind,
+  'sync.symclone': symcloneKind,
+  'sync.symsrdfs': symsrdfsKind,
+  'disk.scsireserv': scsiReservationKind,
+  'disk.loop': loopKind,
+  'disk.vg': vgKind,
+  'disk.lv': lvKind,
+  'disk.md': mdKind,
+  'disk.crypt': cryptKind,
+  'disk.raw': rawKind,
+  'disk.zpool': zpoolKind,
+  'disk.hast': hastKind,
+  'disk.drbd': drbdKind,
+  'fs.flag': flagKind,
+  'fs.directory': directoryKind,
+  'fs.volume': volumeKind,
+  'fs': fsKind,
+  'fs.origin': zfsOriginKind,
+  'fs.subvolume': subvolumeOriginKind,
+  'fs.handover': handOverKind,
+  'share.nfs': nfsShareKind,
+  'share.iscsi': iscsiShareKind,
+  'container.lxc': lxcKind,
+  'container.image': imageKind,
+  'app.simple': simpleAppKind,
+  'app': appKind,
+  'app.ocf': ocfKind,
+  'app.systemd': systemdKind,
+  'app.rc': rcKind,
+  'app.postgresql': postgresqlKind,
+  'task': taskKind,
+  'task.container': containerTaskKind,
+  'task.rsync': rsyncKind,
+  'task.zfs': zfsCopyKind,
+  'task.btrfs': btrfsCopyKind,
+  'task.snapshot': snapshotKind,
 } as const;
 
 type Kinds = typeof resourceTypes;
 
 /** A resource of any type. `type` says which. */
 export type ResourceConfig = {
-  [Type in keyof Kinds]: Kinds[Type][0] extends ResourceKind<infer Config> ? Config : never;
+  [Type in keyof Kinds]: Kinds[Type] extends ResourceKind<infer Config> ? Config : never;
 }[keyof Kinds];
 
 /**
@@ -115,9 +114,7 @@ export type ResourceOf<Type extends ResourceConfig['type']> = Extract<
   {readonly type: Type}
 >;
 
-export const kindList = Object.values(resourceTypes).map(
-  ([kind]) => kind,
-) as readonly ResourceKind[];
+export const kindList = Object.values(resourceTypes) as readonly ResourceKind[];
 
 const kinds = new Map(kindList.map((kind) => [kind.type, kind]));
 

@@ -1,5 +1,5 @@
 /**
- * docs/architecture.md: the picture of the modules is made from their imports. The walk through a
+ * docs/architecture.md: the pictures are made from the projects and imports. The walk through a
  * takeover names functions; the test finds their files, and sees that a takeover calls them.
  */
 
@@ -8,42 +8,39 @@ import {posix} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {Stage} from '../sim/stage.ts';
 import {isTypeScript, readFiles} from '../tidy/files.ts';
-import {importsOf, roomOf} from '../tidy/imports.ts';
+import {importsOf} from '../tidy/imports.ts';
 import {expectPart} from './made.ts';
 import {page} from './pages.ts';
 
 const path = 'docs/architecture.md';
 const {text} = page(path);
 const sources = readFiles('src').filter(isTypeScript);
-const moduleOf = (file: string): string => roomOf(file).split('/')[0] ?? '';
 /** `src/engine/turn/peers.ts` -> `turn`; empty outside of the engine and for its own files. */
 const engineFolderOf = (file: string): string =>
   /^src\/engine\/([^/]+)\/[^/]+$/.exec(file)?.[1] ?? '';
 
 type Graph = ReadonlyMap<string, ReadonlySet<string>>;
 
-/**
- * Imports of code between folders, in the direction of most of them. What starts processes serves
- * all modules, and is left out.
- */
-function edgesBetween(folderOf: (file: string) => string): Graph {
-  const counts = new Map<string, number>();
-  for (const file of sources) {
-    for (const {specifier, typeOnly, lazy} of importsOf(file.text)) {
-      const target = posix.join(posix.dirname(file.path), specifier);
-      const isShared = target.startsWith('src/base/');
-      if (typeOnly || isShared || !specifier.startsWith('.')) continue;
-      // The list of types only names each driver. Its callers load it.
-      if (lazy && file.path === 'src/drivers/types.ts') continue;
-      const edge = `${folderOf(file.path)} ${folderOf(target)}`;
-      counts.set(edge, (counts.get(edge) ?? 0) + 1);
-    }
-  }
+function projects(): Graph {
+  const nameOf = (file: string): string => posix.basename(file, '.json');
+  return new Map(
+    readFiles('projects').map((file) => {
+      const {references = []} = JSON.parse(file.text) as {references?: {path: string}[]};
+      return [nameOf(file.path), new Set(references.map((one) => nameOf(one.path)))];
+    }),
+  );
+}
+
+/** Imports of code between the folders of the engine. */
+function engineFolders(): Graph {
   const found = new Map<string, Set<string>>();
-  for (const [edge, count] of counts) {
-    const [from = '', to = ''] = edge.split(' ');
-    const isMain = count > (counts.get(`${to} ${from}`) ?? 0);
-    if (from !== '' && to !== '' && isMain) found.set(from, (found.get(from) ?? new Set()).add(to));
+  for (const file of sources) {
+    for (const {specifier} of importsOf(file.text).filter(({typeOnly}) => !typeOnly)) {
+      const from = engineFolderOf(file.path);
+      const to = engineFolderOf(posix.join(posix.dirname(file.path), specifier));
+      if (from === '' || to === '' || from === to || !specifier.startsWith('.')) continue;
+      found.set(from, (found.get(from) ?? new Set()).add(to));
+    }
   }
   return found;
 }
@@ -60,8 +57,7 @@ function isReached(graph: Graph, from: string, to: string): boolean {
   return false;
 }
 
-function pictureOf(folderOf: (file: string) => string): string {
-  const graph = edgesBetween(folderOf);
+function pictureOf(graph: Graph): string {
   const lines = [...graph].flatMap(([from, targets]) =>
     [...targets].filter((to) => !isReached(graph, from, to)).map((to) => `  ${from} --> ${to}\n`),
   );
@@ -115,15 +111,15 @@ async function calledDuring(play: () => void): Promise<ReadonlySet<string>> {
 }
 
 describe('docs/architecture.md', () => {
-  test('shows the modules and their imports', () => {
-    expectPart({page: path, after: '```mermaid\n', before: '```'}, pictureOf(moduleOf));
+  test('shows the projects and their references', () => {
+    expectPart({page: path, after: '```mermaid\n', before: '```'}, pictureOf(projects()));
   });
 
   test('shows the folders of the engine', () => {
     const [, engine = ''] = text.split('\n### Folders\n');
     const begin = '```mermaid\n';
     const after = `\n### Folders\n${engine.slice(0, engine.indexOf(begin))}${begin}`;
-    expectPart({page: path, after, before: '```'}, pictureOf(engineFolderOf));
+    expectPart({page: path, after, before: '```'}, pictureOf(engineFolders()));
   });
 
   test.each(['engine', 'cli', 'daemon'])('names each folder of %s', (module) => {
@@ -131,7 +127,8 @@ describe('docs/architecture.md', () => {
       .map((file) => file.path.split('/'))
       .filter((parts) => parts[1] === module && parts.length > 3)
       .map((parts) => parts[2]!);
-    const [, row = ''] = text.split(`\n| \`${module}\` | \``);
+    const [, table = ''] = text.split('\n### Folders\n');
+    const [, row = ''] = table.split(`\n| \`${module}\` | \``);
     const named = [...`\`${row.split('\n')[0]!}`.matchAll(/`([\w-]+)`/g)].map((match) => match[1]!);
     expect(named.toSorted()).toEqual([...new Set(folders)].toSorted());
   });

@@ -3,6 +3,7 @@
 import {execFileSync} from 'node:child_process';
 import {
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -58,9 +59,11 @@ function sourceWithExample(): string {
   for (const part of example.split(/^\/\/ (?=src\/)/m).slice(1)) {
     const [name = '', ...lines] = part.trim().split('\n');
     const path = join(root, name);
-    if (name === 'src/drivers/types.ts') {
+    if (existsSync(path)) {
       const list = readFileSync(path, 'utf8');
-      writeFileSync(path, list.replace(/^export const resourceTypes.*/m, lines.join('\n$&\n')));
+      const [row, ...imports] = lines.toReversed();
+      const opening = /^(?:export )?const (?:resourceTypes|files) = .*/m;
+      writeFileSync(path, list.replace(opening, [...imports, '$&', row].join('\n')));
     } else {
       mkdirSync(dirname(path), {recursive: true});
       writeFileSync(path, lines.join('\n'), {flag: 'wx'});
@@ -69,7 +72,7 @@ function sourceWithExample(): string {
   return root;
 }
 
-test('a new folder and a row in the list make a type that is read, started and stopped', () => {
+test('a new folder and a row in each list make a type that is read, started and stopped', () => {
   const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', use], {
     cwd: sourceWithExample(),
     encoding: 'utf8',

@@ -60,7 +60,7 @@ describe('the kill target of an address', () => {
   });
 });
 
-test('the kill target of a copy ends its program, and none of another resource or daemon', async () => {
+test('the kill target of a copy has its program, none of another resource or daemon', async () => {
   const copy = {
     ...ip('192.0.2.10'),
     type: 'task.rsync',

@@ -224,7 +224,7 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect((await killTargetOf(one))?.isWhole).toBe(true);
     process.kill((await pids())[0]!, 'SIGKILL');
     await until(
-      'the killTarget is not whole',
+      'the kill target is not whole',
       async () => (await killTargetOf(one))?.isWhole === false,
     );
     expect(await living()).toBe(1);

@@ -7,7 +7,7 @@ import {existsSync, globSync, readFileSync} from 'node:fs';
 import {basename, dirname, join} from 'node:path';
 import {codeOnly} from '../tidy/code-only.ts';
 import {projectRoot} from '../tidy/files.ts';
-import {usedImportsOf} from '../tidy/imports.ts';
+import {importsOf} from '../tidy/imports.ts';
 
 /**
  * - pure: computes and uses files, and may share a process with others of its kind
@@ -39,7 +39,7 @@ function moduleAt(path: string): Module {
   const known = modules.get(path);
   if (known !== undefined) return known;
   const text = textOf(path);
-  const named = usedImportsOf({path, text})
+  const named = importsOf(text)
     .filter(({typeOnly}) => !typeOnly)
     .map(({specifier}) => specifier);
   const files = named.filter((one) => one.startsWith('.')).map((one) => join(dirname(path), one));

@@ -5,7 +5,7 @@
 
 import {posix} from 'node:path';
 import type {Check, TextFile} from './files.ts';
-import {usedImportsOf} from './imports.ts';
+import {importsOf} from './imports.ts';
 
 /** File -> the files of the project that it imports. */
 type ImportGraph = ReadonlyMap<string, readonly string[]>;
@@ -30,7 +30,7 @@ function importGraph(files: readonly TextFile[]): ImportGraph {
   const known = new Set(code.map(({path}) => path));
   return new Map(
     code.map(({path, text}) => {
-      const targets = usedImportsOf({path, text})
+      const targets = importsOf(text)
         .filter(({specifier}) => specifier.startsWith('.'))
         .map(({specifier}) => posix.join(posix.dirname(path), specifier));
       return [path, [...new Set(targets)].filter((target) => known.has(target))];

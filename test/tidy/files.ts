@@ -22,6 +22,7 @@ export const projectRoot = resolve(dirname(fileURLToPath(import.meta.url)), '../
 const skipped = new Set([
   'node_modules',
   'dist',
+  '.build',
   'coverage',
   'release',
   '.git',

@@ -79,7 +79,7 @@ export function checkReach(
   const sources = sourcesOf(files);
   const reached = reachedFrom(from, sources, anyEdge);
   return [...sources.keys()]
-    .filter((path) => !reached.has(path))
+    .filter((path) => !reached.has(path) && !path.endsWith('.d.ts'))
     .map((path) => `${path}:1: reached from no entry (${from.join(', ')})`);
 }
 

@@ -48,8 +48,13 @@ export async function builtVersion(commit: string): Promise<string> {
     await must(['sh', '-c', unpack, 'sh', projectRoot, whole, draft]);
     symlinkSync(join(projectRoot, 'node_modules'), join(draft, 'node_modules'));
     const tsc = join(projectRoot, 'node_modules/.bin/tsc');
-    const settings = join(draft, 'tsconfig.build.json');
-    await must([tsc, '-p', settings, '--noCheck', '--outDir', join(draft, 'dist')]);
+    if (existsSync(join(draft, 'projects'))) {
+      await must([tsc, '-b', join(draft, 'projects/cli.json'), '--noCheck']);
+      renameSync(join(draft, '.build'), join(draft, 'dist'));
+    } else {
+      const settings = join(draft, 'tsconfig.build.json');
+      await must([tsc, '-p', settings, '--noCheck', '--outDir', join(draft, 'dist')]);
+    }
     renameSync(draft, folder);
   } finally {
     rmSync(draft, {recursive: true, force: true});

@@ -85,11 +85,11 @@ export interface ChoiceKey extends KeyBase {
  * A key whose value is one or two actions, such as `monitor_action`. The second action is the
  * fallback if the first one is not possible.
  */
-interface ChoicesKey extends KeyBase {
+export interface ChoicesKey extends KeyBase {
   readonly type: 'choices';
   readonly choices: readonly string[];
 }
-interface BooleanKey extends KeyBase {
+export interface BooleanKey extends KeyBase {
   readonly type: 'boolean';
 }
 /**
@@ -104,7 +104,7 @@ interface BooleanKey extends KeyBase {
  * - `word`: anything without blanks
  * - `text`: anything
  */
-interface TextKey extends KeyBase {
+export interface TextKey extends KeyBase {
   readonly type:
     | 'name'
     | 'inside'
@@ -120,7 +120,7 @@ interface TextKey extends KeyBase {
     | 'text';
 }
 /** A program with its arguments. It is run without a shell, unless `joins` is set. */
-interface CommandKey extends KeyBase {
+export interface CommandKey extends KeyBase {
   readonly type: 'command';
   /**
    * True if the program must be given by absolute path. This is set for keys such as a fence
@@ -131,38 +131,38 @@ interface CommandKey extends KeyBase {
   readonly joins?: true;
 }
 /** Absolute paths, separated by blanks. */
-interface PathsKey extends KeyBase {
+export interface PathsKey extends KeyBase {
   readonly type: 'paths';
 }
 /** URLs with http or https, separated by blanks. */
-interface UrlsKey extends KeyBase {
+export interface UrlsKey extends KeyBase {
   readonly type: 'urls';
 }
 /** Bytes, or a percentage as in LVM: `50%FREE`. */
-interface SizeKey extends KeyBase {
+export interface SizeKey extends KeyBase {
   readonly type: 'size';
 }
 /** Conditions on other resources: `fs#1(up,stdby up) ip#0`. */
-interface RequiresKey extends KeyBase {
+export interface RequiresKey extends KeyBase {
   readonly type: 'requires';
 }
 /** Words in lower case, without duplicates. */
-interface TagsKey extends KeyBase {
+export interface TagsKey extends KeyBase {
   readonly type: 'tags';
 }
 /**
  * The key `start`, `stop` or `check` of `[app#N]`. Its value is a boolean, a command, or a number
  * that gives the position in the start or stop sequence.
  */
-interface VerbKey extends KeyBase {
+export interface VerbKey extends KeyBase {
   readonly type: 'verb';
 }
 /** A duration, or OpenSVC's `@minutes`. */
-interface PeriodKey extends KeyBase {
+export interface PeriodKey extends KeyBase {
   readonly type: 'period';
 }
 /** A schedule in the full syntax of OpenSVC. */
-interface ScheduleKey extends KeyBase {
+export interface ScheduleKey extends KeyBase {
   readonly type: 'schedule';
 }
 

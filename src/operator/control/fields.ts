@@ -17,7 +17,7 @@ interface Place {
 /** Returns the value, or throws a `Refusal`. */
 export type Field<Value> = (value: unknown, place: Place) => Value;
 
-interface Optional<Value = unknown> {
+export interface Optional<Value = unknown> {
   readonly optional: Field<Value>;
 }
 

@@ -6,7 +6,7 @@ import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';
 
 describe('the kinds of resources', () => {
   it('stand in the table under their own type, each of a family that has an order', () => {
-    for (const [type, [kind]] of Object.entries(resourceTypes)) {
+    for (const [type, kind] of Object.entries(resourceTypes)) {
       expect(kind.type).toBe(type);
       expect(resourceFamilies).toContain(familyOf(kind.type));
     }

@@ -1,0 +1,94 @@
+/** The projects of `projects/` compile a small tree in which each file but one crosses a wall. */
+
+import {spawnSync} from 'node:child_process';
+import {cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {dirname, join, posix} from 'node:path';
+import {afterAll, beforeAll, expect, test} from 'vitest';
+import {projectRoot} from './files.ts';
+
+const pure = [
+  'base/common',
+  'config',
+  'drivers/fs/config',
+  'ownership',
+  'guard',
+  'engine',
+  'operator/status',
+  'sim',
+];
+const impure = ['base/host', 'guard/io', 'drivers/fs', 'daemon', 'cli'];
+
+const outside = [
+  'export const nowMs: number = Date.now();',
+  'export const now = new Date().toISOString();',
+  'export const isLucky = Math.random() < 0.5;',
+  'export const nowMs = performance.now();',
+  'setTimeout(() => {}, 1);',
+  'export const home = process.env;',
+  'console.log(1);',
+  "export {readFileSync} from 'node:fs';",
+];
+
+function importOf(from: string, to: string): string {
+  return `export type {Fine} from './${posix.relative(from, to)}/fine.ts';`;
+}
+
+const crossings = [
+  ['base/common', 'config'],
+  ['config', 'ownership'],
+  ['config', 'drivers/fs'],
+  ['ownership', 'engine'],
+  ['ownership', 'base/host'],
+  ['ownership', 'guard/io'],
+  ['engine', 'drivers/fs'],
+  ['sim', 'daemon'],
+  ['drivers/fs', 'engine'],
+  ['daemon', 'sim'],
+  ['daemon', 'cli'],
+] as const;
+
+const wrong = [
+  ...pure.flatMap((folder) => outside.map((line) => [folder, line] as const)),
+  ...crossings.map(([from, to]) => [from, importOf(from, to)] as const),
+].map(([folder, line], index) => ({folder, line, path: `src/${folder}/wrong-${index}.ts`}));
+
+const right = [
+  ...[...pure, ...impure].map((folder) => ({
+    path: `src/${folder}/fine.ts`,
+    line: 'export type Fine = 1; export const then = new Date(0).toISOString();',
+  })),
+  ...impure.flatMap((folder) =>
+    outside.map((line, index) => ({path: `src/${folder}/right-${index}.ts`, line})),
+  ),
+  {path: 'src/engine/down.ts', line: importOf('engine', 'base/common')},
+];
+
+const tree = mkdtempSync(join(tmpdir(), 'ha-walls-'));
+afterAll(() => rmSync(tree, {recursive: true}));
+
+/** The files in which the compiler finds an error. */
+function refusedOf(files: readonly {path: string; line: string}[]): readonly string[] {
+  for (const {path, line} of files) {
+    mkdirSync(dirname(join(tree, path)), {recursive: true});
+    writeFileSync(join(tree, path), `${line}\n`);
+  }
+  const tsc = join(projectRoot, 'node_modules/.bin/tsc');
+  const {stdout} = spawnSync(tsc, ['-b', 'projects/cli.json'], {cwd: tree, encoding: 'utf8'});
+  return [...new Set(stdout.match(/^\S+?(?=\(\d+,\d+\): error )|^error .*/gm))];
+}
+
+beforeAll(() => {
+  for (const part of ['projects', 'package.json', 'src/base/pure.d.ts']) {
+    cpSync(join(projectRoot, part), join(tree, part), {recursive: true});
+  }
+  symlinkSync(join(projectRoot, 'node_modules'), join(tree, 'node_modules'));
+});
+
+test('the compiler refuses a clock in a pure project, and an import across a wall', () => {
+  expect(refusedOf(right)).toEqual([]);
+  const uses = wrong.filter(({line}) => outside.includes(line));
+  expect(refusedOf(uses).toSorted()).toEqual(uses.map(({path}) => path).toSorted());
+  const imports = wrong.filter((one) => !uses.includes(one));
+  expect(refusedOf(imports)).toEqual(expect.arrayContaining(imports.map(({path}) => path)));
+}, 120_000);
