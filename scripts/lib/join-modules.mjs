@@ -2,7 +2,8 @@
 // millisecond for each file. `ha status` has 37 modules, and the daemon has about 700. The guard
 // saves memory by it. All other commands load their modules one by one.
 
-import {readFileSync} from 'node:fs';
+import {createHash} from 'node:crypto';
+import {readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {basename, dirname, join, relative} from 'node:path';
 
 /** What the first file holds beside the modules that `cli/main.js` always needs. */
@@ -82,7 +83,19 @@ async function joinInto(file, options) {
   });
 }
 
+/** The hash in its name keeps a running daemon from getting the data of another version. */
+async function joinReader(folder) {
+  const file = join(folder, 'reader-process.js');
+  await joinInto(file, {plugins: [keepPlaces(folder)], absWorkingDir: folder});
+  const hash = createHash('sha256').update(readFileSync(file)).digest('hex').slice(0, 8);
+  const name = `reader-${hash}.js`;
+  renameSync(file, join(folder, name));
+  const starter = join(folder, 'reader.js');
+  writeFileSync(starter, readFileSync(starter, 'utf8').replace(basename(file), name));
+}
+
 export async function joinModules(dist) {
+  await joinReader(join(dist, 'daemon/files'));
   await joinInto(join(dist, 'cli/main.js'), {plugins: [keepOthers(dist)]});
   const daemon = join(dist, 'daemon/boot.js');
   await joinInto(daemon, {

@@ -7,7 +7,7 @@ import {nodeName, type NodeName} from '../base/common/ids.ts';
 import {mediaMax} from '../base/common/limits.ts';
 import {readArrays} from '../drivers/array/config/array.ts';
 import {readArbitrator} from './cluster/arbitrator.ts';
-import {clusterFile, readClusterFile, type ClusterSections} from './cluster/cluster-file.ts';
+import {readClusterFile, type ClusterSections} from './cluster/cluster-file.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {clusterDigest} from './digest.ts';
 import type {MediaDraft} from './cluster/drafts.ts';
@@ -33,6 +33,7 @@ import {readTrackDefaults} from './service/track.ts';
 import {readWatchdogs} from './cluster/watchdog.ts';
 import {readAlerts} from './cluster/alert.ts';
 import {readWeb} from './cluster/web.ts';
+import {clusterFile} from './service/service-names.ts';
 
 export interface ClusterDraft {
   readonly config: ClusterConfig;

@@ -11,7 +11,6 @@ import {checkMedia} from './check/media.ts';
 import {checkNames} from './check/names.ts';
 import {checkArrays} from '../drivers/array/config/check-arrays.ts';
 import {checkSafety} from './check/safety.ts';
-import {clusterFile} from './cluster/cluster-file.ts';
 import {decidingFiles, serviceTriggers} from './check/deciding-files.ts';
 import {deepFreeze} from './deep-freeze.ts';
 import {draftCluster} from './draft.ts';
@@ -23,23 +22,15 @@ import {collectFindings, silent} from './findings/findings.ts';
 import type {Launch} from './resources/run-as.ts';
 import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
-import {finish, type Steps} from '../base/common/steps.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
 import type {ClusterConfig} from './types.ts';
+import {clusterFile} from './service/service-names.ts';
 
 /**
  * Checks all files, and returns their findings. The result has a config only if no finding is an
  * error.
  */
 export function parseConfig(files: ConfigFiles): ConfigOutcome {
-  return finish(parseSteps(files));
-}
-
-/**
- * Does the same as `parseConfig`, but in steps, for a caller whose event loop must not be blocked
- * for long.
- */
-export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
   const {report, list} = collectFindings();
   if (!files.texts.has(clusterFile) && !files.texts.has('nodes')) {
     const place = {file: files.directory, line: 0};
@@ -52,7 +43,6 @@ export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
     return {config: null, findings: list(), inequalities: []};
   }
   const whole = draftCluster(files, report);
-  yield;
   const draft = {...whole, config: withoutUnfit(whole.config, files.facts)};
   checkMedia(draft, report);
   checkNames(draft, report);
@@ -60,8 +50,7 @@ export function* parseSteps(files: ConfigFiles): Steps<ConfigOutcome> {
   const services = new Set<string>(draft.config.services.map(({name}) => name));
   checkAlerts(draft.config.alerts ?? [], services, report);
   const inequalities = checkSafety(draft, report);
-  yield;
-  yield* checkHost(whole, files, report);
+  checkHost(whole, files, report);
   const findings = list();
   const refused = findings.some((finding) => finding.severity === 'error');
   const config = refused ? null : deepFreeze({...draft.config, ...folderSumsOf(files)});
@@ -128,23 +117,14 @@ const noPaths: Omit<NamedPaths, 'deciding'> = {
 };
 
 export function namedPaths(files: ConfigFiles): NamedPaths {
-  return finish(namedPathSteps(files));
-}
-
-export function* namedPathSteps(files: ConfigFiles): Steps<NamedPaths> {
   const {config} = draftCluster(files, silent);
-  yield;
   const own = config.nodes.find((node) => node === files.facts.nodeName);
-  const deciding = yield* decidingFiles(config, own, files);
+  const deciding = decidingFiles(config, own, files);
   const named = {...noPaths, deciding: [...new Set(deciding.map(({path}) => path))]};
   if (own === undefined) return named;
   const devices = config.disks.flatMap((disk) => disk.device.get(own) ?? []);
   const services = config.services.filter((service) => service.nodes.includes(own));
-  const needs: ReturnType<typeof needsOf>[] = [];
-  for (const {resources} of services) {
-    for (const resource of resources) needs.push(needsOf(resource, files));
-    yield;
-  }
+  const needs = services.flatMap(({resources}) => resources.map((one) => needsOf(one, files)));
   const watchdog = config.watchdogs.get(own)?.device ?? null;
   const fences = fencesOn(config, own);
   const passwordFiles = fences.flatMap(({method}) =>

@@ -6,7 +6,6 @@
 import {readFile, stat} from 'node:fs/promises';
 import {resolve} from 'node:path';
 import {addNode} from '../../config/edit/nodes.ts';
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/files/carried.ts';
 import {partsOf} from '../../daemon/files/marks.ts';
@@ -25,6 +24,7 @@ import {reachesAll, writesOf} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {replaceFile} from '../terminal/replace-file.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
 
 export interface Admitted extends Admission {
   /** True if the daemons change the files of all nodes, and not only those of this one. */

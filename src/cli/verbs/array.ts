@@ -10,7 +10,6 @@ import {arrayQuestions, type ArrayQuestions} from '../../drivers/array/io/array-
 import type {CopyGroup} from '../../drivers/array/rules/remote-copy.ts';
 import type {ArrayConfig} from '../../drivers/array/config/array.ts';
 import {setKey} from '../../config/edit/ini.ts';
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {nearest} from '../../config/read/nearest.ts';
 import {fingerprintOf, readHostKey} from '../../base/host/ssh.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -22,6 +21,7 @@ import {loadConfiguration} from '../config/load-config.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
 import {usableConfig} from '../config/usable-config.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadConfiguration>>;
 

@@ -2,7 +2,6 @@
 
 import {resolve} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {setKey} from '../../config/edit/ini.ts';
 import {addNode, addToServices, fenceSections, listedNodes} from '../../config/edit/nodes.ts';
 import {removeNode, replaceNode} from '../../config/edit/nodes.ts';
@@ -26,6 +25,7 @@ import {printJson} from '../terminal/print.ts';
 import {foreignFile, liveView, quietly, refuse, say} from '../apply/edits.ts';
 import {tellTrial, writesOf} from '../apply/edits.ts';
 import {drain, undrain} from './node.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
 
 type Texts = ReadonlyMap<string, string>;
 

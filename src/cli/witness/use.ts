@@ -15,7 +15,6 @@ import {
   type Asked,
   type Request,
 } from '../../arbitration/io/etcd-session.ts';
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {findKey, setKey} from '../../config/edit/ini.ts';
 import {rewriteIni} from '../../config/edit/rewrite-ini.ts';
 import type {ArbiterFiles} from '../../config/types.ts';
@@ -32,6 +31,7 @@ import {misuse} from '../command-line/usage.ts';
 import {install, reload} from '../config/install-file.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {replaceFile} from '../terminal/replace-file.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
 
 const section = 'arbitrator#1';
 const questionMs = 5_000;

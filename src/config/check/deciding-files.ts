@@ -5,13 +5,11 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import type {Steps} from '../../base/common/steps.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {alertScripts, alertSecrets} from '../cluster/alert.ts';
 import {arrayFiles, copyAdvice} from '../../drivers/array/config/array-host.ts';
 import {credentialPaths} from '../cluster/arbitrator.ts';
 import {judgedPath} from './stored.ts';
-import {clusterFile} from '../cluster/cluster-file.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {fencesOn} from './fence-host.ts';
@@ -19,7 +17,7 @@ import type {Report} from '../findings/findings.ts';
 import type {Place} from '../findings/place.ts';
 import {triggerPrograms} from '../resources/base.ts';
 import {needsOf, storedOf} from '../../drivers/types.ts';
-import {serviceOfFile} from '../service/service-names.ts';
+import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
 interface Kind {
@@ -97,11 +95,11 @@ export interface DecidingFile {
  * files, and the files that the configuration names for this node. If this host is not a node of
  * the cluster, `own` is undefined, and only the directory and its files are listed.
  */
-export function* decidingFiles(
+export function decidingFiles(
   config: ClusterConfig,
   own: NodeName | undefined,
   files: ConfigFiles,
-): Steps<readonly DecidingFile[]> {
+): readonly DecidingFile[] {
   const {directory, texts} = files;
   const ownNames = [...texts.keys()].filter((name) => !name.includes('/'));
   return [
@@ -111,7 +109,7 @@ export function* decidingFiles(
       kind: kindOfName(name),
       place: {file: name, line: 0},
     })),
-    ...(own === undefined ? [] : yield* namedFiles(config, own, files)),
+    ...(own === undefined ? [] : namedFiles(config, own, files)),
   ];
 }
 
@@ -130,15 +128,12 @@ export function serviceTriggers(service: ServiceConfig): readonly string[] {
   return [...own, ...others, ...(filesCopy?.postsync?.slice(0, 1) ?? [])];
 }
 
-/**
- * Lists the files that the configuration refers to, such as scripts and password files. Yields
- * after each service, so that a large configuration does not block the event loop.
- */
-function* namedFiles(
+/** Lists the files that the configuration refers to, such as scripts and password files. */
+function namedFiles(
   config: ClusterConfig,
   own: NodeName,
   files: ConfigFiles,
-): Steps<readonly DecidingFile[]> {
+): readonly DecidingFile[] {
   const as = (kind: KindName, place: Place, paths: readonly string[]): readonly DecidingFile[] =>
     paths.map((path) => ({path, kind, place}));
   const ofServices: DecidingFile[] = [];
@@ -152,7 +147,6 @@ function* namedFiles(
       ofServices.push(...as('foreign', resource.place, foreignConfigs));
     }
     ofServices.push(...as('script', service.place, serviceTriggers(service)));
-    yield;
   }
   return [
     ...ofServices,

@@ -8,11 +8,11 @@ import {offMsMax} from '../../base/common/fence-agent.ts';
 import {isSecretName} from '../../base/common/secret-names.ts';
 import {tellShort} from '../cluster/fence.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import {clusterFile} from '../cluster/cluster-file.ts';
 import type {HostFacts} from './host-facts.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, FenceConfig} from '../types.ts';
+import {clusterFile} from '../service/service-names.ts';
 
 /** Returns the fence agent, or the programs of the keys `command` and `status`. */
 export function fencePrograms({method}: FenceConfig): readonly string[] {

@@ -7,7 +7,6 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {familyOf} from '../../base/common/ip-address.ts';
 import {ipv6GroupOf} from '../read/address-values.ts';
 import {launchKey} from '../../base/common/run-as.ts';
-import type {Steps} from '../../base/common/steps.ts';
 import {checkArrayHost} from '../../drivers/array/config/array-host.ts';
 import {checkArbiterHost} from '../cluster/arbitrator.ts';
 import {refuseLacking} from './lacks.ts';
@@ -30,12 +29,10 @@ import type {ResourceConfig} from '../types.ts';
 
 const blockBytes = 512;
 
-/** Runs all host checks. Yields after each service, so that the event loop is not blocked. */
-export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Report): Steps<void> {
+export function checkHost(draft: ClusterDraft, files: ConfigFiles, report: Report): void {
   checkSecret(files.facts.secret, report);
   const own = draft.config.nodes.find((node) => node === files.facts.nodeName);
-  checkWriters(yield* decidingFiles(draft.config, own, files), files.facts.writers, report);
-  yield;
+  checkWriters(decidingFiles(draft.config, own, files), files.facts.writers, report);
   if (own === undefined) return;
   for (const disk of draft.media.disks) checkDevice(disk, own, {facts: files.facts, report});
   checkFenceHost(fencesOn(draft.config, own), files.facts, report);
@@ -45,9 +42,8 @@ export function* checkHost(draft: ClusterDraft, files: ConfigFiles, report: Repo
   checkInterfaces(draft, own, {facts: files.facts, report});
   checkIpv4(draft, own, {facts: files.facts, report});
   const services = resourcesOn(draft, own);
-  yield* checkNeeds(services, files, report);
+  checkNeeds(services, files, report);
   checkAddresses(services.flat(), {facts: files.facts, report});
-  yield;
   for (const service of draft.config.services.filter(({nodes}) => nodes.includes(own))) {
     checkStored(service.resources, files.facts, report);
     for (const path of serviceTriggers(service)) {
@@ -199,11 +195,11 @@ function checkInterfaces(draft: ClusterDraft, own: NodeName, {facts, report}: Ju
  * need the same missing script or program, there is only one finding, which points to the last of
  * these resources.
  */
-function* checkNeeds(
+function checkNeeds(
   services: readonly (readonly ResourceConfig[])[],
   files: ConfigFiles,
   report: Report,
-): Steps<void> {
+): void {
   const paths = new Map<string, Place>();
   const programs = new Map<string, ResourceConfig>();
   for (const resources of services) {
@@ -215,7 +211,6 @@ function* checkNeeds(
       checkAnyProgram(resource, needs.anyProgram, files.facts, report);
       checkLaunches(resource, needs.commands, {facts: files.facts, report});
     }
-    yield;
   }
   for (const [path, place] of paths) checkScript({path, place}, files.facts, report);
   for (const [program, {rid, place}] of programs) {
@@ -224,7 +219,6 @@ function* checkNeeds(
     const message = `${rid} needs the program ${program}: ${fault}`;
     report('HA_CONF_PROGRAM_MISSING', place, message);
   }
-  yield;
   const resources = services.flat();
   for (const kind of kindList) {
     const isIts = ({type, disabled}: ResourceConfig): boolean => type === kind.type && !disabled;

@@ -4,7 +4,6 @@
  * run under ha keep their meaning, so these are warnings, and `ha import opensvc` writes the keys.
  */
 
-import type {Steps} from '../../base/common/steps.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {collectFindings, silent, type Report} from '../findings/findings.ts';
 import {readIni, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
@@ -25,11 +24,11 @@ interface Reading extends Written {
 }
 
 /** `oldFiles`: the names in OpenSVC's folder on this node. */
-export function* meaningFindings(
+export function meaningFindings(
   files: ConfigFiles,
   services: readonly ServiceConfig[],
   oldFiles: readonly string[],
-): Steps<readonly Finding[]> {
+): readonly Finding[] {
   const {report, list} = collectFindings();
   for (const service of services) {
     const file = serviceFileName(files, service.name);
@@ -40,7 +39,6 @@ export function* meaningFindings(
     reportHead(reading);
     reportNetworks(reading);
     reportAlwaysOn(reading);
-    yield;
   }
   return list();
 }

@@ -7,8 +7,7 @@ import {withHeartbeatNames} from '../language/aliases.ts';
 import {leftSections} from '../language/generations.ts';
 import {didYouMean} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
-
-export const clusterFile = 'cluster.conf';
+import {clusterFile} from '../service/service-names.ts';
 
 export interface ClusterSections {
   /** The section `[cluster]`. If it is missing, findings refer to the whole file. */

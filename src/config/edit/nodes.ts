@@ -5,7 +5,6 @@
  */
 
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {clusterFile} from '../cluster/cluster-file.ts';
 import {pinSlots, withSlots} from '../cluster/disk-slots.ts';
 import {findKey} from './ini.ts';
 import type {Refusal, Renaming} from './services.ts';
@@ -14,7 +13,7 @@ import type {IniEntry, IniSection} from '../read/ini.ts';
 import {fieldLines} from '../openha/lines.ts';
 import {changedTexts, eachWord, rewriteFields, rewriteIni} from './rewrite-ini.ts';
 import {sectionsOf, withLastWord, wordsOf, type EntryChange} from './rewrite-ini.ts';
-import {serviceOfFile} from '../service/service-names.ts';
+import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 
 type Texts = ReadonlyMap<string, string>;
 

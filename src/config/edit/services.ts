@@ -3,7 +3,6 @@
 import {isName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {rootNames} from './bundle.ts';
-import {clusterFile} from '../cluster/cluster-file.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {quote} from '../findings/findings.ts';
 import {unknownHost} from '../check/host-facts.ts';
@@ -12,7 +11,7 @@ import {parseConfig} from '../parse.ts';
 import {renamesBetween} from './renames.ts';
 import {changedTexts, eachWord, rewriteFields, rewriteIni} from './rewrite-ini.ts';
 import {sectionsOf, wordsOf} from './rewrite-ini.ts';
-import {serviceOfFile} from '../service/service-names.ts';
+import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 import type {ClusterConfig} from '../types.ts';
 
 /** Why an edit is not made, and what to do instead. */

@@ -8,15 +8,13 @@ import {holdObstacle} from '../../base/host/packet-filter.ts';
 import {isMeantAsLauncher} from '../../base/common/launcher-name.ts';
 import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts';
 import {rootNames, type Bundle} from '../edit/bundle.ts';
-import {clusterFile} from '../cluster/cluster-file.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {collectFindings, type Report} from '../findings/findings.ts';
 import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../check/host-facts.ts';
 import {directoryEntriesMax, fileBytesMax, launchersMax} from '../read/limits.ts';
 import {meaningFindings} from '../check/opensvc-meanings.ts';
-import {namedPathSteps, parseSteps, type NamedPaths} from '../parse.ts';
-import {readAhead} from '../service/read-ahead.ts';
-import {serviceOfFile} from '../service/service-names.ts';
+import {namedPaths, parseConfig, type NamedPaths} from '../parse.ts';
+import {serviceOfFile, clusterFile, isConfigFile} from '../service/service-names.ts';
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {agentFact} from './agent-fact.ts';
@@ -34,7 +32,6 @@ import {
   watchdogFact,
 } from './host.ts';
 import {folderSum} from './folder-sum.ts';
-import {inSlices} from './in-slices.ts';
 import {launchFacts} from './launch-facts.ts';
 import {storedFacts} from './stored-facts.ts';
 import {unitFacts} from './unit-facts.ts';
@@ -99,12 +96,11 @@ const parallelMax = 8;
 const askedMax = 2;
 const notUtf8 = 'this line is not valid UTF-8, so the whole file was read as Latin-1';
 const opensvcFolder = '/etc/opensvc';
-const openhaFiles = ['nodes', 'monitor', 'services', 'logfacility'];
 
 /** Reads and parses the configuration directory. Never rejects, whatever the directory contains. */
 export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
   const {files, findings} = await readConfigDirectory(options);
-  const outcome = await inSlices(parseSteps(files));
+  const outcome = parseConfig(files);
   const refused = findings.some((finding) => finding.severity === 'error');
   // If a file such as cluster.conf could not be read, the parser got no text and may report
   // `HA_CONF_EMPTY`. Drop that misleading finding, because the read error is already reported.
@@ -112,7 +108,7 @@ export async function loadConfig(options: ReadOptions): Promise<LoadedConfig> {
   const services = outcome.config?.services ?? [];
   const oldFiles =
     (await Deadline.in(deadlineMsDefault).race(readdir(opensvcFolder).catch(() => []))) ?? [];
-  const meanings = await inSlices(meaningFindings(files, services, oldFiles));
+  const meanings = meaningFindings(files, services, oldFiles);
   const isNew = ({file, line, code}: Finding): boolean =>
     code !== 'HA_CONF_NO_NETWORK' ||
     !own.some((one) => one.code === code && one.file === file && one.line === line);
@@ -130,7 +126,6 @@ export async function readConfigDirectory(options: ReadOptions): Promise<ConfigR
   const folders = await readFolders(reader, texts);
   for (const [name, text] of folders.texts) texts.set(name, text);
   const early = {texts, directory, facts: earlyFacts(nodeName)};
-  await inSlices(readAhead(early));
   const asksAgents = options.asksAgents ?? false;
   const facts = await readFacts(early, folders.lost, {deadlineMs, asksAgents, coming});
   return {files: {texts, directory, facts}, findings: list()};
@@ -147,7 +142,7 @@ export async function reparse(
   const texts = new Map([...old, ...changed]);
   const early = {texts, directory, facts: earlyFacts(nodeName)};
   const facts = await readFacts(early, [], {deadlineMs: deadlineMsDefault, asksAgents: false});
-  return inSlices(parseSteps({texts, directory, facts}));
+  return parseConfig({texts, directory, facts});
 }
 
 /**
@@ -190,7 +185,7 @@ export async function reparseBundle(
   );
   const stay = [...(facts.writers ?? [])].filter(([, {at}]) => !scripts.has(at));
   const now = {scripts: new Map(judged), writers: new Map([...stay, ...writers])};
-  return inSlices(parseSteps({texts, directory, facts: {...facts, ...now}}));
+  return parseConfig({texts, directory, facts: {...facts, ...now}});
 }
 
 function isLauncherPath(path: string): boolean {
@@ -221,10 +216,6 @@ interface Reader {
 
 function unreadable(failure: string): string {
   return `can not be read: ${failure}`;
-}
-
-export function isConfigFile(name: string): boolean {
-  return name === clusterFile || openhaFiles.includes(name) || serviceOfFile(name) !== null;
 }
 
 /**
@@ -349,7 +340,7 @@ async function readFacts(
   lost: readonly string[],
   {deadlineMs, coming = asItIs, ...wanted}: FactOptions,
 ): Promise<HostFacts> {
-  const paths = await inSlices(namedPathSteps(files));
+  const paths = namedPaths(files);
   const locate = (path: string): string => coming.locate(path);
   const writers = await writerFacts(paths.deciding, {deadlineMs, parallelMax, locate});
   // Do not query the agents if another user can change the configuration: that user could make us

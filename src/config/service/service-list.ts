@@ -59,7 +59,10 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
     services.set(line.name, openhaService(line, override, {clusterNodes, ownNode, track, report}));
   }
   const openha = [...services.keys()];
-  for (const {source, read} of serviceReadings(options)) {
+  const {cluster, clusterValues} = options;
+  const around = {cluster, clusterNodes, clusterValues, directory: files.directory, ownNode, track};
+  const onPlacement = (name: ServiceName, one: WrittenPlacement) => void written.set(name, one);
+  for (const source of serviceSources(options)) {
     const line = registered.get(source.name);
     // A service can have both a line in OpenHA's services file and a service file of its own; the
     // two definitions are then merged. Remove the line from the map once a file has used it. A
@@ -67,36 +70,13 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
     // duplicate.
     registered.delete(source.name);
     if (line === undefined && !first(source.name, {file: source.file, line: 0})) continue;
-    const own = read((name, one) => void written.set(name, one));
+    const own = readServiceOnce(source, {...around, report, onPlacement});
     const isOwn = line === undefined || own === null;
     services.set(source.name, isOwn ? own : registeredService(own, line, report));
   }
   reportOverrides(options, openha);
   const all = [...services.values()].filter((service) => service !== null);
   return within(placeServices(all, written, report), report);
-}
-
-interface ServiceReading {
-  readonly source: Source;
-  readonly read: (
-    onPlacement?: (name: ServiceName, one: WrittenPlacement) => void,
-  ) => ServiceConfig | null;
-}
-
-/**
- * Yields one entry for each service file, sorted by the name of the service. The file is parsed
- * only when the caller calls `read`.
- */
-export function* serviceReadings(options: ServiceListOptions): Generator<ServiceReading, void> {
-  const {files, cluster, clusterNodes, clusterValues, track, report} = options;
-  const {directory, facts} = files;
-  const ownNode = facts.nodeName;
-  const around = {cluster, clusterNodes, clusterValues, directory, ownNode, track};
-  for (const source of serviceSources(options)) {
-    const read: ServiceReading['read'] = (onPlacement) =>
-      readServiceOnce(source, {...around, report, ...(onPlacement ? {onPlacement} : {})});
-    yield {source, read};
-  }
 }
 
 function where(place: Place): string {

@@ -1,7 +1,9 @@
-/** Finds out which service a file belongs to. */
+/** The names of the configuration files, and which service a file belongs to. */
 
 import type {ConfigFiles} from '../config-files.ts';
 
+export const clusterFile = 'cluster.conf';
+const openhaFiles = ['nodes', 'monitor', 'services', 'logfacility'];
 /** As in OpenSVC, `.conf` files with these names do not define a service. */
 const reservedNames = ['cluster', 'node', 'auth'];
 
@@ -9,6 +11,10 @@ const reservedNames = ['cluster', 'node', 'auth'];
 export function serviceOfFile(file: string): string | null {
   const match = /^([^./][^/]*)\.(?:conf|env)$/.exec(file);
   return match === null || reservedNames.includes(match[1]!) ? null : match[1]!;
+}
+
+export function isConfigFile(name: string): boolean {
+  return name === clusterFile || openhaFiles.includes(name) || serviceOfFile(name) !== null;
 }
 
 /** Returns `NAME.conf` or `NAME.env`, whichever exists. */

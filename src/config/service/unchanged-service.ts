@@ -1,8 +1,7 @@
 /**
  * Caches parsed service files, so that a file is parsed again only if it has changed. Without the
- * cache, each reload would parse every file twice: once to find out what to check on this host, and
- * once to build the configuration. With a thousand services, this would block the event loop for so
- * long that the peers would miss this node's heartbeats.
+ * cache, each reading would parse every file twice: once to find out what to check on this host,
+ * and once to build the configuration.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';

@@ -8,7 +8,6 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {lazy} from '../../base/common/lazy.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {remedy} from '../reload/load-code.ts';
 import type {End} from '../sync/ports.ts';
 import {catchUp, type Parts} from './catch-up.ts';
 import {lastApplied, newId, viewOf} from '../files/history.ts';
@@ -19,6 +18,7 @@ import {messageOf, type ApplyPorts} from '../files/ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
 import {ownStep} from './steps.ts';
 import {Survey} from '../files/survey.ts';
+import {upgradeRemedy} from '../process/start-failure.ts';
 
 type Answer = End & {readonly data: unknown};
 type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
@@ -96,7 +96,7 @@ export class Applier {
     try {
       if (request.op === 'apply' || request.op === 'config-diff') await commandCode.load();
     } catch (error) {
-      return failed(exitCodes.failed, [messageOf(error), ...remedy].join('\n'));
+      return failed(exitCodes.failed, [messageOf(error), ...upgradeRemedy].join('\n'));
     }
     switch (request.op) {
       case 'apply':
@@ -187,7 +187,7 @@ export class Applier {
     order: Order,
     leading: {change: string; author: string; offer: Offer | null},
   ): Promise<Answer> {
-    const {lead, editedFiles, formerFiles, generationNumbered} = commandCode.get();
+    const {lead, editedFiles, formerFiles, generationNumbered, nodesOf} = commandCode.get();
     const parts = this.#parts;
     const {history} = parts.files;
     const old = order.back === null ? undefined : generationNumbered(history, order.back);
@@ -201,6 +201,7 @@ export class Applier {
       claim,
       order,
       wish,
+      wanted: await nodesOf(parts, wish),
       seen: lastApplied(history),
       offer,
     });

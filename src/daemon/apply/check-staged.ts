@@ -1,18 +1,17 @@
 /** Checks the files as a reload on this node would, with the staged files in place of the old. */
 
-import {posix} from 'node:path';
-import {loadConfig, type Coming} from '../../config/io/read-directory.ts';
 import {renamesBetween} from '../../config/edit/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../files/judge-files.ts';
 import {findingLine, warningLines} from '../log/findings-text.ts';
-import {foldersAbove, isFolder, partsOf} from '../files/marks.ts';
+import {partsOf} from '../files/marks.ts';
 import type {Change, Contents} from '../files/marks.ts';
 import {alikeFolders, movesFor, type Sides} from './moves.ts';
 import {refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
-import {stagedRoot, type Move, type Place} from '../files/stage.ts';
+import {stagedRoot, type Move} from '../files/stage.ts';
 import {loadCode} from '../reload/load-code.ts';
+import {readInChild} from '../files/reader.ts';
 
 export interface Checked {
   readonly config: ClusterConfig;
@@ -27,8 +26,6 @@ interface Files extends Sides {
 }
 
 const errorsShown = 10;
-/** The limit of the kernel for the links in one path. */
-const linksMax = 40;
 
 export async function checkStaged(
   ports: ApplyPorts,
@@ -52,12 +49,11 @@ async function checkWith(
 ): Promise<Result<Checked, Refusal>> {
   const {place} = ports;
   const {conf: directory, nodeName} = place;
-  const {config, findings} = await loadConfig({
-    directory,
-    nodeName,
-    coming: comingOf(place, files, moves),
-  });
-  const plain = (line: string): string => line.replaceAll(stagedRoot(place), directory);
+  const staged = {root: stagedRoot(place), changes: files.changes, links: linksOf(files), moves};
+  const read = await readInChild({directory, nodeName, staged}, {before: ports.config()});
+  if (!read.ok) return err(refusal('HA_APPLY_INVALID', ...read.error.lines));
+  const {config, findings} = read.value;
+  const plain = (line: string): string => line.replaceAll(staged.root, directory);
   if (config === null) {
     const errors = findings.filter(({severity}) => severity === 'error').slice(0, errorsShown);
     return err(refusal('HA_APPLY_INVALID', ...errors.map(findingLine).map(plain)));
@@ -73,45 +69,11 @@ async function checkWith(
   return ok({config, moves, warnings: warningLines(fresh).map(plain)});
 }
 
-function comingOf(place: Place, {changes, marks, contents}: Files, moves: readonly Move[]): Coming {
-  const prefix = `${place.conf}/`;
-  const changed = new Map(changes);
-  const touched = new Set(changes.flatMap(([path]) => [path, ...foldersAbove(path)]));
-  const relative = (path: string): string =>
-    path.startsWith(prefix) ? path.slice(prefix.length) : '';
-  /** Follows the links that the directory will have. */
-  const resolved = (path: string, count = 0): string => {
-    const own = relative(path);
-    const link = [own, ...foldersAbove(own)].find((one) => marks.get(one)?.startsWith('link'));
-    if (link === undefined || count === linksMax || changes.length === 0) return path;
-    const target = contents.get(partsOf(marks.get(link)!).sum)!.toString();
-    const start = posix.resolve(posix.dirname(prefix + link), target);
-    return resolved(`${start}${own.slice(link.length)}`, count + 1);
-  };
-  const unmoved = (path: string): string => {
-    const move = moves.find(([, to]) => `${path}/`.startsWith(`${prefix}${to}/`));
-    return move === undefined ? path : prefix + move[0] + relative(path).slice(move[1].length);
-  };
-  const locateLink = (path: string): string =>
-    changed.has(relative(path)) ? `${stagedRoot(place)}/${relative(path)}` : unmoved(path);
-  return {
-    locate: (path) => locateLink(resolved(path)),
-    locateLink,
-    isTouched: (path) => touched.has(relative(path)),
-    async namesIn(path, list) {
-      const real = resolved(path);
-      const own = real === place.conf ? '.' : relative(real);
-      if (own !== '.' && !touched.has(own)) return list(unmoved(real));
-      const found = await list(real);
-      if (typeof found === 'string' && !isFolder(changed.get(own))) return found;
-      const names = new Set(typeof found === 'string' ? [] : found);
-      for (const [one, mark] of changes) {
-        if (posix.dirname(one) !== own) continue;
-        if (mark === null) names.delete(posix.basename(one));
-        else names.add(posix.basename(one));
-      }
-      for (const [, to] of moves) if (posix.dirname(to) === own) names.add(posix.basename(to));
-      return [...names];
-    },
-  };
+function linksOf({marks, contents}: Files): ReadonlyMap<string, string> {
+  const links = new Map<string, string>();
+  for (const [path, mark] of marks) {
+    const {kind, sum} = partsOf(mark);
+    if (kind === 'link' && contents.has(sum)) links.set(path, contents.get(sum)!.toString());
+  }
+  return links;
 }

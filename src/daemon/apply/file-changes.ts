@@ -1,6 +1,5 @@
 /** Shows how two sets of files differ. Nothing that may be a secret is shown. */
 
-import {isConfigFile} from '../../config/io/read-directory.ts';
 import type {FileChange} from '../../operator/control/apply-types.ts';
 import {withoutSecrets} from '../../operator/status/without-secrets.ts';
 import {
@@ -11,6 +10,7 @@ import {
   type Mark,
   type Marks,
 } from '../files/marks.ts';
+import {isConfigFile} from '../../config/service/service-names.ts';
 
 /** The most lines that are shown for one file, and for all files together. */
 const fileLinesMax = 200;

@@ -35,7 +35,7 @@ import {isOff, refusal, type Refusal} from '../files/ports.ts';
 import {serviceChanges} from './service-changes.ts';
 import {fetchContents, fetchOffer, type Offer} from './source.ts';
 import {silentNode, stepOn, type StepValues} from './steps.ts';
-import {nodesOf, type Wish} from './wish.ts';
+import type {Wish} from './wish.ts';
 
 export type Order = Extract<ApplyRequest, {readonly op: 'apply'}> & {readonly edits: Edits};
 
@@ -44,6 +44,8 @@ export interface Lead {
   readonly claim: Claim;
   readonly order: Order;
   readonly wish: Wish;
+  /** The nodes that the wished files name. */
+  readonly wanted: readonly string[];
   /** The last generation that `ha apply` had made when the files of the wish were read. */
   readonly seen: number;
   /** Called with what the other nodes are to fetch. */
@@ -101,9 +103,8 @@ export async function lead(run: Lead): Promise<Outcome> {
 }
 
 /** Sorts the nodes into those that are asked, and those that are not. */
-function castOf({parts, wish, order}: Lead) {
+function castOf({parts, wish, wanted, order}: Lead) {
   const {ports} = parts;
-  const wanted = nodesOf(parts, wish);
   const peers = ports.peers();
   const asked = [ports.node];
   const absent: NodeOutcome[] = [];

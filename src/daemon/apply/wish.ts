@@ -1,15 +1,13 @@
 /** Works out which files an operator wants to have in force. */
 
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
-import {silent} from '../../config/findings/findings.ts';
-import {readHead} from '../../config/draft.ts';
-import {unknownHost} from '../../config/check/host-facts.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
 import {readMarks, snapshotOf, type Snapshot} from '../files/carried.ts';
 import type {Parts} from './catch-up.ts';
 import {filesOf, type Generation, type History, type Overwrite} from '../files/history.ts';
 import {changesBetween, digestOf, keyFile, partsOf, type Mark} from '../files/marks.ts';
 import {withEdits} from '../files/tree.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
+import {readInChild} from '../files/reader.ts';
 
 export interface Wish {
   readonly files: Pick<Snapshot, 'marks' | 'digest' | 'contents' | 'spared' | 'unnamed'>;
@@ -65,14 +63,17 @@ export function formerFiles({generations, contents}: History, old: Generation): 
   return {files, overwrites: [], what: `back to generation ${old.number}`};
 }
 
-/** Returns the nodes that the wished configuration has. */
-export function nodesOf({ports}: Parts, {files: {marks, contents}}: Wish): readonly string[] {
+/** Returns the nodes that the wished configuration has. Rejects if they can not be read. */
+export async function nodesOf({ports}: Parts, {files}: Wish): Promise<readonly string[]> {
+  const {marks, contents} = files;
   const texts = new Map(
     [clusterFile, 'nodes'].flatMap((name) => {
       const bytes = contents.get(partsOf(marks.get(name) ?? '').sum);
       return marks.has(name) && bytes !== undefined ? [[name, bytes.toString()] as const] : [];
     }),
   );
-  return readHead({texts, directory: ports.place.conf, facts: unknownHost(ports.node)}, silent)
-    .nodes;
+  const source = {directory: ports.place.conf, nodeName: ports.node, given: {texts, lost: []}};
+  const read = await readInChild(source);
+  if (!read.ok) throw new Error(read.error.lines.join('\n'));
+  return read.value.nodes;
 }

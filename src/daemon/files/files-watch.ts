@@ -9,8 +9,7 @@ import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {mapBounded} from '../../config/io/bounded.ts';
 import {settled} from '../../base/host/faults.ts';
-import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
-import type {Judged} from './judge-files.ts';
+import {judgeFiles, type Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 
 /**
@@ -22,7 +21,6 @@ const pauseMsPerFile = 20;
 const soonMs = 1_000;
 /** The pause after a full check that failed or timed out, ms. */
 const failedPauseMs = 300_000;
-const judgeMsMax = 120_000;
 /**
  * The maximum number of concurrent stat(2) calls. It is small, so that a hung file system can not
  * block all of Node's I/O threads.
@@ -58,10 +56,9 @@ export class FilesWatch {
    */
   #answers = 0;
   #timer: NodeJS.Timeout | null = null;
-  #helper: Helper | null = null;
   /** True while a check runs. If a file system hangs, it may never end. */
   #isLooking = false;
-  #closed = false;
+  readonly #closing = new AbortController();
 
   constructor(ports: WatchPorts) {
     this.#ports = ports;
@@ -91,14 +88,13 @@ export class FilesWatch {
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closing.abort();
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#helper?.kill();
   }
 
   #plan(afterMs = Math.max(pauseMs, this.#paths.length * pauseMsPerFile)): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    if (this.#closed) return;
+    if (this.#closing.signal.aborted) return;
     this.#timer = setTimeout(() => {
       // The previous check is still stuck, perhaps on a hung file system. Starting another would
       // only block more I/O threads.
@@ -124,7 +120,7 @@ export class FilesWatch {
     this.#isLooking = false;
     // Discard a stale result: a full check or a reload has happened in the meantime, and has
     // already scheduled the next check.
-    if (answers !== this.#answers || this.#closed) return;
+    if (answers !== this.#answers || this.#closing.signal.aborted) return;
     if (judged === null) this.#plan();
     else if (typeof judged === 'string') {
       this.#print = null;
@@ -144,36 +140,8 @@ export class FilesWatch {
   }
 
   #judge(): Promise<Judged> {
-    const {options, cluster} = this.#ports;
-    const {conf, nodeName} = options;
-    return new Promise((resolve, reject) => {
-      let said = '';
-      const end = (settle: () => void): void => {
-        clearTimeout(late);
-        this.#helper?.kill();
-        this.#helper = null;
-        settle();
-      };
-      const late = setTimeout(
-        () => end(() => reject(new Error(`no answer within ${judgeMsMax} ms`))),
-        judgeMsMax,
-      );
-      this.#helper = startHelper({
-        script: programUrl(new URL('./judge-files-process.js', import.meta.url)),
-        flags: [],
-        argument: JSON.stringify({options: {conf, nodeName}, cluster: cluster()}),
-        onText: (text) => {
-          said += text;
-          if (said.endsWith('\n')) end(() => resolve(readAnswer(said)));
-        },
-        onEnd: (how) => end(() => reject(new Error(how))),
-      });
-    });
+    return judgeFiles(this.#ports.options, this.#ports.cluster(), this.#closing.signal);
   }
-}
-
-function readAnswer(said: string): Judged {
-  return JSON.parse(Buffer.from(said, 'latin1').toString('utf8')) as Judged;
 }
 
 /** Returns a fingerprint that changes when a file changes, and the time of the newest change. */

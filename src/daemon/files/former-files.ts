@@ -6,21 +6,21 @@
  * stopped.
  */
 
-import {clusterFile} from '../../config/cluster/cluster-file.ts';
 import {silent} from '../../config/findings/findings.ts';
 import {readIni, unquote} from '../../config/read/ini.ts';
-import {judgeAccepted} from '../../config/io/judge-accepted.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {firstConfig, type DurableFacts} from '../../engine/index.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {err, ok} from '../../base/common/result.ts';
 import type {Result} from '../../base/common/result.ts';
-import {readAccepted, type KeptFiles} from './accepted-files.ts';
+import {readAccepted, type KeptFiles, type AcceptedFiles} from './accepted-files.ts';
 import {dateOf} from './files-alarm.ts';
 import {findingLine} from '../log/findings-text.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Conf, RefusedConf} from './read-conf.ts';
 import type {StartFailure} from '../process/start-failure.ts';
+import {clusterFile} from '../../config/service/service-names.ts';
+import {readInChild} from './reader.ts';
 
 /** Describes a start with the last accepted configuration instead of the files on disk. */
 export interface Former {
@@ -71,9 +71,10 @@ export async function useFormer(
   const fault = kept.ok ? whyNot(kept.value!, {options, refused, wallMs}) : kept.error;
   if (!kept.ok || fault !== null) return err(withLine(refused, fault ?? ''));
   const {accepted} = kept.value!;
-  const {texts, lost, keys, acceptedAt} = accepted;
-  const {conf: directory, nodeName} = options;
-  const judged = await judgeAccepted({texts, lost, directory, nodeName});
+  const {texts, keys, acceptedAt} = accepted;
+  const read = await readKept(options, accepted);
+  if (!read.ok) return read;
+  const judged = read.value;
   if (judged.config === null) {
     const first = judged.findings.find(({severity}) => severity === 'error')!;
     return err(withLine(refused, `they have errors too: ${findingLine(first)}`));
@@ -88,19 +89,25 @@ export async function withAccepted(
   options: DaemonOptions,
   files: StartConf,
   saved: {readonly facts: DurableFacts; readonly bootId: string},
-): Promise<StartConf> {
+): Promise<Result<StartConf, StartFailure>> {
   const kept = files.former === null ? await readAccepted(options.state) : ok(null);
-  if (!kept.ok || kept.value === null) return files;
-  const {texts, lost, cluster, node} = kept.value.accepted;
-  const {conf: directory, nodeName} = options;
-  const isOwn = cluster === files.config.name && node === nodeName;
-  if (!isOwn || isSame(texts, files.files.texts)) return files;
-  const judged = await judgeAccepted({texts, lost, directory, nodeName});
-  if (judged.config === null) return files;
-  const accepted = {...files, config: judged.config, files: judged.files};
-  const choice = firstConfig({...saved, files: files.config, accepted: accepted.config});
-  if (choice === 'propose') return {...accepted, proposed: files};
-  return {...files, before: accepted.config, ...(choice === 'try' && {replaced: accepted})};
+  if (!kept.ok || kept.value === null) return ok(files);
+  const {texts, cluster, node} = kept.value.accepted;
+  const isOwn = cluster === files.config.name && node === options.nodeName;
+  if (!isOwn || isSame(texts, files.files.texts)) return ok(files);
+  // Without an answer the daemon must not start: the files on disk may lack the nodes' agreement.
+  const read = await readKept(options, kept.value.accepted);
+  if (!read.ok) return read;
+  const {config} = read.value;
+  if (config === null) return ok(files);
+  const accepted = {...files, ...read.value, config, findings: files.findings};
+  const choice = firstConfig({...saved, files: files.config, accepted: config});
+  if (choice === 'propose') return ok({...accepted, proposed: files});
+  return ok({...files, before: config, ...(choice === 'try' && {replaced: accepted})});
+}
+
+function readKept({conf: directory, nodeName}: DaemonOptions, {texts, lost}: AcceptedFiles) {
+  return readInChild({directory, nodeName, given: {texts, lost}}, {priority: 'urgent'});
 }
 
 /** Returns the log lines that say that the daemon has started with an earlier configuration. */

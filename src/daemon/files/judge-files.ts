@@ -1,17 +1,9 @@
-/**
- * Checks whether the daemon could start with the configuration files on disk. This check reads and
- * parses all files, which may take longer than the heartbeat interval. So the daemon runs the check
- * in a separate process (`judge-files-process.ts`).
- */
+/** Checks whether the daemon could start with the configuration files on disk. */
 
-import {decidingFiles} from '../../config/check/deciding-files.ts';
-import {namedPaths} from '../../config/parse.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
-import {inSlices} from '../../config/io/in-slices.ts';
-import {nodeName} from '../../base/common/ids.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {DaemonOptions} from '../process/options.ts';
-import {readConf, type Conf} from './read-conf.ts';
+import {readConf, isRefusal} from './read-conf.ts';
 
 export interface Judged {
   /** The first error, with its file and line. Null if the daemon could start with the files. */
@@ -25,32 +17,21 @@ export interface Judged {
   readonly paths: readonly string[];
 }
 
-/** Checks the files. `cluster` is the cluster name that the files must have. */
+/** `cluster` is the name that the files must have. Rejects if they could not be checked. */
 export async function judgeFiles(
   options: Pick<DaemonOptions, 'conf' | 'nodeName'>,
   cluster: string,
+  signal: AbortSignal,
 ): Promise<Judged> {
-  const conf = await readConf(options);
-  if (!conf.ok) {
-    const {brief, files} = conf.error;
-    return {refusal: brief, digest: textsDigest(files), paths: namedPaths(files).deciding};
+  const conf = await readConf(options, {priority: 'background', signal});
+  if (conf.ok) {
+    const {config, files, paths} = conf.value;
+    const refusal = config.name === cluster ? null : otherName(cluster, config.name);
+    return {refusal, digest: textsDigest(files), paths};
   }
-  const {name} = conf.value.config;
-  return {
-    ...(await judgedOf(conf.value)),
-    refusal: name === cluster ? null : otherName(cluster, name),
-  };
-}
-
-/**
- * Returns the same result as `judgeFiles`, for files that the daemon has just accepted. They are
- * not checked again.
- */
-export async function judgedOf({config, files}: Pick<Conf, 'config' | 'files'>): Promise<Judged> {
-  const own = nodeName(files.facts.nodeName);
-  const deciding = await inSlices(decidingFiles(config, own, files));
-  const paths = deciding.map(({path}) => path);
-  return {refusal: null, digest: textsDigest(files), paths: [...new Set(paths)]};
+  if (!isRefusal(conf.error)) throw new Error(conf.error.lines.join(' '));
+  const {brief, files, paths} = conf.error;
+  return {refusal: brief, digest: textsDigest(files), paths};
 }
 
 export function otherName(expected: string, found: string): string {

@@ -1,10 +1,6 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
-import {decidingFiles} from '../../config/check/deciding-files.ts';
 import {mapBounded} from '../../config/io/bounded.ts';
-import {inSlices} from '../../config/io/in-slices.ts';
-import {isConfigFile} from '../../config/io/read-directory.ts';
-import type {ClusterConfig} from '../../config/types.ts';
 import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.ts';
 import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './history.ts';
 import {readHistory, useNext, writeNext} from './history-file.ts';
@@ -12,6 +8,7 @@ import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.t
 import {messageOf, type ApplyPorts} from './ports.ts';
 import {contentOf, itemAt, listTree, parallelMax, type Item, type Tree} from './tree.ts';
 import {Deadline} from '../../base/host/deadline.ts';
+import {isConfigFile} from '../../config/service/service-names.ts';
 
 export interface Loaded {
   readonly files: Snapshot;
@@ -36,7 +33,6 @@ export class OwnFiles {
   /** Maps the scripts that the configuration names, but that are not carried, to checksums. */
   scripts: Marks = new Map();
   #scriptItems: ReadonlyMap<string, Item> = new Map();
-  #named: {readonly config: ClusterConfig; readonly paths: readonly string[]} | null = null;
   /** The reads that hang. No read begins beside them, because each blocks a thread. */
   readonly #hung = new Set<Promise<unknown>>();
 
@@ -117,7 +113,7 @@ export class OwnFiles {
   /** Programs are left out: they differ whenever the nodes are updated one after the other. */
   async readScripts({marks, named, spared}: Snapshot): Promise<void> {
     const prefix = `${this.#ports.place.conf}/`;
-    const all = [...(await this.#namedScripts()), ...[...named.keys()].filter(looksLikeScript)];
+    const all = [...this.#ports.inForce().scripts, ...[...named.keys()].filter(looksLikeScript)];
     const items = new Map<string, Item>();
     const scripts = new Map<string, string>();
     const readOne = async (path: string): Promise<void> => {
@@ -136,16 +132,6 @@ export class OwnFiles {
     await this.#inTime(readAll);
     this.#scriptItems = items;
     this.scripts = scripts;
-  }
-
-  async #namedScripts(): Promise<readonly string[]> {
-    const {node} = this.#ports;
-    const {config, files} = this.#ports.inForce();
-    if (this.#named?.config === config) return this.#named.paths;
-    const deciding = await inSlices(decidingFiles(config, node, files));
-    const paths = deciding.filter(({kind}) => kind === 'script').map(({path}) => path);
-    this.#named = {config, paths};
-    return paths;
   }
 
   async #inTime<Value>(read: () => Promise<Value>): Promise<Value> {

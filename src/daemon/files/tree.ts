@@ -7,11 +7,11 @@ import type {Stats} from 'node:fs';
 import {lstat, readdir, readlink, stat} from 'node:fs/promises';
 import {isBackup} from '../../config/edit/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
-import {isConfigFile} from '../../config/io/read-directory.ts';
 import {fileBytesMax} from '../../config/read/limits.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';
+import {isConfigFile} from '../../config/service/service-names.ts';
 
 export interface Item {
   readonly kind: Kind;

@@ -8,6 +8,13 @@ export interface StartFailure {
   readonly lines: readonly string[];
 }
 
+/** What to do if a file of this daemon's code is missing. */
+export const upgradeRemedy = [
+  'If understudy was upgraded while this daemon ran, type "ha daemon stop --keep" and start it ' +
+    'again. The services keep running.',
+  'Otherwise install understudy again.',
+];
+
 /** Builds the lines from the message, the code and the hint. */
 export function failure(exit: number, error: HaError): StartFailure {
   const first = `${error.message} (${error.code})`;

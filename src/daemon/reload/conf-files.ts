@@ -5,12 +5,11 @@
 
 import type {EngineView} from '../../state/view.ts';
 import {AcceptedSaver} from '../files/accepted-saver.ts';
-import {apart} from '../../base/host/faults.ts';
 import type {Conf} from '../files/read-conf.ts';
 import {filesAlarm, type FilesAlarm, type FilesState} from '../files/files-alarm.ts';
 import {FilesWatch} from '../files/files-watch.ts';
 import type {StartConf} from '../files/former-files.ts';
-import {judgedOf, textsDigest, type Judged} from '../files/judge-files.ts';
+import {textsDigest, type Judged} from '../files/judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {Reload, type ReloadPorts, type Verdict} from './reload.ts';
 
@@ -30,12 +29,6 @@ export class ConfFiles {
   readonly #watch: FilesWatch;
   readonly #saver: AcceptedSaver;
   #state: Omit<FilesState, 'isKept'>;
-  /**
-   * Counts how often a configuration was accepted or refused. `#watchFilesOf` lists the files of a
-   * configuration asynchronously. If this counter changes in the meantime, the list is out of date
-   * and is discarded.
-   */
-  #verdicts = 0;
   #standing: {readonly alarm: FilesAlarm; readonly sinceMs: number} | null = null;
 
   constructor(ports: ConfFilesPorts) {
@@ -57,7 +50,7 @@ export class ConfFiles {
   begin(): void {
     const {start} = this.#ports;
     if (start.former === null) this.#saver.keep(start);
-    this.#watchFilesOf(start.proposed ?? start, start.former === null ? start.readMs : 0);
+    this.#watch.told(start.proposed ?? start, start.former === null ? start.readMs : 0);
     this.#reload.begin(start);
     this.#tell();
   }
@@ -96,26 +89,12 @@ export class ConfFiles {
   #judged(verdict: Verdict): void {
     if ('taken' in verdict) {
       this.#state = {refusal: null, formerAt: null};
-      this.#watchFilesOf(verdict.taken, verdict.taken.readMs);
+      this.#watch.told(verdict.taken, verdict.taken.readMs);
     } else {
       this.#state = {...this.#state, refusal: verdict.refusal};
-      this.#verdicts += 1;
       this.#watch.askAgain();
     }
     this.#tell();
-  }
-
-  /**
-   * Tells the watcher which files this configuration depends on. Listing them is asynchronous, and
-   * the list is discarded if another configuration was accepted or refused in the meantime.
-   */
-  #watchFilesOf(conf: Pick<Conf, 'config' | 'files'>, sinceMs: number): void {
-    this.#verdicts += 1;
-    const verdict = this.#verdicts;
-    apart('finding the files to watch', async () => {
-      const judged = await judgedOf(conf);
-      if (verdict === this.#verdicts) this.#watch.told(judged, sinceMs);
-    });
   }
 
   /** Handles the result of a regular check of the files. */

@@ -11,14 +11,8 @@ import {loadDrivers} from '../../drivers/load.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
-import type {StartFailure} from '../process/start-failure.ts';
+import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
 import {loadCopies} from '../sync/lazy.ts';
-
-export const remedy = [
-  'If understudy was upgraded while this daemon ran, type "ha daemon stop --keep" and start it ' +
-    'again. The services keep running.',
-  'Otherwise install understudy again.',
-];
 
 /** Resolves to null if all is loaded. `saved` may have resources that no configuration has. */
 export async function loadCode(
@@ -30,7 +24,7 @@ export async function loadCode(
     for (const config of configs) await loadParts(config);
     await loadDrivers(former);
   } catch (error) {
-    return {exit: exitCodes.failed, lines: [(error as Error).message, ...remedy]};
+    return {exit: exitCodes.failed, lines: [(error as Error).message, ...upgradeRemedy]};
   }
   return null;
 }

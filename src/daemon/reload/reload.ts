@@ -20,7 +20,7 @@ import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {StartConf} from '../files/former-files.ts';
 import {otherName} from '../files/judge-files.ts';
-import {readConf, type Conf} from '../files/read-conf.ts';
+import {readConf, isRefusal, type Conf} from '../files/read-conf.ts';
 import {SharedTurn} from '../process/shared-turn.ts';
 import type {StartFailure} from '../process/start-failure.ts';
 import {loadCode} from './load-code.ts';
@@ -163,8 +163,9 @@ export class Reload {
 
   async #readAgain(actor: string): Promise<End> {
     const {options, log, config: inForce, barrier, judged} = this.#ports;
-    const conf = await readConf(options);
+    const conf = await readConf(options, {before: inForce()});
     if (!conf.ok) {
+      if (!isRefusal(conf.error)) return this.#refuse(actor, conf.error);
       judged({refusal: conf.error.brief});
       return this.#refuse(actor, conf.error, conf.error.findings);
     }

@@ -33,7 +33,7 @@ import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts'
 import {lockState, pidFilePath} from './instance-lock.ts';
 import type {InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
-import {readConf, refusedUnread} from '../files/read-conf.ts';
+import {readConf, refusedUnread, isRefusal} from '../files/read-conf.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
 import {loadCode} from '../reload/load-code.ts';
 
@@ -76,7 +76,9 @@ export async function prepare(
   if (!entered.ok) return entered;
   const {services, nodeFacts} = memory.value.facts;
   const saved = {facts: {services, node: nodeFacts}, bootId: bootId.value};
-  const start = await withAccepted(options, conf.value, saved);
+  const chosen = await withAccepted(options, conf.value, saved);
+  if (!chosen.ok) return chosen;
+  const start = chosen.value;
   const configs = [start.config, start.proposed?.config, start.before].flatMap((one) => one ?? []);
   const unloaded = await loadCode(configs, [...services.values()]);
   if (unloaded !== null) return err(unloaded);
@@ -112,8 +114,10 @@ async function confOfStart(
   wallMs: number,
 ): Promise<Result<StartConf, StartFailure>> {
   const fault = await finishSync(options);
-  const conf = fault === null ? await readConf(options) : err(refusedUnread(options, fault));
-  return conf.ok ? ok({...conf.value, former: null}) : useFormer(options, conf.error, wallMs);
+  if (fault !== null) return useFormer(options, refusedUnread(options, fault), wallMs);
+  const conf = await readConf(options, {priority: 'urgent'});
+  if (conf.ok) return ok({...conf.value, former: null});
+  return isRefusal(conf.error) ? useFormer(options, conf.error, wallMs) : conf;
 }
 
 /** Completes an interrupted installation of configuration files that came from another node. */

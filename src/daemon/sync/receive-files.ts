@@ -14,7 +14,6 @@ import {
 } from '../../config/edit/bundle.ts';
 import {differenceLines} from '../../config/edit/differences.ts';
 import {installBundle} from '../files/install.ts';
-import {readConfigDirectory, reparseBundle} from '../../config/io/read-directory.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {Request} from '../../operator/control/types.ts';
@@ -28,6 +27,7 @@ import {filesRid} from '../../base/common/sync-verbs.ts';
 import {errorsFirst, findingLine} from '../log/findings-text.ts';
 import {bundleEntries} from './entries.ts';
 import {askPeer, membersOf, type End, type SyncPorts} from './ports.ts';
+import {readInChild} from '../files/reader.ts';
 
 export type Offer = Extract<Request, {readonly op: 'sync-offer'}>;
 
@@ -147,8 +147,9 @@ interface Judged {
 async function judge(bundle: Bundle, {from, context}: Around): Promise<Result<Judged, string>> {
   const {ports} = context;
   const {directory, node} = ports;
-  const {files} = await readConfigDirectory({directory, nodeName: node});
-  const {config, findings} = await reparseBundle(files, bundle);
+  const read = await readInChild({directory, nodeName: node, bundle});
+  if (!read.ok) return err(['refused: the old files are kept:', ...read.error.lines].join('\n  '));
+  const {config, findings} = read.value;
   if (config === null) {
     const lines = errorsFirst(findings).slice(0, findingsShown).map(findingLine);
     const heading = 'refused: the old files are kept, because the new files have errors:';

@@ -4,7 +4,6 @@ import {expect, it} from 'vitest';
 import {meaningFindings} from '../../../src/config/check/opensvc-meanings.ts';
 import {readOpensvc} from '../../../src/operator/import/io/read-opensvc.ts';
 import {textOfBundle} from '../../../src/operator/import/plan.ts';
-import {finish} from '../../../src/base/common/steps.ts';
 import {folderOf} from '../../import/kit.ts';
 import {accept, filesOf, twoLinks} from '../support.ts';
 
@@ -19,7 +18,7 @@ const address = '[ip#1]\ntype = netns\nnetns = container#1\nipname = 192.0.2.7\n
 /** `LINE CODE` of each finding, without `HA_CONF_`. */
 function said(text: string, name = 'web.conf', oldFiles: readonly string[] = []): string {
   const texts = {'cluster.conf': twoLinks, [name]: text};
-  const found = finish(meaningFindings(filesOf(texts), accept(texts).services, oldFiles));
+  const found = meaningFindings(filesOf(texts), accept(texts).services, oldFiles);
   return found.map(({line, code}) => `${line} ${code.replace('HA_CONF_', '')}`).join(', ');
 }
 

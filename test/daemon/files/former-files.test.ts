@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import {join} from 'node:path';
-import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {
   acceptedFileName,
   acceptedOf,
@@ -18,9 +18,11 @@ import {
 } from '../../../src/daemon/files/accepted-files.ts';
 import {formerLines, useFormer} from '../../../src/daemon/files/former-files.ts';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
-import {readConf, type RefusedConf} from '../../../src/daemon/files/read-conf.ts';
+import {isRefusal, readConf, type RefusedConf} from '../../../src/daemon/files/read-conf.ts';
 import {Site} from '../harness.ts';
 import {naming} from '../../naming.ts';
+
+vi.mock('../../../src/daemon/files/reader.ts', () => import('./reader-here.ts'));
 
 let site: Site;
 let options: DaemonOptions;
@@ -38,7 +40,7 @@ afterEach(() => site.remove());
 
 async function accept(): Promise<void> {
   const conf = await readConf(options);
-  if (!conf.ok) throw new Error(conf.error.brief);
+  if (!conf.ok) throw new Error(conf.error.lines[0]);
   const {config, files, keys} = conf.value;
   const names = {cluster: config.name, node: options.nodeName, acceptedAt, keys};
   await keepAccepted(options.state, acceptedOf(files, names));
@@ -46,7 +48,7 @@ async function accept(): Promise<void> {
 
 async function refusal(): Promise<RefusedConf> {
   const conf = await readConf(options);
-  if (conf.ok) throw new Error('the files are in order');
+  if (conf.ok || !isRefusal(conf.error)) throw new Error('the files were not refused');
   return conf.error;
 }
 

@@ -75,6 +75,15 @@ test('a daemon whose files an upgrade has removed refuses a new type, and works 
     exit: exitCodes.failed,
     text: naming('fs.flag', at('dist/daemon'), 'ha daemon stop --keep'),
   });
+
+  // The reader of the new version has another name.
+  rmSync(join(site.conf, 'new.conf'));
+  for (const part of globSync(at('dist/daemon/files/reader-*'))) rmSync(part);
+  expect(await node1.ask(reload)).toMatchObject({
+    exit: exitCodes.failed,
+    text: naming('ha daemon stop --keep'),
+  });
+  expect((await node1.view()).alarms.map(({code}) => code)).not.toContain('CONFIG_REFUSED');
   expect((await node1.view()).services.map(({name}) => name).toSorted()).toEqual(['db', 'web']);
   expect((await node1.command({verb: 'stop', service: serviceName('db')}, 'node1')).exit).toBe(0);
   expect(existsSync(at('db.up'))).toBe(false);

@@ -2,10 +2,12 @@
 
 import {cpSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {afterEach, beforeEach, expect, test} from 'vitest';
+import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
 import {prepare, type Prepared} from '../../../src/daemon/start/prepare.ts';
 import {Site} from '../harness.ts';
+
+vi.mock('../../../src/daemon/files/reader.ts', () => import('../files/reader-here.ts'));
 
 let site: Site;
 let options: DaemonOptions;

@@ -26,11 +26,11 @@ export const growth: readonly Defect[] = [
     by: {test: 'test/daemon/compare.test.ts', title: 'files are not read again'},
   },
   {
-    name: 'a large configuration is read in one turn of the loop',
-    file: 'config/io/in-slices.ts',
-    find: 'await setImmediate();',
-    replace: '',
-    by: {test: 'test/config/io/in-slices.test.ts'},
+    name: 'a reload makes the daemon measure every service anew',
+    file: 'daemon/files/reader.ts',
+    find: 'isDeepStrictEqual(old, piece.service) ?',
+    replace: 'old === piece.service ?',
+    by: {test: 'test/daemon/files/reader.test.ts', title: 'stays the same object'},
     fast: true,
   },
 ];
