@@ -7,7 +7,7 @@ import {expect, onTestFinished, test} from 'vitest';
 import {leftServing, writeServing} from '../../src/operator/control/io/serving-file.ts';
 import type {ServingList} from '../../src/base/common/serving.ts';
 import {word} from '../../src/operator/web/answers.ts';
-import {checkService} from '../../src/operator/web/io/health-check.ts';
+import {checkService} from '../../src/operator/web/io/front.ts';
 
 function list(leftMs: number, names = ['web']): ServingList {
   const untilMs = performance.now() + leftMs;

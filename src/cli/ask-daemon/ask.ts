@@ -4,12 +4,10 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import {call} from '../../operator/control/io/client.ts';
-import type {CallEnd} from '../../operator/control/io/client.ts';
+import {call, type CallEnd} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
-import type {Operation, Request} from '../../operator/control/types.ts';
+import {protocolVersion, type Operation, type Request} from '../../operator/control/types.ts';
 import {aboutCharsMax} from '../../operator/control/text-limits.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {HaError, Result} from '../../base/common/result.ts';

@@ -9,8 +9,7 @@ import {patchActions} from '../../base/common/patch.ts';
 import {singleQuoted as quoted} from '../../base/common/shell-word.ts';
 import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import type {CommandSpec, Operand} from './command-spec.ts';
-import {options} from './options.ts';
-import type {OptionName} from './options.ts';
+import {options, type OptionName} from './options.ts';
 
 const actions: Readonly<Record<string, readonly string[]>> = {
   dr: ['status', 'test', 'failover', 'failback', 'setup-user', 'check-user'],

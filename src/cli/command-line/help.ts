@@ -4,10 +4,8 @@
 
 import {nearest} from '../../config/read/nearest.ts';
 import {wrap} from '../../operator/status/text.ts';
-import {groups} from './command-spec.ts';
-import type {CommandSpec} from './command-spec.ts';
-import {globalOptions, options} from './options.ts';
-import type {OptionName} from './options.ts';
+import {groups, type CommandSpec} from './command-spec.ts';
+import {globalOptions, options, type OptionName} from './options.ts';
 
 const pageWidth = 80;
 

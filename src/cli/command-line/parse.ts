@@ -5,8 +5,7 @@
  */
 
 import type {parseArgs as ParseArgs} from 'node:util';
-import {options} from './options.ts';
-import type {OptionName} from './options.ts';
+import {options, type OptionName} from './options.ts';
 
 /**
  * The options of a command line, by name. An option that never takes a value is stored as `true`.

@@ -1,8 +1,7 @@
 /** Formats the errors, warnings and notes about the configuration as text. */
 
 import type {Finding} from '../../config/findings/place.ts';
-import type {Line, Tone} from '../../operator/status/lines.ts';
-import {dim, paragraph, strong} from '../../operator/status/lines.ts';
+import {dim, paragraph, strong, type Line, type Tone} from '../../operator/status/lines.ts';
 import {plural} from '../../base/common/plural.ts';
 
 const severityTones: Readonly<Record<Finding['severity'], Tone>> = {

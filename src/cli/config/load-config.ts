@@ -2,8 +2,7 @@
 
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
-import {loadConfig} from '../../config/io/read-directory.ts';
-import type {LoadedConfig} from '../../config/io/read-directory.ts';
+import {loadConfig, type LoadedConfig} from '../../config/io/read-directory.ts';
 import type {Paths} from '../terminal/paths.ts';
 
 /**

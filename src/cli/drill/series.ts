@@ -4,6 +4,7 @@
  * until the cluster has recovered. If a result differs from the simulation, the drill ends.
  */
 
+import {writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {isDeepStrictEqual} from 'node:util';
@@ -14,7 +15,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
 import type {Rehearsal, Standing} from '../../sim/rehearsal.ts';
 import {headline} from '../../operator/status/headline.ts';
-import {printable} from '../../operator/status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -23,8 +24,8 @@ import {carryOut} from './carry-out.ts';
 import type {Fault} from './fault-options.ts';
 import {forecastDrill, forecastWithoutRestart} from './forecast.ts';
 import {planDrill, type DrillPlan} from './order.ts';
-import {saveReport} from './save-report.ts';
-import type {DrillReport, Entry} from './series-report.ts';
+import {printJson} from '../terminal/print.ts';
+import {isPassed, reportHtml, reportText, type DrillReport, type Entry} from './series-report.ts';
 import {standingOf} from './standing.ts';
 import {fateOf, isWell, judgeDrill} from './verdict.ts';
 
@@ -254,4 +255,29 @@ async function play(
   const result = signal.aborted ? 'interrupted' : asForecast ? 'as forecast' : 'otherwise';
   const fates = seen.filter(({before}) => before.length > 0);
   return {...entry, log, result, seen: fates.map((one) => `${one.service}: ${fateOf(one)}`)};
+}
+
+// Prints the report of a series of drills, and saves it as text and as HTML.
+
+/** Returns 0 if every fault went as forecast and both files were written. */
+async function saveReport({world, flags}: Invocation, report: DrillReport): Promise<number> {
+  const date = new Date(report.beganMs).toISOString().slice(0, 19).replaceAll(':', '');
+  const typed = flags['save'];
+  const base =
+    typeof typed === 'string'
+      ? typed.replace(/\.(?:html|txt)$/, '')
+      : `drill-${report.cluster}-${date}`;
+  const text = reportText(report);
+  if (flags['json'] === true) printJson(world, {isPassed: isPassed(report), ...report});
+  else world.stdout.write(printableLines(text));
+  try {
+    await writeFile(`${base}.txt`, text);
+    await writeFile(`${base}.html`, reportHtml(report));
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    world.stderr.write(`ha: the report was not saved: ${printable(why)}\n`);
+    return exitCodes.failed;
+  }
+  world.stderr.write(`saved as ${printable(base)}.txt and ${printable(base)}.html\n`);
+  return isPassed(report) ? exitCodes.done : exitCodes.failed;
 }

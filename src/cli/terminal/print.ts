@@ -1,7 +1,6 @@
 /** Prints the output of commands as JSON or as text, optionally in colour. */
 
-import {toText, wantsColour} from '../../operator/status/lines.ts';
-import type {Line} from '../../operator/status/lines.ts';
+import {toText, wantsColour, type Line} from '../../operator/status/lines.ts';
 import type {Output, World} from './process-context.ts';
 
 export function colourOf(world: World, output: Output = world.stdout): boolean {

@@ -1,7 +1,7 @@
 /** The commands start, stop, restart, switch, takeover and clear. */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView, InstanceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
@@ -11,15 +11,13 @@ import {changesSite, confirmLoss, confirmSite} from '../ask-daemon/confirm-loss.
 import {findService} from '../config/find-service.ts';
 import {freezeInfo} from '../ask-daemon/freeze-info.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {runSteps} from '../ask-daemon/run-orders.ts';
+import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {ownNames} from '../terminal/own-names.ts';
-import type {Step} from '../ask-daemon/run-orders.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
 import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Command} from '../../state/types.ts';
-import type {InstanceView} from '../../state/view.ts';
 import {cloneSteps} from './clone-steps.ts';
 import {misuse} from '../command-line/usage.ts';
 

@@ -6,8 +6,7 @@
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {timeline, type Timeline} from '../../config/times/timeline.ts';
-import {checkGuard} from '../../operator/forecast/guard-check.ts';
-import type {Guarded, GuardQuestion} from '../../operator/forecast/guard-check.ts';
+import {checkGuard, type Guarded, type GuardQuestion} from '../../operator/forecast/guard-check.ts';
 import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {scenariosOf, type Scenario} from '../../operator/forecast/scenarios.ts';
 import {weakWatchdogs} from '../../operator/forecast/weak-watchdogs.ts';

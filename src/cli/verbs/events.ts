@@ -6,13 +6,11 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {byTime, eventLine, isEventRecord} from '../../operator/status/events.ts';
-import type {EventRecord} from '../../operator/status/events.ts';
+import {byTime, eventLine, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
 import {presentOf} from '../../operator/status/history/lanes.ts';
 import {storyLines} from '../../operator/status/history/story.ts';
 import {isPresent} from '../../operator/status/model.ts';
-import {ask, askPart, explainFailure, nodeFlag, viewOf} from '../ask-daemon/ask.ts';
-import type {Question} from '../ask-daemon/ask.ts';
+import {ask, askPart, explainFailure, nodeFlag, viewOf, type Question} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {askJournal} from '../output/journals.ts';
 import {printLines} from '../terminal/print.ts';

@@ -9,15 +9,14 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {fold} from '../../operator/status/fold.ts';
 import {laneLines, presentOf} from '../../operator/status/history/lanes.ts';
 import {stretchesOf, usefulHours} from '../../operator/status/history/stretches.ts';
-import {blank, dim, toText} from '../../operator/status/lines.ts';
-import type {Line} from '../../operator/status/lines.ts';
+import {blank, dim, toText, type Line} from '../../operator/status/lines.ts';
 import {ask, askView, nodeFlag} from '../ask-daemon/ask.ts';
-import type {Invocation} from '../command-line/invocation.ts';
+import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {Journals} from '../output/journals.ts';
 import {overview} from '../../operator/status/overview.ts';
 import {colourOf} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
-import {giveOrder, isOrderKey, keyHelp} from './monitor-orders.ts';
+import {isName} from '../../base/common/ids.ts';
 
 /**
  * The interval between screen redraws, in ms. The ages on the screen change once per second. An
@@ -166,4 +165,85 @@ class Waker {
     this.#resolve = null;
     this.#woken = false;
   }
+}
+
+// The commands that can be given from `ha monitor`. The user presses a key, types a name, sees the
+// result of `--dry-run`, and confirms.
+
+interface KeyOrder {
+  readonly verb: string;
+  readonly subject: 'service' | 'node';
+  /** True if the user is also asked for a reason and a time limit, as for a freeze. */
+  readonly withReason: boolean;
+  readonly load: () => Promise<Verb>;
+}
+
+const orders: Readonly<Record<string, KeyOrder>> = {
+  s: {
+    verb: 'switch',
+    subject: 'service',
+    withReason: false,
+    load: async () => (await import('./change.ts')).switchOver,
+  },
+  f: {
+    verb: 'freeze',
+    subject: 'service',
+    withReason: true,
+    load: async () => (await import('./freeze.ts')).freeze,
+  },
+  u: {
+    verb: 'unfreeze',
+    subject: 'service',
+    withReason: false,
+    load: async () => (await import('./freeze.ts')).unfreeze,
+  },
+  d: {
+    verb: 'drain',
+    subject: 'node',
+    withReason: true,
+    load: async () => (await import('./node.ts')).drain,
+  },
+};
+
+const keyHelp = 's switch  f freeze  u unfreeze  d drain  q quit';
+
+function isOrderKey(key: string): boolean {
+  return Object.hasOwn(orders, key);
+}
+
+/**
+ * Asks for the name of the service or node, and runs the command. An empty answer returns to the
+ * monitor.
+ */
+async function giveOrder(invocation: Invocation, key: string): Promise<void> {
+  const {world} = invocation;
+  const {verb, subject, withReason, load} = orders[key]!;
+  const name = (await world.ask(`${subject} to ${verb} (Enter: back): `))?.trim() ?? '';
+  if (name === '') return;
+  if (!isName(name)) {
+    world.stderr.write(`ha: there is no ${subject} named "${name}"\n`);
+  } else {
+    const told = withReason ? await askReason(invocation) : {};
+    // `ha monitor` may have been started with `--all` or `--node`, to select what it shows. Remove
+    // these options, because they would also change what the chosen command acts on.
+    const flags = {...invocation.flags, all: undefined, node: undefined, ...told};
+    const command = {name: verb, examples: []};
+    await previewAndDo({...invocation, command, operands: [name], flags}, await load());
+  }
+  await world.ask('Press Enter to go back: ');
+}
+
+async function askReason({world}: Invocation): Promise<Readonly<Record<string, string>>> {
+  const why = (await world.ask('reason: '))?.trim() ?? '';
+  const end = (await world.ask('duration, such as 2h (Enter: no time limit): '))?.trim() ?? '';
+  return {...(why === '' ? {} : {why}), ...(end === '' ? {} : {for: end})};
+}
+
+async function previewAndDo(line: Invocation, verb: Verb): Promise<void> {
+  const {world, flags} = line;
+  const exit = await verb({...line, flags: {...flags, 'dry-run': true}});
+  if (exit !== exitCodes.done) return;
+  const answer = await world.ask('Type yes to do it: ');
+  if (answer?.trim().toLowerCase() === 'yes') await verb(line);
+  else world.stderr.write('Nothing was done.\n');
 }

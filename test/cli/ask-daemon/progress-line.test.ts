@@ -1,7 +1,7 @@
 /** The line that shows how far an order is. */
 
 import {expect, test} from 'vitest';
-import {ProgressLine} from '../../../src/cli/ask-daemon/progress-line.ts';
+import {ProgressLine} from '../../../src/cli/ask-daemon/wait-options.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';
 
 function said(isTerminal: boolean): string {

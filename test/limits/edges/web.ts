@@ -4,7 +4,7 @@ import {Readable} from 'node:stream';
 import type {ServerResponse} from 'node:http';
 import type {limits} from '../../../src/base/common/limit-table.ts';
 import {Door} from '../../../src/operator/web/door.ts';
-import {readBody} from '../../../src/operator/web/io/body.ts';
+import {readBody} from '../../../src/operator/web/io/front.ts';
 import {Streams} from '../../../src/operator/web/io/streams.ts';
 import {readTokens, tokensText} from '../../../src/operator/web/tokens.ts';
 import {repeat, type Edge} from '../edge.ts';

@@ -1,13 +1,19 @@
 /** Reads a configuration directory of OpenSVC, and converts it. The directory is not changed. */
 
 import {readdir, realpath, stat} from 'node:fs/promises';
-import {join} from 'node:path';
-import {definingFile, type Bundle} from '../../../config/edit/bundle.ts';
+import {join, dirname, resolve} from 'node:path';
+import {
+  definingFile,
+  isLeftOut,
+  modeMax,
+  type Bundle,
+  type BundleEntry,
+} from '../../../config/edit/bundle.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
 import {readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {readBundle} from '../../../config/io/service-bundle.ts';
-import {fileBytesMax} from '../../../config/read/limits.ts';
+import {fileBytesMax, launchersMax} from '../../../config/read/limits.ts';
 import {serviceOfFile} from '../../../config/service/service-names.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {plural} from '../../../base/common/plural.ts';
@@ -17,7 +23,6 @@ import {namespaceNotes} from '../opensvc/namespace.ts';
 import {convertService, headOf} from '../opensvc/service.ts';
 import {storedNotes, type StoreUser} from '../opensvc/stored.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';
-import {withOwnLaunchers} from './launcher-links.ts';
 import {addressesOf, type SourceOptions} from './source.ts';
 
 /** Folders with objects that are not services. */
@@ -196,4 +201,62 @@ async function frozenFlag(
     if ((await stat(path).catch(() => null)) !== null) return path;
   }
   return null;
+}
+
+// Copies an OpenSVC service's launchers, the scripts in its folder `SERVICE.d`. If the folder
+// itself is a symbolic link, the result is a real folder with copies of the scripts. If a single
+// script is a link, the result is a link to the same file.
+
+const folderMode = 0o755;
+
+interface OwnLaunchers {
+  readonly bundle: Bundle;
+  /** Launchers that could not be copied, with the reason. */
+  readonly unread: readonly string[];
+}
+
+async function withOwnLaunchers(directory: string, bundle: Bundle): Promise<OwnLaunchers> {
+  const folder = `${bundle.service}.d`;
+  const link = bundle.entries.find(({path, kind}) => path === folder && kind === 'link');
+  if (link === undefined) {
+    const entries = bundle.entries.map((entry) => stillLeading(directory, folder, entry));
+    return {bundle: {...bundle, entries}, unread: []};
+  }
+  const rest = bundle.entries.filter((entry) => entry !== link);
+  const target = await realpath(join(directory, folder)).catch(() => null);
+  const files = target === null ? null : await readdir(target).catch(() => null);
+  if (target === null || files === null) {
+    return {
+      bundle: {...bundle, entries: rest},
+      unread: [`${folder} is a symbolic link that does not point to a folder`],
+    };
+  }
+  const {changedMs} = link;
+  const head = {kind: 'folder', mode: folderMode, changedMs, content: ''} as const;
+  const entries: BundleEntry[] = [{path: folder, ...head}];
+  const names = files.filter((name) => !isLeftOut(name)).sort();
+  const unread = names.slice(launchersMax).map((name) => `${folder}/${name}: too many launchers`);
+  for (const name of names.slice(0, launchersMax)) {
+    const path = `${folder}/${name}`;
+    const read = await readBounded(join(target, name), fileBytesMax);
+    if ('failure' in read) {
+      unread.push(`${path}: ${read.failure}`);
+      continue;
+    }
+    // The mode is copied too, because a launcher that is not executable is disabled.
+    const mode = (await stat(join(target, name))).mode & modeMax;
+    entries.push({path, kind: 'file', mode, changedMs, content: read.bytes.toString('base64')});
+  }
+  return {bundle: {...bundle, entries: [...rest, ...entries]}, unread};
+}
+
+/**
+ * Keeps a symbolic link working after it has been copied. A relative link to a file outside the
+ * folder would break, so its target is made absolute.
+ */
+function stillLeading(directory: string, folder: string, entry: BundleEntry): BundleEntry {
+  if (entry.kind !== 'link') return entry;
+  const target = resolve(dirname(join(directory, entry.path)), entry.content);
+  const isInside = target.startsWith(`${join(directory, folder)}/`);
+  return isInside && !entry.content.startsWith('/') ? entry : {...entry, content: target};
 }

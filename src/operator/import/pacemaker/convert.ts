@@ -7,18 +7,19 @@ import {isName} from '../../../base/common/ids.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {unicastLinks, unknownNetwork, type Network} from '../links.ts';
 import {Notes} from '../notes.ts';
-import type {Key, Plan, PlannedSection} from '../plan.ts';
+import {filesOf, textOfBundle, type Key, type Plan, type PlannedSection} from '../plan.ts';
 import {isWorkload} from './agents.ts';
-import {alertsOf} from './alerts.ts';
-import type {Cib} from './cib.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
+import {quotedWord} from '../commands.ts';
+import {isFalse, isTrue, type Cib} from './cib.ts';
+import {durationOf, nameMeta} from './sections.ts';
+import {attribute, below, type Element} from './xml.ts';
 import type {Context} from './context.ts';
 import {Differences} from './differences.ts';
 import {fencesOf} from './fences.ts';
-import {nameProperties} from './properties.ts';
-import {refusalsOf, type Refusal} from './refusals.ts';
-import {nameMeta} from './sections.ts';
+import {unknownHost} from '../../../config/check/host-facts.ts';
+import {parseConfig} from '../../../config/parse.ts';
 import {servicesOf, type UnitService} from './services.ts';
-import {below} from './xml.ts';
 
 export interface PacemakerSource {
   readonly path: string;
@@ -138,4 +139,176 @@ function leaveOut(
     for (const {id} of member === undefined ? members : [member]) refused.set(id, why);
   }
   return refused.size > before;
+}
+
+// Converts Pacemaker's alert agents to `[alert#N]` sections. understudy passes the agents the same
+// environment variables as Pacemaker does.
+
+const faultsRemark =
+  'ha sends alerts for lasting faults, not for every operation. The alert agent now runs as ' +
+  'root instead of hacluster. Test it with "ha alert test".';
+const shortestMs = 1_000;
+const longestMs = 300_000;
+
+function alertsOf(cib: Cib, notes: Notes): readonly PlannedSection[] {
+  const sections = below(cib.root, 'alert').flatMap((alert) => {
+    const recipients = alert.children.filter(({name}) => name === 'recipient');
+    const each = recipients.length === 0 ? [null] : recipients;
+    return each.map((recipient) => sectionOf(cib, [alert, recipient], notes));
+  });
+  return sections.map((section, at) => ({...section, name: `alert#${at + 1}`}));
+}
+
+/**
+ * Builds the `[alert#N]` section for one recipient of an alert. Values that are set on the
+ * recipient override values that are set on the alert.
+ */
+function sectionOf(
+  cib: Cib,
+  [alert, recipient]: readonly [Element, Element | null],
+  notes: Notes,
+): Omit<PlannedSection, 'name'> {
+  const sources = recipient === null ? [alert] : [alert, recipient];
+  const valuesIn = (set: string): ReadonlyMap<string, string> =>
+    new Map(sources.flatMap((one) => [...cib.setsOf(one, set).all]));
+  const meta = valuesIn('meta_attributes');
+  for (const [name, value] of meta) {
+    if (name === 'timestamp-format')
+      notes.needless(cib.placeOf(alert), name, 'ha always passes timestamps in RFC 3339 format');
+    else if (!['timeout', 'enabled'].includes(name)) {
+      notes.missing(
+        cib.placeOf(alert),
+        `${attribute(alert, 'id')} ${name}=${value}: unknown setting`,
+      );
+    }
+  }
+  const variables = [...valuesIn('instance_attributes')].map((pair) => quotedWord(pair.join('=')));
+  const path = quotedWord(attribute(alert, 'path'));
+  const command = variables.length === 0 ? path : ['/usr/bin/env', ...variables, path].join(' ');
+  const timeoutMs = durationOf(meta.get('timeout'));
+  const isOff = /^(?:false|no|off|0)$/i.test(meta.get('enabled') ?? '');
+  const keys: readonly Key[] = [
+    ['command', command],
+    ...(recipient === null ? [] : [['recipient', attribute(recipient, 'value')] as const]),
+    ...(timeoutMs === null
+      ? []
+      : [
+          [
+            'timeout',
+            formatDuration(Math.min(longestMs, Math.max(shortestMs, timeoutMs))),
+          ] as const,
+        ]),
+  ];
+  return {
+    keys,
+    comment: `${attribute(alert, 'id')} of Pacemaker`,
+    remarks: [faultsRemark],
+    ...(isOff ? {incomplete: 'This alert was disabled in Pacemaker (enabled=false).'} : {}),
+  };
+}
+
+// Names the cluster properties that do not become a key.
+
+const needless: ReadonlyMap<string, string> = new Map(
+  [
+    'dc-version',
+    'have-watchdog',
+    'cluster-infrastructure',
+    'last-lrm-refresh',
+    'cluster-recheck-interval',
+    'pe-error-series-max',
+    'pe-warn-series-max',
+    'pe-input-series-max',
+    'batch-limit',
+    'migration-limit',
+    'stop-orphan-resources',
+    'stop-orphan-actions',
+    'enable-acl',
+    'enable-startup-probes',
+    'remove-after-stop',
+    'transition-delay',
+    'concurrent-fencing',
+    'election-timeout',
+    'join-finalization-timeout',
+    'join-integration-timeout',
+    'shutdown-escalation',
+    'cluster-ipc-limit',
+    'node-action-limit',
+    'load-threshold',
+    'cluster-delay',
+    'dc-deadtime',
+    'resource-stickiness',
+  ].map((name) => [name, "these settings only concern Pacemaker's own daemons"]),
+);
+const readProperties = [
+  'cluster-name',
+  'no-quorum-policy',
+  'symmetric-cluster',
+  'stop-all-resources',
+  'default-resource-stickiness',
+];
+
+const ways: Readonly<Record<string, string>> = {
+  'stonith-enabled':
+    'in ha, the key "class" of each service decides whether a takeover needs fencing or other ' +
+    'proof',
+  'stonith-action': 'set "action" in each [fence#NODE] section instead',
+  'stonith-timeout': 'set "timeout" in each [fence#NODE] section instead',
+  'stonith-watchdog-timeout': 'add a [watchdog] section instead',
+  'startup-fencing':
+    'use the key "startup_fencing" of [cluster], which sets how long a node may take to boot ' +
+    'before it is fenced',
+  'priority-fencing-delay': 'set "delay" in a [fence#NODE] section instead',
+  'maintenance-mode': 'type ha freeze --all',
+  'node-health-strategy':
+    'services no longer leave a node because of its health attributes; add a [track#N] check ' +
+    'to each service that should',
+  'placement-strategy':
+    'ha ignores the capacity of nodes; spread the services with "nodes" or "placement"',
+  'start-failure-is-fatal':
+    'ha retries a failed start once on the same node, and then tries the others; set ' +
+    '"start_retries" in each service',
+};
+
+const isDefault = (name: string, value: string): boolean =>
+  (/^(?:stonith-enabled|startup-fencing)$/.test(name) && isTrue(value)) ||
+  (name === 'maintenance-mode' && isFalse(value)) ||
+  ['node-health-strategy=none', 'placement-strategy=default'].includes(`${name}=${value}`);
+
+function nameProperties(cib: Cib, notes: Notes): void {
+  for (const [written, value] of cib.properties) {
+    // Pacemaker 3 has new names for the same properties.
+    const name = written.replace(/^fencing-/, 'stonith-').replace(/-removed-/, '-orphan-');
+    if (isDefault(name, value) || readProperties.includes(name)) continue;
+    const why = needless.get(name);
+    if (why !== undefined) notes.needless(cib.placeOfProperty(written), written, why);
+    else if (Object.hasOwn(ways, name)) notes.changed(`${written}=${value}: ${ways[name]}`);
+    else notes.missing(cib.placeOfProperty(written), `${written}=${value}`);
+  }
+}
+
+// Asks the parser of `ha check` which sections of a plan it refuses, on any host.
+
+interface Refusal {
+  /** The name of a service, or `cluster`. */
+  readonly owner: string;
+  readonly section: string;
+  readonly why: string;
+}
+
+function refusalsOf(plan: Plan, node: string): readonly Refusal[] {
+  const {cluster, services} = filesOf(plan);
+  const texts = new Map(services.map((one) => [`${one.service}.conf`, textOfBundle(one)]));
+  texts.set('cluster.conf', cluster);
+  const {findings} = parseConfig({texts, directory: '/etc/ha', facts: unknownHost(node)});
+  return findings
+    .filter(({severity}) => severity === 'error')
+    .map(({file, line, code, message}) => {
+      const above = (texts.get(file) ?? '').split('\n').slice(0, line);
+      return {
+        owner: file.replace(/\.conf$/, ''),
+        section: above.findLast((one) => one.startsWith('['))?.slice(1, -1) ?? '',
+        why: `ha check refuses it with ${code}: ${message}`,
+      };
+    });
 }

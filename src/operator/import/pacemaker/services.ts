@@ -4,7 +4,7 @@ import {formatDuration} from '../../../base/common/duration.ts';
 import {compareNames} from '../../../base/common/ids.ts';
 import type {Key, PlannedSection, PlannedService} from '../plan.ts';
 import {isDrbd, mayHaveRoles} from './agents.ts';
-import {isTrue, isUnmanaged, type Primitive} from './cib.ts';
+import {isTrue, isUnmanaged, scoreOf, sumOf, type Primitive, type Cib} from './cib.ts';
 import type {Context} from './context.ts';
 import {nameDoubts} from './doubts.ts';
 import {fatesOf} from './fates.ts';
@@ -12,9 +12,8 @@ import {Locations} from './locations.ts';
 import {relationKeys, relationsOf, type Relation} from './relations.ts';
 import {intervalOf, sectionOf} from './sections.ts';
 import {Tracking, type Watch} from './sensors.ts';
-import {returnOf} from './stickiness.ts';
-import {tiesOf} from './ties.ts';
 import {unitsOf, unitWith, type Unit, type UnitSource} from './units.ts';
+import {tiesOf} from './ties.ts';
 
 export interface UnitService extends PlannedService {
   /** Its members have the order of the sections after `[DEFAULT]`. */
@@ -181,4 +180,44 @@ function roleKeys(one: Primitive, hasRoles: boolean): readonly Key[] {
   if (!hasRoles) return mayHaveRoles(one) ? [['unpromoted', 'yes']] : [];
   const isNotified = isTrue(one.meta.get('notify') ?? '');
   return [['promotable', 'yes'], ...(isNotified ? [] : [['notify', 'no'] as const])];
+}
+
+// Finds out whether Pacemaker moved a service back to a node with a higher score.
+
+interface Return {
+  readonly keys: readonly Key[];
+  readonly remarks: readonly string[];
+}
+
+/** `scores` has the nodes that may run the service, the best one first. */
+function returnOf(cib: Cib, unit: Unit, scores: ReadonlyMap<string, number>): Return {
+  const stickiness = stickinessOf(cib, unit);
+  const ranked = [...scores];
+  const pairs = ranked.flatMap(([to, better], at) =>
+    ranked.slice(at + 1).map(([from, worse]) => ({
+      way: `from ${from} to ${to}`,
+      moved: better > sumOf(worse, Math.max(0, stickiness)),
+    })),
+  );
+  if (!pairs.some(({moved}) => moved)) return {keys: [], remarks: []};
+  const more = pairs.filter(({moved}) => !moved).map(({way}) => way);
+  return {
+    keys: [
+      ['placement', 'nodes order'],
+      ['failback', 'auto'],
+    ],
+    remarks: [
+      `Pacemaker moved this service back at once, because its stickiness (${stickiness}) is ` +
+        'below the score of a location. ha waits for failback_delay, by default one minute.',
+      ...(more.length === 0 ? [] : [`Unlike Pacemaker, ha also moves it ${more.join(', ')}.`]),
+    ],
+  };
+}
+
+/** The stickiness of all resources that move together adds up. */
+function stickinessOf(cib: Cib, {enabled}: Unit): number {
+  const common = cib.properties.get('default-resource-stickiness');
+  return enabled
+    .map(({meta}) => meta.get('resource-stickiness') || common || '0')
+    .reduce((sum, text) => sumOf(sum, scoreOf(text)), 0);
 }

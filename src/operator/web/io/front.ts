@@ -5,14 +5,15 @@
 
 import type {IncomingMessage, ServerResponse} from 'node:http';
 import type {ServingList} from '../../../base/common/serving.ts';
-import {fault, json} from '../answers.ts';
+import {fault, json, word} from '../answers.ts';
 import {strangerFault} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';
 import type {Answer, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
 import {orderBody, type Order} from '../orders.ts';
 import {routeOf, type Route} from '../route.ts';
-import {readBody} from './body.ts';
-import {checkService} from './health-check.ts';
+import {limits} from '../../../base/common/limit-table.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 import type {PageFiles} from './page-files.ts';
 import {openPorts, type OpenPorts} from './ports.ts';
 import {safeHeaders, send, sendFile} from './respond.ts';
@@ -263,4 +264,46 @@ export class Front {
 
 function tokenOf({headers}: IncomingMessage): string | undefined {
   return /^Bearer ([\w.~+/=-]{1,200})$/i.exec(headers.authorization ?? '')?.[1];
+}
+
+// Reads the body of a request.
+
+const bytesMax = limits.running.webOrderBytes.most;
+
+/** Parses the request body as JSON. An empty body counts as an empty object. */
+export async function readBody(request: AsyncIterable<Buffer>): Promise<Result<unknown, Answer>> {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of request) {
+    bytes += part.length;
+    if (bytes > bytesMax)
+      return err(fault(413, `the request body is larger than ${bytesMax} bytes`));
+    parts.push(part);
+  }
+  const text = Buffer.concat(parts).toString('utf8');
+  try {
+    return ok(text.trim() === '' ? {} : JSON.parse(text));
+  } catch {
+    return err(fault(400, 'the request body is not valid JSON'));
+  }
+}
+
+// Answers the health check of a service. The daemon's answer counts. If it has none, or not soon,
+// its list of healthy services does, which this process reads without the gate.
+
+/** Well below the interval of a load balancer, which is also its timeout. */
+const patienceMs = 100;
+const noAnswers = ['DOWN\n', 'STALLED\n', 'UNKNOWN\n'];
+
+export async function checkService(
+  name: string,
+  asked: Promise<Answer>,
+  serving: () => ServingList,
+): Promise<Answer> {
+  const listed = (): Answer | null => {
+    const entry = serving().services.find(({service}) => service === name);
+    return entry !== undefined && performance.now() < entry.untilMs ? word(200, entry.word) : null;
+  };
+  const answer = (await Deadline.in(patienceMs).race(asked)) ?? listed() ?? (await asked);
+  return noAnswers.includes(answer.body) ? (listed() ?? answer) : answer;
 }

@@ -6,16 +6,16 @@
 
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {fault, word} from '../answers.ts';
-import {isCheck} from '../messages.ts';
-import {patienceMs} from '../orders.ts';
-import type {
-  Answer,
-  FrontMessage,
-  FrontSettings,
-  GateMessage,
-  Question,
-  TlsTexts,
+import {
+  isCheck,
+  type Answer,
+  type FrontMessage,
+  type FrontSettings,
+  type GateMessage,
+  type Question,
+  type TlsTexts,
 } from '../messages.ts';
+import {patienceMs} from '../orders.ts';
 
 /** The cache lifetime of a response in ms, for each kind of request. */
 const keptMs: Readonly<Record<Question['kind'], number>> = {

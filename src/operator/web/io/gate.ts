@@ -9,9 +9,17 @@ import {KeptHelper} from '../../../base/host/kept-helper.ts';
 import {programUrl, type Helper} from '../../../base/host/start-helper.ts';
 import {LineSplitter} from '../../control/line-splitter.ts';
 import {fault} from '../answers.ts';
-import {isCheck, readFrontMessage} from '../messages.ts';
-import type {Answer, FrontSettings, GateMessage, Question, TlsTexts} from '../messages.ts';
-import {Follower} from './follower.ts';
+import {
+  isCheck,
+  readFrontMessage,
+  type Answer,
+  type FrontSettings,
+  type GateMessage,
+  type Question,
+  type TlsTexts,
+} from '../messages.ts';
+import {call} from '../../control/io/client.ts';
+import {protocolVersion} from '../../control/types.ts';
 
 export interface GatePorts {
   readonly socketPath: string;
@@ -109,3 +117,54 @@ export class Gate {
 }
 
 const lineOf = (message: GateMessage): string => `${JSON.stringify(message)}\n`;
+
+// Subscribes to the daemon's new journal records while at least one HTTP client is listening for
+// events. All clients share one connection to the daemon.
+
+/** The delay before reconnecting, after the daemon has closed or refused the connection. */
+const againMs = 1_000;
+
+class Follower {
+  readonly #socketPath: string;
+  readonly #tell: (message: GateMessage) => void;
+  #stop: AbortController | null = null;
+
+  constructor(socketPath: string, tell: (message: GateMessage) => void) {
+    this.#socketPath = socketPath;
+    this.#tell = tell;
+  }
+
+  follow(wanted: boolean): void {
+    if (wanted === (this.#stop !== null)) return;
+    this.#stop?.abort();
+    this.#stop = wanted ? new AbortController() : null;
+    if (this.#stop !== null) void this.#hear(this.#stop.signal);
+  }
+
+  async #hear(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const end = await call({
+        socketPath: this.#socketPath,
+        request: {
+          v: protocolVersion,
+          id: 1,
+          node: null,
+          actor: 'reader',
+          op: 'events',
+          service: null,
+          sinceSeq: 0,
+          limit: 0,
+          follow: true,
+        },
+        silenceMs: null,
+        signal,
+        onEvent: (record) => this.#tell({record}),
+      });
+      if (signal.aborted) return;
+      this.#tell({lost: end.ok ? end.value.text : end.error.message});
+      await new Promise((resolve) => {
+        setTimeout(resolve, againMs);
+      });
+    }
+  }
+}
