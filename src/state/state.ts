@@ -3,6 +3,7 @@
  * `step` runs. Other code gets a copy from `view`.
  */
 
+import type {Alarm} from '../base/common/problem-codes.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import type {ServiceEvent, ServiceIntent} from '../fsm/types.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
@@ -21,7 +22,6 @@ import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Command, Effect, Input} from './types.ts';
-import type {Alarm} from './alarm.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';

@@ -3,6 +3,7 @@
  * JSON. All ages are in ms.
  */
 
+import type {Alarm} from '../base/common/problem-codes.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ProofClass, Verdict} from '../arbitration/types.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
@@ -402,18 +403,7 @@ export interface ArbiterView {
   }[];
 }
 
-export interface AlarmView {
-  readonly code: string;
-  readonly severity: 'warning' | 'critical';
-  readonly text: string;
-  /** Commands that an operator can type to end the alarm. */
-  readonly remedies: readonly string[];
-  /** The service that the alarm is about. Absent if it is not about a single service. */
-  readonly service?: ServiceName;
-  /** The node that the alarm is about. Absent for the node that reports it, and for the cluster. */
-  readonly node?: string;
-  /** The device or the copy, if a node can have several alarms with this code. */
-  readonly part?: string;
+export interface AlarmView extends Alarm<string> {
   readonly ageMs: number;
 }
 

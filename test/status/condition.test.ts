@@ -25,7 +25,7 @@ describe('a command that can destroy data', () => {
 
   test('is printed behind what must be true', () => {
     const item = {
-      kind: 'PEER_SILENT',
+      code: 'PEER_SILENT',
       severity: 'warning',
       subject: 'node2',
       title: 'node2 is silent',

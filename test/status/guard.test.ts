@@ -15,7 +15,7 @@ const guarded: DaemonView = {
   nodes: [node({guard: 'whole'}), peerNode({guard: 'whole'})],
   services: [web],
 };
-const kinds = (view: DaemonView): readonly string[] => abnormal(view).map(({kind}) => kind);
+const kinds = (view: DaemonView): readonly string[] => abnormal(view).map(({code}) => code);
 
 describe('the guard in the status', () => {
   test('is no problem while it holds', () => {
@@ -38,7 +38,7 @@ describe('the guard in the status', () => {
 
   test('warns of a living node of release 0.2', () => {
     const view = {...guarded, nodes: [guarded.nodes[0]!, peerNode()]};
-    expect(abnormal(view)).toMatchObject([{kind: 'NO_GUARD', severity: 'warning'}]);
+    expect(abnormal(view)).toMatchObject([{code: 'NO_GUARD', severity: 'warning'}]);
     expect(headline(view, null)).toEqual({level: 'OK', text: naming('node2')});
     expect(kinds({...view, nodes: [node(), peerNode()]})).toEqual([]);
   });

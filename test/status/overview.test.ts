@@ -202,7 +202,7 @@ describe('a cluster that nobody would take over from by itself', () => {
     ['no other node is there', healthy({nodes: [node(), peerNode({state: 'silent'})]})],
     ['this node still listens', healthy({joining: true})],
   ])('says nothing more where %s', (_title, view) => {
-    const kinds = abnormal({...view, takeover}).map(({kind}) => kind);
+    const kinds = abnormal({...view, takeover}).map(({code}) => code);
     expect(kinds).not.toContain('UNPROTECTED');
   });
 });
@@ -262,7 +262,7 @@ describe('a quiet cluster', () => {
     const view = healthy({services: [service('web', {instances: [impaired]})]});
     expect(abnormal(view)).toMatchObject([
       {
-        kind: 'IMPAIRED',
+        code: 'IMPAIRED',
         severity: 'warning',
         title: naming('web', 'node1'),
         sentences: ['disk#1: tank DEGRADED, sdb OFFLINE'],

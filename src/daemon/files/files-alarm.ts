@@ -1,5 +1,6 @@
 /** Builds the alarm for configuration files that have errors, or that the daemon does not use. */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {AlarmView} from '../../state/view.ts';
 
 export interface FilesState {
@@ -30,14 +31,14 @@ export function filesAlarm({refusal, formerAt, isKept}: FilesState): FilesAlarm 
       short === null
         ? ', although the files on disk are correct now'
         : `, because the files on disk have an error: ${short}`;
-    return warning('CONFIG_FORMER', `${text}${why}`, remedies.slice(short === null ? 1 : 0));
+    return alarmOf('CONFIG_FORMER', `${text}${why}`, remedies.slice(short === null ? 1 : 0));
   }
   if (short === null) return null;
   const text = isKept
     ? 'the configuration files on disk have an error, so after a restart this daemon would ' +
       `use the files that it last accepted. The error: ${short}`
     : `the next start of this daemon would fail: ${short}`;
-  return warning('CONFIG_REFUSED', text, remedies);
+  return alarmOf('CONFIG_REFUSED', text, remedies);
 }
 
 const remedies = ['ha check', 'ha daemon reload'];
@@ -45,8 +46,4 @@ const remedies = ['ha check', 'ha daemon reload'];
 /** Formats a time as `2026-12-22 04:10 UTC`. */
 export function dateOf(at: string): string {
   return `${at.slice(0, 16).replace('T', ' ')} UTC`;
-}
-
-function warning(code: string, text: string, commands: readonly string[]): FilesAlarm {
-  return {code, severity: 'warning', text, remedies: commands};
 }

@@ -1,5 +1,6 @@
 /** What the nodes tell each other about their files, and what they conclude from it. */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {filesOf, headOf, lastApplied, type Generation} from './history.ts';
@@ -92,8 +93,8 @@ export function findingsOf(known: Known): readonly Finding[] {
   return [
     ...(differing === null
       ? []
-      : [warning('FILES_DIFFER', differing, ['ha config diff', 'ha apply'])]),
-    ...(scripts.length === 0 ? [] : [warning('SCRIPTS_DIFFER', text, [])]),
+      : [alarmOf('FILES_DIFFER', differing, ['ha config diff', 'ha apply'])]),
+    ...(scripts.length === 0 ? [] : [alarmOf('SCRIPTS_DIFFER', text, [])]),
   ];
 }
 
@@ -125,8 +126,4 @@ function filesFinding(
   if (lines.length === 0) return null;
   const from = head === null ? `those on ${ports.node}` : `generation ${head.number}`;
   return `files differ from ${from}: ${lines.join('; ')}`;
-}
-
-function warning(code: string, text: string, remedies: readonly string[]): Finding {
-  return {code, severity: 'warning', text, remedies};
 }

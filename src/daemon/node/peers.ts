@@ -4,6 +4,7 @@
  */
 
 import {performance} from 'node:perf_hooks';
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {PeerAddress} from '../../operator/control/io/peer-path.ts';
 import {listenPeers} from '../../operator/control/io/peer-server.ts';
@@ -72,7 +73,7 @@ export class Peers {
       const ageMs = Math.min(trouble.ageMs, stateAgeMs) - openingMs;
       if (!isHeard || ageMs < 0) return [];
       const text = `${name} is alive, but TCP to it works over no link: ${trouble.why}`;
-      return [{code: 'PEER_CHANNEL', severity: 'warning', text, remedies: [], node: name, ageMs}];
+      return [{...alarmOf('PEER_CHANNEL', text, []), node: name, ageMs}];
     });
   }
 

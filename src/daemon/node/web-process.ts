@@ -3,6 +3,7 @@
  * heartbeat, and can outlive the daemon. A new one ends its predecessors once it listens.
  */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptHelper} from '../../base/host/kept-helper.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
@@ -63,7 +64,7 @@ export class WebProcess {
     if (this.#fault === null) return [];
     const text = `the HTTP port of ${this.#ports.node} does not work: ${this.#fault.why}`;
     const ageMs = performance.now() - this.#fault.sinceMs;
-    return [{code: 'PORT_FAILED', severity: 'warning', text, remedies: [], ageMs}];
+    return [{...alarmOf('PORT_FAILED', text, []), ageMs}];
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** Adds the data from other parts of the daemon to the engine's status. */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {readFileSync} from 'node:fs';
 import {gradeOf} from '../../config/times/takeover.ts';
@@ -92,5 +93,5 @@ export function daemonView(
 function patchAlarms(patch: PatchView | null): readonly AlarmView[] {
   if (patch?.isStopped !== true) return [];
   const {text, ageMs} = patch;
-  return [{code: 'PATCH_STOPPED', severity: 'warning', text, remedies: ['ha patch'], ageMs}];
+  return [{...alarmOf('PATCH_STOPPED', text, ['ha patch']), ageMs}];
 }

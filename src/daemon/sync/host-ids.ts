@@ -7,6 +7,7 @@
  * of this in advance. Running services are not affected.
  */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView} from '../../state/view.ts';
@@ -41,9 +42,5 @@ export function hostIdAlarms(
   const text =
     `${first.fault}, so ${harm}. Until that is corrected, a takeover would fail: ` +
     'this node refuses to import a pool that was last used by another node';
-  return [critical('HOST_ID', {text, remedies: [remedy], ageMs: 0})];
-}
-
-function critical(code: string, rest: Omit<AlarmView, 'code' | 'severity'>): AlarmView {
-  return {code, severity: 'critical', ...rest};
+  return [{...alarmOf('HOST_ID', text, [remedy]), ageMs: 0}];
 }

@@ -4,6 +4,7 @@
  * alarm only after a transfer has failed. A refused transfer raises an alarm of its own at once.
  */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {oldestOf, type CopyLag, type CopyView} from '../../base/common/copy-view.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
@@ -13,7 +14,7 @@ export function lateCopies(copies: readonly CopyView[]): readonly AlarmView[] {
     if (copy.disabled) return [];
     return (copy.lags ?? []).flatMap((lag) => {
       if (lag.refusal !== undefined) return [refusalOf(copy, lag)];
-      return isNews(lag) ? [alarmOf(copy, lag)] : [];
+      return isNews(lag) ? [lateAlarm(copy, lag)] : [];
     });
   });
 }
@@ -38,29 +39,27 @@ export function lagText(lag: CopyLag): string {
   return fault === null ? age : `${age}; the last copy failed: ${fault}`;
 }
 
-function alarmOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
+function lateAlarm({service, rid}: CopyView, lag: CopyLag): AlarmView {
   const bound = `at most ${formatDuration(lag.maxMs)}`;
-  return warning('COPY_LATE', {
+  const text = `${rid} of ${service} on ${lag.node}: ${lagText(lag)} (allowed: ${bound})`;
+  const remedies = [`ha sync update ${service} --rid ${rid}`, `ha status ${service}`];
+  return {
+    ...alarmOf('COPY_LATE', text, remedies),
     node: lag.node,
     part: `${service} ${rid}`,
-    text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)} (allowed: ${bound})`,
-    remedies: [`ha sync update ${service} --rid ${rid}`, `ha status ${service}`],
     ageMs: lag.ageMs === null ? 0 : lag.ageMs - lag.maxMs,
-  });
+  };
 }
 
 function refusalOf({service, rid}: CopyView, lag: CopyLag): AlarmView {
   const sync = lag.refusal === 'foreign-data' ? 'resync' : 'update';
   const how = sync === 'resync' ? ' --dry-run' : '';
-  return warning('COPY_REFUSED', {
+  const text = `${rid} of ${service} on ${lag.node}: ${lagText(lag)}`;
+  const remedies = [`ha sync ${sync} ${service} --rid ${rid}${how}`, `ha status ${service}`];
+  return {
+    ...alarmOf('COPY_REFUSED', text, remedies),
     node: lag.node,
     part: `${service} ${rid}`,
-    text: `${rid} of ${service} on ${lag.node}: ${lagText(lag)}`,
-    remedies: [`ha sync ${sync} ${service} --rid ${rid}${how}`, `ha status ${service}`],
     ageMs: 0,
-  });
-}
-
-function warning(code: string, rest: Omit<AlarmView, 'code' | 'severity'>): AlarmView {
-  return {code, severity: 'warning', ...rest};
+  };
 }

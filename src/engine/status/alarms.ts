@@ -3,12 +3,12 @@
  * operator can type. The journal records when each alarm begins and ends.
  */
 
+import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {downAlarm, whyDown} from './down-alarm.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
-import {alarmReasons, type Alarm, type AlarmCode} from '../../state/alarm.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
 import {reachAlarm} from './reach-alarm.ts';
@@ -36,12 +36,12 @@ export function refreshAlarms(engine: Engine): void {
 }
 
 /** The current alarms with their ages, for the status. */
-export function standingViews({alarms, nowMs}: Engine): readonly AlarmView[] {
-  return [...alarms.values()].map(({sinceMs, ...alarm}) => ({...alarm, ageMs: nowMs - sinceMs}));
+export function standingViews({alarms: raised, nowMs}: Engine): readonly AlarmView[] {
+  return [...raised.values()].map(({sinceMs, ...alarm}) => ({...alarm, ageMs: nowMs - sinceMs}));
 }
 
 function raise(engine: Engine, alarm: Alarm): void {
-  const why = cause(alarmReasons[alarm.code], `${alarm.code}: ${alarm.text}`);
+  const why = cause(alarms[alarm.code].reason, `${alarm.code}: ${alarm.text}`);
   tell(engine, alarm, {why, raised: true});
 }
 
@@ -49,7 +49,7 @@ function lower(engine: Engine, key: string): void {
   const alarm = engine.alarms.get(key);
   engine.alarms.delete(key);
   if (alarm === undefined) return;
-  const why = cause(alarmReasons[alarm.code], `${alarm.code} is over`);
+  const why = cause(alarms[alarm.code].reason, `${alarm.code} is over`);
   tell(engine, alarm, {why, raised: false});
 }
 
@@ -80,25 +80,25 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     );
   if (engine.storageFault !== null) {
     const text = `${engine.storageFault}: this node starts no service until it can save its state`;
-    standing.set('persist', critical('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
+    standing.set('persist', alarmOf('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
   }
   const {state, detail, config} = engine.watchdog;
   if (state === 'failed') {
     const device = config?.device ?? '/dev/watchdog';
     const remedies = [`ls -l ${device}`, 'ha check'];
     const text = `the watchdog can not be used: ${detail}`;
-    const alarm = warning('WATCHDOG_FAILED', text, remedies);
+    const alarm = alarmOf('WATCHDOG_FAILED', text, remedies);
     const severity = config?.mode === 'required' ? 'critical' : 'warning';
     standing.set('watchdog', {...alarm, severity});
   }
   if (engine.guard.state === 'failed') {
     const text = `no guard enforces the lease of this node: ${engine.guard.detail}`;
-    standing.set('guard', warning('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
+    standing.set('guard', alarmOf('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
   }
   const targets = engine.config.pings.get(engine.node);
   if (targets !== undefined && pingReachable(engine) === false) {
     const remedies = ['ha hb', `ping ${targets.targets[0]}`];
-    standing.set('ping', warning('PING_UNANSWERED', pingText(engine, targets), remedies));
+    standing.set('ping', alarmOf('PING_UNANSWERED', pingText(engine, targets), remedies));
   }
   for (const service of engine.services) {
     const key = `down/${service.config.name}`;
@@ -122,7 +122,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const text =
       `this node has no majority: it reaches fewer than ${majorityOf(engine)} ` +
       'nodes, counting itself';
-    standing.set('quorum', critical('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
+    standing.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
   }
   return standing;
 }
@@ -139,12 +139,12 @@ function arbiterAlarm(engine: Engine): Alarm | null {
   const {fault, answeredMs, bornMs} = arbiter;
   const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isNews = fault === null ? !isHeld(engine) && nowMs - bornMs > ttlMs : isLasting;
-  const alarmOf = (text: string) =>
-    warning('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
+  const failed = (text: string) =>
+    alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
   if (!isNews && (fault === null || fault.kind === 'unreachable')) {
     if (arbiter.write.fault === null) return null;
     const text = `${id} takes no writes, so it permits no takeover: ${arbiter.write.fault.detail}`;
-    return alarmOf(text);
+    return failed(text);
   }
   const dead =
     'another node has marked this node as dead in the arbiter, so this node can not get a ' +
@@ -153,7 +153,7 @@ function arbiterAlarm(engine: Engine): Alarm | null {
     fault === null
       ? `${id}: ${dead}`
       : `${id} can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
-  const alarm = alarmOf(text);
+  const alarm = failed(text);
   const isMendable = fault === null || fault.kind === 'unreachable';
   return isMendable ? alarm : {...alarm, severity: 'critical'};
 }
@@ -164,13 +164,13 @@ function addOfWitness(standing: Map<string, Alarm>, {arbiter}: Engine): void {
   const add = (alarm: Alarm): void => {
     standing.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});
   };
-  if (space !== undefined) add(warning('WITNESS_SPACE', space, remedies));
-  if (certificate !== undefined) add(warning('WITNESS_CERTIFICATE', certificate, remedies));
-  if (version !== undefined) add(warning('WITNESS_VERSION', version, remedies));
+  if (space !== undefined) add(alarmOf('WITNESS_SPACE', space, remedies));
+  if (certificate !== undefined) add(alarmOf('WITNESS_CERTIFICATE', certificate, remedies));
+  if (version !== undefined) add(alarmOf('WITNESS_VERSION', version, remedies));
 }
 
 function duplicateAlarm(text: string): Alarm {
-  return critical('DUP_NODE', text, ['uname -n', 'ha check']);
+  return alarmOf('DUP_NODE', text, ['uname -n', 'ha check']);
 }
 
 function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: ServiceRuntime): void {
@@ -180,7 +180,7 @@ function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: Ser
       `${name} is no longer configured, but still runs on ${node}; ` +
       'it is neither repaired nor taken over';
     const remedies = [`ha stop ${name} --node ${node}`, 'ha config rollback'];
-    standing.set(`removed/${name}`, {...warning('NOT_CONFIGURED', text, remedies), service: name});
+    standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }
   if (service.dual) {
     const text =
@@ -190,12 +190,12 @@ function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: Ser
         : `${name} runs on two nodes; ` +
           'it is frozen on this node until an operator chooses which node keeps it';
     const remedies = [`ha freeze-stop ${name} --node NODE`, `ha unfreeze ${name}`];
-    standing.set(`dual/${name}`, {...critical('DUAL_ACTIVE', text, remedies), service: name});
+    standing.set(`dual/${name}`, {...alarmOf('DUAL_ACTIVE', text, remedies), service: name});
   }
   if (service.state === 'STOP_FAILED') {
     const text = `${name} could not be stopped here and may still run`;
     const remedies = [`ha stop ${name}`, `ha clear ${name} --confirm-stopped`];
-    standing.set(`stop/${name}`, {...critical('STOP_FAILED', text, remedies), service: name});
+    standing.set(`stop/${name}`, {...alarmOf('STOP_FAILED', text, remedies), service: name});
   }
 }
 
@@ -210,7 +210,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const text = `${how}; nothing is started or taken over automatically`;
     standing.set(
       `skew/${peer.name}`,
-      critical('CONFIG_SKEW', text, ['ha config print', 'ha check']),
+      alarmOf('CONFIG_SKEW', text, ['ha config print', 'ha check']),
     );
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
@@ -220,7 +220,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   for (const {id} of engine.config.disks) {
     if (peer.slots.get(id)?.isStill !== true) continue;
     const text = `${id} proves nothing: ${slotDoubt(peer, id) ?? ''}`;
-    const alarm = critical('DISK_NOT_SHARED', text, ['ha hb']);
+    const alarm = alarmOf('DISK_NOT_SHARED', text, ['ha hb']);
     standing.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }
   // The node has announced its maintenance, so its silence causes no alarm before the end of the
@@ -232,7 +232,7 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
     const text = `${peer.name} is silent`;
     standing.set(
       `silent/${peer.name}`,
-      warning('PEER_SILENT', text, ['ha hb', `ha confirm-dead ${peer.name} --i-have-checked`]),
+      alarmOf('PEER_SILENT', text, ['ha hb', `ha confirm-dead ${peer.name} --i-have-checked`]),
     );
   }
   // Reports lost links to a node that is still heard.
@@ -243,13 +243,13 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
   if (engine.media.length > 1 && good === 1) {
     const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
     standing.set(`jeopardy/${peer.name}`, {
-      ...critical('JEOPARDY', text, ['ha hb']),
+      ...alarmOf('JEOPARDY', text, ['ha hb']),
       node: peer.name,
     });
   } else {
     const text = `${good} of ${engine.media.length} links to ${peer.name} work properly`;
     standing.set(`degraded/${peer.name}`, {
-      ...warning('DEGRADED', text, ['ha hb']),
+      ...alarmOf('DEGRADED', text, ['ha hb']),
       node: peer.name,
     });
   }
@@ -261,11 +261,11 @@ function addOfFence(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
       `${name} kept sending heartbeats after its fence device reported "off": ` +
       'the device can not be trusted';
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`lied/${name}`, {...critical('FENCE_LIED', text, remedies), node: name});
+    standing.set(`lied/${name}`, {...alarmOf('FENCE_LIED', text, remedies), node: name});
   } else if (fence.state === 'failed') {
     const text = `${name} could not be fenced: ${fence.detail}`;
     const remedies = ['ha check', `ha fence ${name} --yes`];
-    standing.set(`fence/${name}`, {...critical('FENCE_FAILED', text, remedies), node: name});
+    standing.set(`fence/${name}`, {...alarmOf('FENCE_FAILED', text, remedies), node: name});
   }
 }
 
@@ -275,7 +275,7 @@ function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
     if (last === null || last.check.word === 'ready') continue;
     const {about, detail} = last.check;
     const remedies = ['ha check', 'ha daemon reload'];
-    const alarm = warning('FENCE_UNSURE', `[${about}]: ${detail}`, remedies);
+    const alarm = alarmOf('FENCE_UNSURE', `[${about}]: ${detail}`, remedies);
     standing.set(about, {...alarm, node: name, part: about});
   }
 }
@@ -287,12 +287,4 @@ function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);
   return seen.some(({lostMs}) => lostMs !== null && newestMs > lostMs);
-}
-
-function critical(code: AlarmCode, text: string, remedies: readonly string[]): Alarm {
-  return {code, severity: 'critical', text, remedies};
-}
-
-function warning(code: AlarmCode, text: string, remedies: readonly string[]): Alarm {
-  return {code, severity: 'warning', text, remedies};
 }

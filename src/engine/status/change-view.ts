@@ -1,5 +1,6 @@
 /** What the status says of a change of the configuration that is not in force yet. */
 
+import {alarmOf} from '../../base/common/problem-codes.ts';
 import {awaited} from '../change/agreement.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
@@ -15,7 +16,6 @@ export function proposalView(engine: Engine): Pick<EngineView, 'proposal'> {
 export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const {change, peers, node, nowMs, config} = engine;
   const {proposal} = change;
-  const alarm = {code: 'CONFIG_PENDING', severity: 'warning'} as const;
   if (proposal === null) {
     const first = [...peers.values()].find(
       (peer) => isAlive(peer) && !peer.isSkewed && peer.configWord?.proposal != null,
@@ -25,14 +25,16 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
       `a new configuration on ${first.name} waits for ${node}: type "ha apply" on ${first.name}, ` +
       'or copy its files here and reload';
     const ageMs = nowMs - first.configWord!.sinceMs;
-    return [{...alarm, text, remedies: ['ha daemon reload'], ageMs}];
+    return [{...alarmOf('CONFIG_PENDING', text, ['ha daemon reload']), ageMs}];
   }
   const ageMs = nowMs - proposal.sinceMs;
   const nodes = awaited(engine, proposal).filter(
     ({why}) => why !== 'answer' || ageMs > config.timing.deadMs,
   );
   if (nodes.length === 0) return [];
-  return [{...alarm, text: waitText(nodes), remedies: [...new Set(nodes.map(remedyOf))], ageMs}];
+  return [
+    {...alarmOf('CONFIG_PENDING', waitText(nodes), [...new Set(nodes.map(remedyOf))]), ageMs},
+  ];
 }
 
 /** Says for whom the new configuration waits, and why. */

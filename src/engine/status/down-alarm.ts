@@ -4,13 +4,13 @@
  * missing proof.
  */
 
+import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {isAlive} from '../../state/peer.ts';
 import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Alarm} from '../../state/alarm.ts';
 import {activeStates} from '../../state/claims.ts';
 
 /**
@@ -38,13 +38,7 @@ export function downAlarm(engine: Engine, service: ServiceRuntime, known: boolea
   const {name} = service.config;
   const {detail} = whyDown(service);
   const text = `${name} is not running on any reachable node: ${detail}`;
-  return {
-    code: 'DOWN',
-    severity: 'critical',
-    text,
-    remedies: [`ha explain ${name}`],
-    service: name,
-  };
+  return {...alarmOf('DOWN', text, [`ha explain ${name}`]), service: name};
 }
 
 /** Why the service does not start. */

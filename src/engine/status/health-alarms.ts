@@ -1,14 +1,14 @@
 /** Converts the faults that probes have found to alarms, one for each type of fault. */
 
+import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Alarm, AlarmCode} from '../../state/alarm.ts';
 import {isUpState} from '../placement/relations.ts';
 
 interface KindOfAlarm {
   readonly kind: FaultKind;
-  readonly code: AlarmCode;
+  readonly code: RecordedCode;
   /** The words that describe the fault. The alarm's text is "SERVICE `says` on NODE: RESOURCES". */
   readonly says: string;
   readonly commands: (about: {
@@ -83,13 +83,13 @@ export function roleAlarms(
   if (waits !== undefined && isUpState(state)) {
     const text = `commits of ${service} are waiting on ${node}: ${waits}`;
     const remedies = [`ha explain ${service}`];
-    alarms.push({code: 'COMMITS_WAITING', severity: 'critical', text, remedies, service});
+    alarms.push({...alarmOf('COMMITS_WAITING', text, remedies), service});
   }
   const why = said('pendingRestart');
   if (why !== undefined) {
     const text = `${service} needs a restart on ${node}: ${why}`;
     const remedies = [`ha restart ${service}`];
-    alarms.push({code: 'RESTART_PENDING', severity: 'warning', text, remedies, service});
+    alarms.push({...alarmOf('RESTART_PENDING', text, remedies), service});
   }
   return alarms;
 }

@@ -5,20 +5,15 @@
  * cancelled.
  */
 
+import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {isUpState} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Alarm} from '../../state/alarm.ts';
 
 export function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
   if (reach.word !== 'unreachable' || !isUpState(state)) return null;
   const {name} = config;
   const held = reach.dueMs === null ? reach.waiting : null;
-  return {
-    code: 'CLIENTS_CUT_OFF',
-    severity: 'critical',
-    text: `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`,
-    remedies: [`ha explain ${name}`, 'ha hb'],
-    service: name,
-  };
+  const text = `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;
+  return {...alarmOf('CLIENTS_CUT_OFF', text, [`ha explain ${name}`, 'ha hb']), service: name};
 }

@@ -3,7 +3,8 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {NodeView} from '../../state/view.ts';
 import {settleMs} from '../status/hidden.ts';
-import {bySeverity, type Item} from '../status/item.ts';
+import type {Severity} from '../../base/common/problem-codes.ts';
+import {bySeverity} from '../status/item.ts';
 import {isFailed, isFrozenInstance, isPresent, isRunning} from '../status/model.ts';
 import {problemsOf, type Problem} from '../status/problems.ts';
 import {ableNodes} from '../status/readiness.ts';
@@ -16,7 +17,7 @@ export interface Cause {
    * they never change.
    */
   readonly kind: string;
-  readonly severity: Item['severity'];
+  readonly severity: Severity;
   readonly node: string | null;
   readonly service: string | null;
   /** The fault as one sentence, without a full stop. */
@@ -103,7 +104,7 @@ function unprobedServices({nodes, services}: DaemonView): ReadonlySet<string | n
 const isLost = ({state}: NodeView): boolean => state === 'silent' || state === 'dead';
 
 function causeOf(problem: Problem, takeoverMs: number): Cause {
-  const {id, code, kind, severity, node, service, title, sentences, commands} = problem;
+  const {id, code, variant, severity, node, service, title, sentences, commands} = problem;
   return {
     key: id,
     kind: code,
@@ -115,7 +116,9 @@ function causeOf(problem: Problem, takeoverMs: number): Cause {
     commands,
     // When a node is lost, its services are down until the takeover. The node has an alert of its
     // own, so the alert for a service is sent only if the takeover does not happen in time.
-    graceMs: /^(?:DOWN$|BELOW_)/.test(code) ? takeoverMs : (readyGraceMs[kind] ?? 0),
+    graceMs: /^(?:DOWN$|BELOW_)/.test(code)
+      ? takeoverMs
+      : (readyGraceMs[`${code} ${variant}`.trimEnd()] ?? 0),
   };
 }
 
@@ -124,6 +127,6 @@ function joined(known: Cause, other: Cause): Cause {
   return {...known, proof: [...new Set([...known.proof, other.sentence, ...other.proof])]};
 }
 
-export function isAtLeast(severity: Item['severity'], least: Item['severity']): boolean {
+export function isAtLeast(severity: Severity, least: Severity): boolean {
   return bySeverity({severity}, {severity: least}) <= 0;
 }

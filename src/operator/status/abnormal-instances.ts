@@ -14,14 +14,14 @@ export function countItems(view: DaemonView, service: ServiceView): readonly Ite
   if (flex === undefined || flex.up === 0 || view.joining) return [];
   const {up, min, max, target} = flex;
   const title = `${name} has ${countText(flex)}`;
-  const item = {subject: name, title, ageMs: null, severity: 'warning', level: 'DEGRADED'} as const;
+  const item = {subject: name, title, ageMs: null};
   if (up > max) {
     const sentences = [`That is more than flex_max = ${max}.`];
     const commands = [
       `ha explain ${name}`,
       `ha stop ${name} --node ${runningNodes(service).at(-1)}`,
     ];
-    return [{...item, kind: 'ABOVE_MAX', sentences, commands}];
+    return [{...item, code: 'ABOVE_MAX', sentences, commands}];
   }
   // A start or a restart is not over yet, so it is too early to count it as missing.
   const soon = up + instances.filter(isMoving).length;
@@ -33,10 +33,15 @@ export function countItems(view: DaemonView, service: ServiceView): readonly Ite
     (node) =>
       node.keeping && instances.some((one) => one.node === node.name && one.state === 'UNKNOWN'),
   );
-  if (soon + kept.length >= min) return [{...item, kind: 'BELOW_TARGET', sentences, commands}];
-  const worse = {kind: 'BELOW_MIN', severity: 'critical', level: 'ALARM'} as const;
+  if (soon + kept.length >= min) return [{...item, code: 'BELOW_TARGET', sentences, commands}];
   return [
-    {...item, ...worse, title: `${title}: fewer than flex_min = ${min}`, sentences, commands},
+    {
+      ...item,
+      code: 'BELOW_MIN',
+      title: `${title}: fewer than flex_min = ${min}`,
+      sentences,
+      commands,
+    },
   ];
 }
 
@@ -75,9 +80,7 @@ export function standbyItems({name, instances}: ServiceView): readonly Item[] {
   return instances
     .filter(({role, readiness}) => role && role.word !== 'standby' && readiness?.word === 'ready')
     .map(({node, role}) => ({
-      kind: 'NO_STANDBY',
-      level: 'DEGRADED',
-      severity: 'warning',
+      code: 'NO_STANDBY',
       subject: name,
       node,
       where: node,

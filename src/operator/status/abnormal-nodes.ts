@@ -43,8 +43,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   const items: Item[] = [];
   if (view.clusterFrozen !== null) {
     items.push({
-      ...base('CLUSTER_FROZEN', '', 'warning'),
-      level: 'FROZEN',
+      ...base('CLUSTER_FROZEN', ''),
       title: 'the whole cluster is frozen: nothing is started, stopped or taken over',
       sentences: freezeSentences(view, null, view.clusterFrozen),
       commands: ['ha unfreeze --all'],
@@ -52,8 +51,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   }
   if (view.nodeFrozen !== null) {
     items.push({
-      ...base('NODE_FROZEN', view.node, 'warning'),
-      level: 'FROZEN',
+      ...base('NODE_FROZEN', view.node),
       title: `node ${view.node} is frozen: it neither starts nor stops services`,
       sentences: freezeSentences(view, view.node, view.nodeFrozen),
       commands: [`ha unfreeze --node ${view.node}`],
@@ -62,8 +60,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   const unproven = unprovenServices(view);
   if (unproven !== null) {
     items.push({
-      ...base('UNPROTECTED', '', 'warning'),
-      level: 'UNPROTECTED',
+      ...base('UNPROTECTED', ''),
       title: `${unproven} be taken over automatically after a node failure`,
       sentences: [
         'The other nodes would have no proof that the failed node is off, so an operator ' +
@@ -74,8 +71,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   }
   if (view.joining) {
     items.push({
-      ...base('JOINING', view.node, 'note'),
-      level: 'JOINING',
+      ...base('JOINING', view.node),
       title:
         `${view.node} has just started, and takes no action while it waits for heartbeats ` +
         'from the other nodes',
@@ -114,11 +110,10 @@ function unprovenServices(view: DaemonView): string | null {
 }
 
 function base(
-  kind: string,
+  code: Item['code'],
   subject: string,
-  severity: Item['severity'],
-): Pick<Item, 'kind' | 'subject' | 'severity' | 'ageMs' | 'node'> {
-  return {kind, subject, severity, ageMs: null, node: subject === '' ? null : subject};
+): Pick<Item, 'code' | 'subject' | 'ageMs' | 'node'> {
+  return {code, subject, ageMs: null, node: subject === '' ? null : subject};
 }
 
 /**
@@ -150,9 +145,8 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
   if (said === null) return [];
   return [
     {
-      ...base(`PEER_${node.state.toUpperCase()}`, node.name, 'warning'),
-      code: 'NODE_LOST',
-      level: 'DEGRADED',
+      ...base('NODE_LOST', node.name),
+      variant: node.state,
       title: `node ${node.name} ${said.title}`,
       ageMs: node.stateAgeMs,
       sentences: [...heard, ...nodeSentences(view, 'confirm-dead', node.name)],
@@ -183,7 +177,8 @@ function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
   if (!node.configSkew || node.state === 'left' || node.state === 'dead') return [];
   return [
     {
-      ...base('CONFIG_SKEW', node.name, 'warning'),
+      ...base('CONFIG_SKEW', node.name),
+      severity: 'warning',
       title: `the configuration of ${node.name} differs from that of ${view.node}`,
       sentences: [
         'Some settings must be the same on all nodes. While they differ, no service is ' +
@@ -197,7 +192,7 @@ function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
 
 function guardlessItem({name}: NodeView): Item {
   return {
-    ...base('NO_GUARD', name, 'warning'),
+    ...base('NO_GUARD', name),
     title: `${name} has no guard: it runs an older release`,
     sentences: [
       `Nothing enforces the lease of ${name}. If its daemon dies or hangs, or a stop is slow, ` +
@@ -215,8 +210,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   ];
   if (!node.local && (frozen.length > 0 || (node.frozen && view.clusterFrozen === null))) {
     items.push({
-      ...base('NODE_FROZEN', node.name, 'warning'),
-      level: 'FROZEN',
+      ...base('NODE_FROZEN', node.name),
       title: `node ${node.name} is frozen: it neither starts nor stops services`,
       sentences: frozen,
       commands: [`ha unfreeze --node ${node.name}`],
@@ -224,8 +218,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   }
   if (node.drained || drained.length > 0) {
     items.push({
-      ...base('NODE_DRAINED', node.name, 'warning'),
-      level: 'DEGRADED',
+      ...base('NODE_DRAINED', node.name),
       title: `node ${node.name} is drained: it accepts no services`,
       sentences: drained,
       commands: [`ha undrain ${node.name}`],
@@ -233,7 +226,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   }
   if (node.keeping) {
     items.push({
-      ...base('NODE_MAINTENANCE', node.name, 'note'),
+      ...base('NODE_MAINTENANCE', node.name),
       title: `node ${node.name} is in maintenance: its services keep running without its daemon`,
       sentences: [
         'They are not monitored until the daemon is started again.',
@@ -253,8 +246,8 @@ function mediumItems(
   if (medium.fault !== null) {
     return [
       {
-        ...base('LINK_FAULT', medium.id, 'warning'),
-        code: 'LINK',
+        ...base('LINK', medium.id),
+        variant: 'fault',
         node,
         title: `${medium.id} has failed on ${node}: ${medium.fault}`,
         sentences: [`${medium.kind} ${medium.label}`],
@@ -265,8 +258,8 @@ function mediumItems(
   return medium.peers
     .filter((peer) => living.has(peer.node) && peer.state !== 'up')
     .map((peer) => ({
-      ...base('LINK_DOWN', medium.id, 'warning'),
-      code: 'LINK',
+      ...base('LINK', medium.id),
+      variant: 'down',
       node: peer.node,
       title: `${medium.id} to ${peer.node} is ${peer.state}: ${linkTrouble(peer)}`,
       sentences: [`${medium.kind} ${medium.label}`],

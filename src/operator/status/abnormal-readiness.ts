@@ -24,8 +24,8 @@ function itemOf(unready: Unready, here: string): Item {
   const remedies = checks.flatMap((check) => remedyOn(check, node, here));
   const look = `ha status ${service.name}${weakest === undefined ? `  # on ${node}` : ''}`;
   return {
-    kind: `NOT_READY ${word}`,
-    severity: 'warning',
+    code: 'NOT_READY',
+    variant: word,
     subject: service.name,
     where: node,
     node,

@@ -1,7 +1,7 @@
 /** The abnormal states of services, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {AlarmView, InstanceView, LocalInstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, LocalInstanceView, ServiceView} from '../../state/view.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';
@@ -10,7 +10,7 @@ import {isInTheWay, whatFollows} from './failed-start.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {suspensionText, unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
-import type {Level} from './levels.ts';
+import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isDown, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
 import {progressText} from './progress.ts';
@@ -33,20 +33,8 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...unclearItem(service),
     ...impairedItem(service),
     ...unguardedItem(view, service),
-    ...failbackItems(service).filter(({severity}) => severity !== 'note'),
+    ...failbackItems(service).filter(({code}) => code !== 'FAILBACK'),
   ]);
-}
-
-export function alarmItem({code, severity, text, ageMs, remedies, service}: AlarmView): Item {
-  return {
-    kind: code,
-    severity,
-    subject: service ?? '',
-    title: `${code}: ${text}`,
-    ageMs,
-    sentences: [],
-    commands: remedies,
-  };
 }
 
 function dualItem(service: ServiceView): readonly Item[] {
@@ -54,10 +42,8 @@ function dualItem(service: ServiceView): readonly Item[] {
   const nodes = runningNodes(service);
   return [
     {
-      kind: 'DUAL_ACTIVE',
-      level: 'DUAL_ACTIVE',
+      code: 'DUAL_ACTIVE',
       node: nodes[0]!,
-      severity: 'critical',
       subject: service.name,
       title: `${service.name} runs on ${nodes.join(' and ')}`,
       ageMs: null,
@@ -86,10 +72,9 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
         : ['it counts against flex_max', 'start on'];
     return [
       {
-        kind: state,
+        code: state,
         level: failedLevel(view, service, failed),
         node: failed[0]!.node,
-        severity: 'critical',
         subject: service.name,
         where,
         title: `${service.name} is ${state} on ${where}`,
@@ -145,9 +130,8 @@ function heldItem(service: ServiceView): readonly Item[] {
     if (held.length === 0 || (state !== 'STARTED' && state !== 'FROZEN_START')) return [];
     return [
       {
-        kind: 'PART_STOPPED',
+        code: 'PART_STOPPED',
         node,
-        severity: 'note' as const,
         subject: service.name,
         title: `${service.name} runs on ${node} without ${held.join(', ')}`,
         ageMs: null,
@@ -167,7 +151,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const own = service.instances.find((instance) => instance.local !== null);
   const waiting = own?.local?.waiting ?? null;
   const common = {
-    kind: 'DOWN',
+    code: 'DOWN',
+    variant: '',
     level: 'DOWN',
     severity: 'critical',
     subject: service.name,
@@ -175,7 +160,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   if (own !== undefined && isSuspended(own)) return [{...common, ...suspensionText(service, own)}];
   const [failed] = failedItems(view, service);
   if (failed !== undefined) {
-    const title = `${service.name} is down: it is ${failed.kind} on ${failed.where}`;
+    const title = `${service.name} is down: it is ${failed.code} on ${failed.where}`;
     return [{...failed, ...common, node: null, title, isImplied: true}];
   }
   const elsewhere = whereaboutsText(view, service);
@@ -205,7 +190,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   return [
     {
       ...common,
-      kind: `DOWN ${waiting.reason}`,
+      variant: waiting.reason,
       title: elsewhere ?? `${service.name} is down: ${why}`,
       ageMs: Math.min(...service.instances.map((instance) => instance.stateAgeMs)),
       sentences: [
@@ -265,10 +250,9 @@ function movingItem(service: ServiceView, instance: InstanceView): Item {
   const waiting = instance.local?.waiting ?? null;
   const progress = progressText(instance);
   return {
-    kind: `MOVING ${instance.state}`,
-    level: 'CHANGING',
+    code: 'MOVING',
+    variant: instance.state,
     node: instance.node,
-    severity: 'note',
     subject: service.name,
     title: `${service.name} is ${instance.state} on ${instance.node}`,
     ageMs: instance.stateAgeMs,
@@ -286,10 +270,8 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
   if (progress === null) return [];
   return [
     {
-      kind: 'RESTARTING',
-      level: 'CHANGING',
+      code: 'RESTARTING',
       node: instance.node,
-      severity: 'warning',
       subject: service.name,
       title: `a resource of ${service.name} is being restarted on ${instance.node}`,
       ageMs: null,
@@ -330,10 +312,10 @@ function frozenItem(service: ServiceView): readonly Item[] {
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {
-      kind: everywhere ? 'FROZEN' : `FROZEN ${where}`,
+      code: 'FROZEN',
+      variant: everywhere ? '' : where,
       level: seen.length > 0 || service.frozen ? 'FROZEN' : 'DEGRADED',
       node: frozen[0]!.node,
-      severity: 'warning',
       subject: service.name,
       title: `${service.name} is frozen on ${where}: ${effect}`,
       ageMs: null,
@@ -360,9 +342,8 @@ function unprobedItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const down = resources.filter((resource) => resource.state === 'down');
   return [
     {
-      kind: 'PARTIAL',
+      code: 'PARTIAL',
       node: own.node,
-      severity: 'warning',
       subject: service.name,
       title: `${service.name} is only partly up on ${own.node}`,
       ageMs: own.local.probeAgeMs,
@@ -393,9 +374,8 @@ function leftItem({name}: ServiceView, {node, local}: InstanceView): Item {
   const up = (local?.probe?.resources ?? []).filter(({state}) => state === 'up');
   const rids = up.map(({rid}) => rid).join(',');
   return {
-    kind: 'PARTIAL',
+    code: 'PARTIAL',
     node,
-    severity: 'warning',
     subject: name,
     title: `some resources of ${name} are up on ${node}, although ${name} is not started there`,
     ageMs: local?.probeAgeMs ?? null,
@@ -414,9 +394,8 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
   if (own === undefined || unclear.length === 0) return [];
   return [
     {
-      kind: 'NO_ANSWER',
+      code: 'NO_ANSWER',
       node: own.node,
-      severity: 'note',
       subject: name,
       title: `${name} on ${own.node}: the last probe had no clear result`,
       ageMs: Math.max(...unclear.map(({ageMs}) => ageMs)),
@@ -434,9 +413,8 @@ function impairedItem(service: ServiceView): readonly Item[] {
   if (own?.state !== 'STARTED' || impaired.length === 0) return [];
   return [
     {
-      kind: 'IMPAIRED',
+      code: 'IMPAIRED',
       node: own.node,
-      severity: 'warning',
       subject: service.name,
       title: `${service.name} runs on ${own.node}, but a resource is impaired`,
       ageMs: own.local?.probeAgeMs ?? null,
@@ -462,9 +440,8 @@ function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): rea
         : `The guard can not end ${loose}, nor reset ${node}, because ${guard.noReset ?? ''}.`;
   return [
     {
-      kind: 'UNGUARDED',
+      code: 'UNGUARDED',
       node,
-      severity: 'warning',
       subject: name,
       where: node,
       title: `${name} is unguarded on ${node}: an expired lease permits no takeover`,

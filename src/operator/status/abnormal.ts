@@ -6,7 +6,7 @@ import {bySeverity, itemLines, withoutRepeats} from './item.ts';
 import type {Item} from './item.ts';
 import {blank} from './lines.ts';
 import type {Line} from './lines.ts';
-import {identified, problemsOf, type Problem} from './problems.ts';
+import {problemOf, problemsOf, type Problem} from './problems.ts';
 
 /** If there are more than this many items of one kind, they are merged into a single item. */
 export const itemsPerKindMax = 3;
@@ -19,14 +19,16 @@ export interface Shown extends Problem {
 export function abnormal(view: DaemonView): readonly Shown[] {
   const problems = problemsOf(view);
   // A failback that is still to come is no problem, and neither is a patch.
-  const coming = view.services.flatMap(failbackItems).filter(({severity}) => severity === 'note');
+  const coming = view.services.flatMap(failbackItems).filter(({code}) => code === 'FAILBACK');
   const implied = problems.filter(({isImplied}) => isImplied);
   const impliedBy = ({code, service}: Problem): readonly Problem[] =>
-    /_FAILED$|^FROZEN$/.test(code) ? implied.filter((one) => one.service === service) : [];
+    ['START_FAILED', 'STOP_FAILED', 'FROZEN'].includes(code)
+      ? implied.filter((one) => one.service === service)
+      : [];
   const shown = [
-    ...patchItems(view).map((item) => identified(item, null)),
+    ...patchItems(view).map((item) => problemOf(item, null)),
     ...problems.filter(({isImplied}) => isImplied !== true),
-    ...coming.map((item) => identified(item, item.subject)),
+    ...coming.map((item) => problemOf(item, item.subject)),
   ].map((one) => ({...one, ids: [one, ...impliedBy(one)].map(({id}) => id)}));
   return gather(shown).sort(bySeverity);
 }
@@ -36,7 +38,7 @@ function patchItems({patch}: DaemonView): readonly Item[] {
   if (patch === undefined || patch.isStopped) return [];
   const {text: title, ageMs} = patch;
   const commands = ['ha patch'];
-  return [{kind: 'PATCH', severity: 'note', subject: '', title, ageMs, sentences: [], commands}];
+  return [{code: 'PATCH', subject: '', title, ageMs, sentences: [], commands}];
 }
 
 /** Returns the items as `ha status` shows them below the links, with a blank line before each. */
@@ -49,7 +51,7 @@ function gather(items: readonly Shown[]): Shown[] {
   const kinds = new Map<string, Shown[]>();
   for (const item of items) {
     const own = item.subject === '' ? item.title : (item.where ?? '');
-    const key = `${item.kind} ${item.severity} ${own}`;
+    const key = `${item.code} ${item.variant} ${item.severity} ${own}`;
     kinds.set(key, [...(kinds.get(key) ?? []), item]);
   }
   return [...kinds.values()].flatMap((same) =>

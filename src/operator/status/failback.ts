@@ -13,8 +13,8 @@ export function failbackItems({name, owner, failback}: ServiceView): readonly It
   const when = leftMs === null ? '' : leftMs === 0 ? 'now' : `in ${formatWait(leftMs)}`;
   return [
     {
-      kind: isGivenUp ? 'FAILBACK_GIVEN_UP' : `FAILBACK ${cause?.reason ?? ''}`.trimEnd(),
-      severity: isGivenUp ? 'warning' : 'note',
+      code: isGivenUp ? 'FAILBACK_GIVEN_UP' : 'FAILBACK',
+      variant: cause?.reason ?? '',
       subject: name,
       where: owner,
       node: owner,

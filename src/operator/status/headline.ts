@@ -10,7 +10,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {guardlessNodes} from './guard.ts';
 import {countText} from './instances.ts';
-import {worstLevel, type Level} from './levels.ts';
+import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
   countLinks,
   formatWait,
@@ -26,7 +26,7 @@ import {unreadyNodes, weakestText} from './readiness.ts';
 import {isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
 import {mayStillRunOn} from './whereabouts.ts';
 
-export {levels, type Level} from './levels.ts';
+export {levels, type Level} from '../../base/common/levels.ts';
 
 export interface Headline {
   readonly level: Level;

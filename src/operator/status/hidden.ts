@@ -3,6 +3,7 @@
  * under way, or a new daemon has not looked yet. Unknown is no all-clear.
  */
 
+import {meaningOf} from '../../base/common/problem-codes.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {FlexView, ServiceView} from '../../state/view.ts';
 import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
@@ -20,36 +21,18 @@ export interface Former {
 /** A new daemon has found the problems of its node after so many ms. */
 export const settleMs = 60_000;
 
-/** Every node can tell at any time whether these exist. */
-const evident =
-  /^(?:NODE_\w+|CLUSTER_FROZEN|JOINING|MOVING|RESTARTING|PATCH_STOPPED|FENCE_FAILED)$/;
-/** These end with the run of the service on their node. */
-const ofRun = new Set([
-  'CLIENTS_CUT_OFF',
-  'COMMITS_WAITING',
-  'FAILBACK_GIVEN_UP',
-  'IMPAIRED',
-  'NOT_CONFIGURED',
-  'NO_ANSWER',
-  'PARTIAL',
-  'PART_STOPPED',
-  'RESOURCE_BROKEN',
-  'RESOURCE_UNKNOWN',
-  'STOP_FAILED',
-  'UNGUARDED',
-]);
-
 /**
  * True if the view can not show that a problem, which it no longer lists, is over. `mute` are the
  * living nodes that answer no questions.
  */
 export function isHidden(view: DaemonView, former: Former, mute: readonly string[]): boolean {
   const {code, node, seenBy} = former;
-  if (evident.test(code)) return false;
+  const {ends} = meaningOf(code);
+  if (ends === 'seen') return false;
   const involved = view.nodes.filter(({name, local}) => local || name === node || name === seenBy);
   const isBlind =
     involved.some((one) => !isPresent(one) || (one.local && one.stateAgeMs < settleMs)) ||
-    mute.some((name) => name === seenBy || (name === node && ofRun.has(code)));
+    mute.some((name) => name === seenBy || (name === node && ends === 'run'));
   if (former.service === null) return isBlind || lastsInCluster(view, code);
   const service = view.services.find(({name}) => name === former.service);
   return service !== undefined && lastsInService(service, former, isBlind);
@@ -58,9 +41,10 @@ export function isHidden(view: DaemonView, former: Former, mute: readonly string
 function lastsInCluster(view: DaemonView, code: string): boolean {
   const {arbiter, nodes} = view;
   if (code === 'UNPROTECTED') return !isProtected(view);
-  if (/^(?:ARBITER|WITNESS)_/.test(code)) return arbiter?.state === 'failed';
+  const {ends} = meaningOf(code);
+  if (ends === 'arbiter') return arbiter?.state === 'failed';
   const isAlone = nodes.length > 1 && nodes.filter(isPresent).length === 1;
-  return isAlone && (code === 'LINK' || code.endsWith('_DIFFER'));
+  return isAlone && ends === 'peer';
 }
 
 function lastsInService(service: ServiceView, {code, node}: Former, isBlind: boolean): boolean {
@@ -72,7 +56,7 @@ function lastsInService(service: ServiceView, {code, node}: Former, isBlind: boo
   if (code === 'DUAL_ACTIVE') return instances.some(({state}) => state === 'UNKNOWN');
   const there = instances.find((one) => one.node === node);
   if (there === undefined) return false;
-  if (ofRun.has(code)) {
+  if (meaningOf(code).ends === 'run') {
     const isReplaced = flex === undefined || (!isRunning(there) && flex.up >= flex.target);
     if (isReplaced && instances.some((one) => one !== there && isRunning(one))) return false;
     // A fault becomes an alarm only after several probes.

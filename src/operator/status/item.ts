@@ -1,24 +1,26 @@
 /** One abnormal condition, and how it is printed. */
 
+import type {ProblemCode, Severity} from '../../base/common/problem-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {conditionOf} from './condition.ts';
-import type {Level} from './levels.ts';
+import type {Level} from '../../base/common/levels.ts';
 import type {Line, Tone} from './lines.ts';
 import {dim, pageWidth, paragraph, strong} from './lines.ts';
 import {wrap} from './text.ts';
 
-export interface Item {
-  /** A code, and perhaps more words, such as a reason. Items of the same kind are grouped. */
-  readonly kind: string;
-  /** The code of the problem, if it is not the first word of the kind. */
-  readonly code?: string;
-  /** The first line of the status is at least this bad. */
+/** As its finder tells it. `problemOf` adds what the table of codes says. */
+export interface Item<Code extends string = ProblemCode> {
+  readonly code: Code;
+  /** Such as a reason. Items are grouped only if they have the same code and variant. */
+  readonly variant?: string;
+  /** Set if it is not the level of the code. */
   readonly level?: Level;
   /** The node where the condition exists, or the first of them. */
   readonly node?: string | null;
   /** Set if it is not printed, because a failure or a freeze of the service says the same. */
   readonly isImplied?: true;
-  readonly severity: 'critical' | 'warning' | 'note';
+  /** Set if it is not the severity of the code. */
+  readonly severity?: Severity;
   /** The affected service, node or link. Empty for the cluster. */
   readonly subject: string;
   /**
@@ -36,14 +38,18 @@ export interface Item {
   readonly commands: readonly string[];
 }
 
+export interface Graded extends Item<string> {
+  readonly severity: Severity;
+}
+
 const order = {critical: 0, warning: 1, note: 2} as const;
 
 /** Sorts the worst first. */
-export function bySeverity(one: Pick<Item, 'severity'>, other: Pick<Item, 'severity'>): number {
+export function bySeverity(one: Pick<Graded, 'severity'>, other: Pick<Graded, 'severity'>): number {
   return order[one.severity] - order[other.severity];
 }
 
-const marks: Readonly<Record<Item['severity'], {readonly mark: string; readonly tone: Tone}>> = {
+const marks: Readonly<Record<Severity, {readonly mark: string; readonly tone: Tone}>> = {
   critical: {mark: '!!', tone: 'bad'},
   warning: {mark: '! ', tone: 'warn'},
   note: {mark: '- ', tone: 'plain'},
@@ -52,7 +58,7 @@ const marks: Readonly<Record<Item['severity'], {readonly mark: string; readonly 
 /** `ha status` shows at most this many commands for an item. */
 const commandsMax = 2;
 
-export function itemLines(item: Item): readonly Line[] {
+export function itemLines(item: Graded): readonly Line[] {
   const {mark, tone} = marks[item.severity];
   return [
     ...titleLines(item).map((line, at): Line => [
@@ -72,7 +78,7 @@ function commandLines(command: string): readonly Line[] {
 }
 
 /** Removes repeated commands, so that each is suggested only by the first item that has it. */
-export function withoutRepeats<One extends Item>(items: readonly One[]): readonly One[] {
+export function withoutRepeats<One extends Graded>(items: readonly One[]): readonly One[] {
   const seen = new Set<string>();
   return items.map((item) => {
     const commands = item.commands.filter((command) => !seen.has(command));
@@ -85,7 +91,7 @@ export function withoutRepeats<One extends Item>(items: readonly One[]): readonl
  * Wraps the title, and appends the item's age, such as `(4 min)`. The age is never split between
  * two lines.
  */
-function titleLines(item: Item): readonly Line[] {
+function titleLines(item: Graded): readonly Line[] {
   if (item.ageMs === null) return wrap(item.title, pageWidth - 3).map((line) => [strong(line)]);
   const age = `(${formatAge(item.ageMs)})`;
   const lines = wrap(`${item.title} ${age.replaceAll(' ', noBreak)}`, pageWidth - 3);

@@ -3,23 +3,23 @@
  * alerts all read it.
  */
 
+import {meaningOf} from '../../base/common/problem-codes.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
-import {alarmItem, serviceItems} from './abnormal-services.ts';
-import {bySeverity, type Item} from './item.ts';
-import {worstLevel, type Level} from './levels.ts';
+import {serviceItems} from './abnormal-services.ts';
+import {bySeverity, type Graded, type Item} from './item.ts';
+import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {isChosen} from './whereabouts.ts';
 
-export interface Problem extends Omit<Item, 'node' | 'level'> {
+export interface Problem extends Graded {
   /**
    * The code and what it is about, such as `DOWN web`. It is the same on all nodes, and does not
    * change with the reason. Parts of one problem share it, such as one link to two peers.
    */
   readonly id: string;
-  /** A stable word, such as `DOWN`. */
-  readonly code: string;
+  readonly variant: string;
   readonly service: string | null;
   readonly node: string | null;
   readonly level: Level;
@@ -38,8 +38,8 @@ export function problemsOf(view: DaemonView): readonly Problem[] {
 
 function findProblems(view: DaemonView): Problem[] {
   const found = [
-    ...nodeItems(view).map((item) => identified(item, null)),
-    ...[...serviceItems(view), ...readinessItems(view)].map((one) => identified(one, one.subject)),
+    ...nodeItems(view).map((item) => problemOf(item, null)),
+    ...[...serviceItems(view), ...readinessItems(view)].map((one) => problemOf(one, one.subject)),
   ];
   const alarms: Problem[] = [];
   for (const alarm of view.alarms.filter((one) => !isChosen(view, one))) {
@@ -52,37 +52,34 @@ function findProblems(view: DaemonView): Problem[] {
 }
 
 /** True if the problem describes the same as the alarm, in more detail. */
-function saysMore({kind, code, service, node}: Problem, alarm: AlarmView): boolean {
+function saysMore({code, variant, service, node}: Problem, alarm: AlarmView): boolean {
+  const [other, only = variant] = meaningOf(alarm.code).toldBy ?? [alarm.code];
   // Each instance of a clone can be impaired in its own way.
   if (code === 'IMPAIRED' && (alarm.node ?? node) !== node) return false;
-  if (alarm.service !== undefined) return service === alarm.service && code === alarm.code;
-  return kind === alarm.code || (alarm.code === 'DEGRADED' && code === 'LINK');
+  return code === other && variant === only && service === (alarm.service ?? null);
 }
 
-/** Each node words these from its own side, but they are one problem of the cluster. */
-const ofCluster = /^(?:CONFIG_(?:SKEW|PENDING)|\w+_DIFFER|PATCH_STOPPED|(?:ARBITER|WITNESS)_\w+)$/;
-/** Two nodes say these of each other. */
-const ofPair = new Set(['JEOPARDY', 'DEGRADED']);
+export function alarmItem({code, severity, text, ageMs, remedies, service}: AlarmView): Graded {
+  const {level = severity === 'critical' ? 'ALARM' : 'DEGRADED'} = meaningOf(code);
+  const said = {title: `${code}: ${text}`, sentences: [], commands: remedies};
+  return {code, severity, level, subject: service ?? '', ageMs, ...said};
+}
 
 function ofAlarm(alarm: AlarmView, here: string): Problem {
-  const {code, service = null, node = here, part} = alarm;
-  const item = {...alarmItem(alarm), level: alarmLevel(alarm)};
-  if (ofCluster.test(code) || code === 'DOWN') return identified(item, service);
-  if (service !== null) return identified({...item, node}, service);
-  const about = ofPair.has(code) ? [here, node].sort() : [node, part ?? ''];
-  return {...identified({...item, node}, null), id: [code, ...about].join(' ').trimEnd()};
+  const {code, service = null, node = here} = alarm;
+  const {about} = meaningOf(code);
+  const item = alarmItem(alarm);
+  if (about === 'cluster' || code === 'DOWN') return problemOf(item, service);
+  if (service !== null) return problemOf({...item, node}, service);
+  const names = about === 'pair' ? [here, node].sort() : [node, alarm.part ?? ''];
+  return {...problemOf({...item, node}, null), id: [code, ...names].join(' ').trimEnd()};
 }
 
-function alarmLevel({code, severity}: AlarmView): Level {
-  if (code === 'DUAL_ACTIVE' || code === 'JEOPARDY') return code;
-  // How bad these two are now follows from the states of the service.
-  if (code === 'DOWN' || code === 'STOP_FAILED') return 'DEGRADED';
-  return severity === 'critical' ? 'ALARM' : 'DEGRADED';
-}
-
-export function identified(item: Item, service: string | null): Problem {
-  const {kind, subject, node = null, level = 'OK'} = item;
-  const code = item.code ?? kind.split(' ', 1)[0]!;
-  const about = ofCluster.test(code) ? '' : code === 'NOT_READY' ? `${subject} ${node}` : subject;
-  return {...item, id: `${code} ${about}`.trimEnd(), code, service, node, level};
+export function problemOf(item: Item<string>, service: string | null): Problem {
+  const meaning = meaningOf(item.code);
+  const {code, variant = '', subject, node = null} = item;
+  const {severity = meaning.severity, level = meaning.level ?? 'OK'} = item;
+  const name = code === 'NOT_READY' ? `${subject} ${node}` : subject;
+  const id = meaning.about === 'cluster' ? code : `${code} ${name}`.trimEnd();
+  return {...item, id, variant, service, node, severity, level};
 }

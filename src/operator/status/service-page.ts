@@ -8,7 +8,8 @@ import type {InstanceView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {ServiceProcesses} from '../../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';
-import {alarmItem, serviceItems} from './abnormal-services.ts';
+import {serviceItems} from './abnormal-services.ts';
+import {alarmItem, problemOf} from './problems.ts';
 import {checkLines} from './checks.ts';
 import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
@@ -41,7 +42,9 @@ export function servicePage(
     .filter(({commands}) => commands.length > 1)
     .map((item) => ({...item, sentences: [], commands: item.commands.slice(0, 1)}));
   const own = serviceItems(narrowed).filter(({isImplied}) => isImplied !== true);
-  const items = [...alarms.map(alarmItem), ...own, ...remedies];
+  const items = [...alarms.map(alarmItem), ...own, ...remedies].map((one) =>
+    problemOf(one, service.name),
+  );
   return [...body, ...withoutRepeats(items).flatMap((item) => [blank, ...itemLines(item)])];
 }
 

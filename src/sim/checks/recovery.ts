@@ -40,7 +40,12 @@ function unwell(world: World): Parameters<Report>[0] | null {
       if (holds.some(({covers}) => covers?.(lasting) === true)) continue;
       const what = problem === null ? text : [problem.title, ...problem.sentences].join('; ');
       const about = {node: seen.node, service: lasting.services[0]?.name ?? null};
-      return {rule: 'L1', ...about, text: `${level}: ${what}`, kind: problem?.kind ?? level};
+      return {
+        rule: 'L1',
+        ...about,
+        text: `${level}: ${what}`,
+        kind: problem === null ? level : `${problem.code} ${problem.variant}`.trimEnd(),
+      };
     }
   }
   return null;
