@@ -35,8 +35,7 @@ interface ServiceContext extends ServiceInput {
 const stopped = {frozen: null, failed: null, next: 'rest'} as const;
 
 /** A guard that checks the rules in this order. The first one that fails is the reason. */
-const passes = (...rules: readonly Rule[]) => ({type: 'passes', params: rules}) as const;
-const permit = (scope: PermitScope) => ({type: 'permit', params: scope}) as const;
+const passes = (rules: readonly Rule[]) => ({type: 'passes', params: rules}) as const;
 
 /**
  * The conditions of a start (docs/safety.md). `first` comes last: the other nodes wait for the
@@ -56,10 +55,18 @@ const startRules: readonly Rule[] = [
   'first',
 ];
 
-const startPart = {
-  guard: passes('configured', 'alone', 'vouched', 'entitled'),
-  actions: permit('part'),
-} as const;
+/** What each permit needs. `issuePermit` demands the same of the request that it is given. */
+export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
+  service: [...startRules, 'acknowledged', 'armed', 'room'],
+  resume: ['untaken', 'renewed', 'unchanged'],
+  repair: ['configured', 'unfrozen', 'alone', 'peersProbed', 'vouched', 'entitled', 'due'],
+  part: ['configured', 'alone', 'vouched', 'entitled'],
+  // Standby resources may be up on every node, so they need no ownership.
+  standby: ['configured'],
+};
+
+const permits = (scope: PermitScope) =>
+  ({guard: passes(rulesOf[scope]), actions: {type: 'permit', params: scope}}) as const;
 
 export const serviceMachine = setup({
   types: {
@@ -102,8 +109,7 @@ export const serviceMachine = setup({
   id: 'service',
   initial: 'UNKNOWN',
   context: ({input}) => ({frozen: input.frozen, failed: input.failed, next: 'rest'}),
-  // Standby resources may be up on every node, so they need no ownership.
-  on: {'start.standby': {guard: passes('configured'), actions: permit('standby')}},
+  on: {'start.standby': permits('standby')},
   states: {
     /**
      * The state from the start of the daemon until the first probe. If the probe gives no clear
@@ -112,11 +118,7 @@ export const serviceMachine = setup({
      */
     UNKNOWN: {
       on: {
-        'resume': {
-          guard: passes('untaken', 'renewed', 'unchanged'),
-          target: 'FOUND_UP',
-          actions: permit('resume'),
-        },
+        'resume': {...permits('resume'), target: 'FOUND_UP'},
         'probe.done': [
           {guard: 'probedUp', target: 'FOUND_UP'},
           {guard: 'probedDown', target: 'FOUND_DOWN'},
@@ -161,7 +163,7 @@ export const serviceMachine = setup({
     },
     STOPPED: {
       on: {
-        'propose': {guard: passes(...startRules), target: 'START_READY'},
+        'propose': {guard: passes(startRules), target: 'START_READY'},
         'probe.done': {guard: 'probedUp', target: 'STARTED'},
         'freeze': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'freeze.stop': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
@@ -171,13 +173,9 @@ export const serviceMachine = setup({
     START_READY: {
       on: {
         'propose': [
-          {
-            guard: passes(...startRules, 'acknowledged', 'armed', 'room'),
-            target: 'STARTING',
-            actions: permit('service'),
-          },
-          // Only one of these last three is missing. There is no timeout for them.
-          {guard: passes(...startRules)},
+          {...permits('service'), target: 'STARTING'},
+          // Only one of its last three rules has failed. There is no timeout for them.
+          {guard: passes(startRules)},
           {target: 'STOPPED'},
         ],
         'yield': {target: 'STOPPED'},
@@ -213,19 +211,8 @@ export const serviceMachine = setup({
     },
     STARTED: {
       on: {
-        'repair': {
-          guard: passes(
-            'configured',
-            'unfrozen',
-            'alone',
-            'peersProbed',
-            'vouched',
-            'entitled',
-            'due',
-          ),
-          actions: permit('repair'),
-        },
-        'start.part': startPart,
+        'repair': permits('repair'),
+        'start.part': permits('part'),
         'suspend': {target: 'UNKNOWN'},
         'stop': [
           {guard: 'stopAsFailed', target: 'STOPPING', actions: ['thenFail', 'stop']},
@@ -325,7 +312,7 @@ export const serviceMachine = setup({
         'freeze.stop': {target: 'STOPPING', actions: ['thenFreezeStopped', 'stop']},
         'probe.done': {guard: 'probedDown', target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'declare': [{guard: 'declaredUp'}, {target: 'FROZEN_STOP', actions: 'frozenAsStopped'}],
-        'start.part': startPart,
+        'start.part': permits('part'),
         'suspend': {target: 'UNKNOWN'},
       },
     },

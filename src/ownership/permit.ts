@@ -19,6 +19,7 @@ import {lastOwner, takeOwnership} from './epoch.ts';
 import {markOf} from './arbiter-right.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
+import {rulesOf} from '../fsm/service-machine.ts';
 
 /**
  * The right to run one plan that starts resources. The private field keeps it from being forged.
@@ -48,7 +49,9 @@ export type {Permit};
 
 /** A permit for the whole service makes this node its owner. */
 export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
-  assert(request.refusal === null, 'a refused start request gets no permit');
+  const hasPassed =
+    request.refusal === null && rulesOf[scope].every((rule) => request.hasPassed(rule));
+  assert(hasPassed, 'a permit needs a start request that has passed all rules of its scope');
   if (scope === 'service') takeOver(request);
   return new Permit(request.service, scope);
 }

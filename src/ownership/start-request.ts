@@ -85,6 +85,10 @@ export class StartRequest {
     return this.#refusal;
   }
 
+  hasPassed(rule: Rule): boolean {
+    return this.#passed.has(rule);
+  }
+
   passes(rule: Rule): boolean {
     if (this.#passed.has(rule)) return true;
     if (this.#refusal !== null) return false;

@@ -8,6 +8,8 @@ import {issuePermit} from '../../src/ownership/permit.ts';
 import {StartRequest} from '../../src/ownership/start-request.ts';
 import {clusterConfig, Desk, freeze, node2, run, web} from '../engine/rig.ts';
 import {readFiles} from '../tidy/files.ts';
+import {rulesOf} from '../../src/fsm/service-machine.ts';
+import type {Rule} from '../../src/fsm/types.ts';
 
 const sources = ['engine', 'ownership', 'fsm'].flatMap((room) => readFiles(`src/${room}`));
 const filesWith = (pattern: RegExp): readonly string[] =>
@@ -28,9 +30,18 @@ describe('the source', () => {
 });
 
 describe('a permit', () => {
-  const {engine} = new Desk(clusterConfig({}));
+  const config = clusterConfig({});
+  const desks = [new Desk(config), new Desk(config, {node: node2})] as const;
+  desks[0].probe('up');
+  desks[1].probe('down');
+  run(desks, 6_000);
+  const {engine} = desks[0];
   const service = engine.services[0]!;
-  const request = (): StartRequest => new StartRequest(engine, service, new Reading(engine));
+  const after = (rules: readonly Rule[]): StartRequest => {
+    const request = new StartRequest(engine, service, new Reading(engine));
+    expect(rules.filter((rule) => !request.passes(rule))).toEqual([]);
+    return request;
+  };
   const planOf = (epoch: number) => {
     const built = buildPlan(service.config, {kind: 'start', epoch, count: 1});
     if (!built.ok) throw new Error(built.error.message);
@@ -38,21 +49,35 @@ describe('a permit', () => {
   };
 
   it('covers one plan of its epoch', () => {
-    const permit = issuePermit(request(), 'repair');
+    const permit = issuePermit(after(rulesOf.repair), 'repair');
     expect(() => permit.spend(planOf(service.epoch + 1))).toThrow(/permit/);
     permit.spend(planOf(service.epoch));
     expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
   });
 
   it('for standby resources covers no others', () => {
-    const permit = issuePermit(request(), 'standby');
+    const permit = issuePermit(after(rulesOf.standby), 'standby');
     expect(() => permit.spend(planOf(service.epoch))).toThrow(/permit/);
   });
 
+  it.each(['service', 'resume', 'repair', 'part', 'standby'] as const)(
+    'for the scope %s is not made if no rule was checked',
+    (scope) => {
+      const {epoch} = service;
+      expect(() => issuePermit(after([]), scope)).toThrow(/permit/);
+      expect(service.epoch).toBe(epoch);
+    },
+  );
+
+  it.each(rulesOf.repair)('for a repair is not made without the rule %s', (missing) => {
+    const request = after(rulesOf.repair.filter((rule) => rule !== missing));
+    expect(() => issuePermit(request, 'repair')).toThrow(/permit/);
+  });
+
   it('is not made for a start request that a rule has refused', () => {
-    const refused = request();
-    expect(refused.passes('peersOut')).toBe(false);
-    expect(() => issuePermit(refused, 'service')).toThrow(/permit/);
+    const refused = after(rulesOf.standby);
+    expect(refused.passes('untaken')).toBe(false);
+    expect(() => issuePermit(refused, 'standby')).toThrow(/permit/);
   });
 });
 

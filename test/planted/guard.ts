@@ -14,8 +14,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a suspended service is resumed without a permit, as soon as the lease is back',
     file: 'fsm/service-machine.ts',
-    find: "guard: passes('untaken', 'renewed', 'unchanged'),",
-    replace: "guard: passes('renewed'),",
+    find: "resume: ['untaken', 'renewed', 'unchanged'],",
+    replace: "resume: ['renewed'],",
     by: {scenario: 'suspension-taken-over-and-back'},
     fast: true,
   },

@@ -117,7 +117,7 @@ export const starts: readonly Defect[] = [
   {
     name: 'what died is restarted beside the node that it was moved to',
     file: 'fsm/service-machine.ts',
-    find: "'alone',\n            'peersProbed',",
+    find: "'alone', 'peersProbed',",
     replace: "'configured',",
     by: {scenario: 'moved-while-drained'},
   },
