@@ -43,6 +43,7 @@ import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {Replica, type Replication} from '../state/replica.ts';
 import {kindOf} from '../drivers/types.ts';
+import {LeaseHold} from '../state/lease-hold.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -304,8 +305,6 @@ const nothingPending = {
   handUntilMs: null,
   deferredMs: null,
   unableSinceMs: null,
-  rightlessMs: null,
-  lapsedMs: null,
 } as const;
 
 const nothingSeen = {
@@ -349,7 +348,7 @@ export function addService(
     cause: cause('waiting-for-probe', 'the daemon has just started'),
     epoch: facts.epoch,
     owner: facts.owner,
-    ...savedRight(engine, facts),
+    lease: savedLease(engine, facts),
     waiting: null,
     waitUntilMs: null,
     verdicts: new Map(),
@@ -470,12 +469,10 @@ function recordStart(engine: Engine): void {
 }
 
 /** A suspension outlasts the daemon, but not the boot. */
-function savedRight(
-  engine: Engine,
-  facts: ServiceFacts,
-): Pick<ServiceRuntime, 'rightLost' | 'suspension'> {
-  const isSuspended = facts.suspended === true && facts.bootId === engine.bootId;
-  return {rightLost: false, suspension: isSuspended ? {endMs: engine.nowMs, endedBy: null} : null};
+function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
+  const isSuspended = facts.suspended === true && facts.bootId === bootId;
+  const suspension = isSuspended ? {endMs: nowMs, endedBy: null} : null;
+  return new LeaseHold({isSpared: facts.spared === true, suspension});
 }
 
 function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
@@ -487,9 +484,8 @@ function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
 /** What earlier daemons have heard about the service on other nodes. */
 function heardBefore(
   facts: ServiceFacts,
-): Pick<ServiceRuntime, 'replica' | 'holder' | 'outlives' | 'outlasting' | 'isSpared'> {
+): Pick<ServiceRuntime, 'replica' | 'holder' | 'outlives' | 'outlasting'> {
   return {
-    isSpared: facts.spared === true,
     replica: new Replica(replicationOf, facts.ahead ?? null),
     holder: facts.holder ?? null,
     outlives: facts.outlives ?? null,

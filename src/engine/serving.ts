@@ -61,7 +61,7 @@ export function servingNow(
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, look, config} = service;
   if (state === 'UNKNOWN') {
-    if (probe?.state === 'unknown' || (service.interrupted ?? service.suspension) !== null)
+    if (probe?.state === 'unknown' || (service.interrupted ?? service.lease.suspension) !== null)
       return false;
     if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) !== null) return false;
   } else if (state !== 'STARTED' && state !== 'FROZEN_START') return false;

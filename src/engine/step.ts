@@ -338,7 +338,7 @@ function wakeWhoWaitsForDisk(engine: Engine): void {
   for (const service of engine.services) {
     const reason = service.waiting?.reason;
     const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
-    if (waits || service.suspension !== null) markDirty(engine, service);
+    if (waits || service.lease.suspension !== null) markDirty(engine, service);
   }
 }
 

@@ -57,13 +57,12 @@ function frozen(reason: Cause['reason'], detail: string): Refusal {
  * Refuses if this node has neither a lease nor acknowledgements from all peers, because the service
  * would have to stop again at once.
  */
-export function withoutRight(
+export function withoutLease(
   engine: Engine,
   service: ServiceRuntime,
   rights: Rights,
 ): Refusal | null {
-  if (!service.rightLost && !rights.isOver(service)) return null;
-  if (service.rightlessMs !== null) service.rightlessMs = engine.nowMs;
+  if (!service.lease.isLost && !rights.isOver(service)) return null;
   const others = `at least one other node does not acknowledge ${engine.node}'s heartbeats`;
   const detail =
     `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
@@ -71,27 +70,18 @@ export function withoutRight(
   return ours(no('no-right', detail));
 }
 
-/**
- * How long this node waits before it restarts a service, as a multiple of the dead time. The wait
- * begins once the node has regained its lease or its contact with the other nodes.
- */
-const steadyDeads = 4;
-
-/**
- * If the service was stopped for lack of a right, an automatic start waits until the right has been
- * back for `steadyDeads` dead times. This keeps the service from flapping.
- */
+/** An automatic start waits until a flapping lease has held for a while. */
 export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights): Refusal | null {
   const {nowMs, config} = engine;
   if (!rights.bind(service)) return null;
-  if (service.rightlessMs === null || service.ordered !== null) return null;
-  const restMs = service.rightlessMs + steadyDeads * config.timing.deadMs - nowMs;
+  if (service.ordered !== null) return null;
+  const restMs = service.lease.steadyAtMs(config.timing.deadMs) - nowMs;
   if (restMs <= 0) return null;
   const detail =
     'this node recently lost its lease or its contact with the other nodes, so the start is ' +
     'delayed until the lease or contact is stable';
-  // Only `withoutRight` notices a break. So check again when the delay ends, or earlier if the
-  // right would expire before that.
+  // Only `withoutLease` notices a break. So check again when the delay ends, or earlier if the
+  // lease would expire before that.
   const waitMs = Math.min(restMs, rights.stopBeginsMs(service) - nowMs);
   return ours({...no('no-right', detail), waitMs});
 }

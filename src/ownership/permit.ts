@@ -66,7 +66,7 @@ function takeOver({engine, service, over}: StartRequest): void {
   takeOwnership(service, Math.max(service.epoch + leap, revisionOf(engine, over)));
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
-  service.rightlessMs = service.deferredMs = null;
+  service.lease.trust();
   service.replica.noteScripts([]);
   for (const {peer, verdict, question} of over) {
     record(engine, {

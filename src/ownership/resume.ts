@@ -94,9 +94,9 @@ function hasPromised(engine: Engine, peer: PeerRuntime, service: ServiceRuntime)
  * True if the peer was silent before the deadline, and has left no trace since on what a takeover
  * needs: it must have written to the disks within their dead time, or be heard by a majority.
  */
-function wasAway(engine: Engine, peer: PeerRuntime, {suspension}: ServiceRuntime): boolean {
+function wasAway(engine: Engine, peer: PeerRuntime, {lease}: ServiceRuntime): boolean {
   const {config, media, peerView, peers, nowMs} = engine;
-  const endMs = suspension!.endMs;
+  const endMs = lease.suspension!.endMs;
   const others = [...peers.values()].filter(isAlive);
   const heardMs = others.map(({witness}) => witness.get(peer.name)?.advancedMs ?? -Infinity);
   const deadMs = Math.max(config.timing.deadMs, ...config.disks.map((disk) => disk.deadMs));

@@ -14,7 +14,7 @@ import {awaitedLook, owedLook} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
-import {forbidden, frozenBy, removed, unsteady, withoutRight} from './own-conditions.ts';
+import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
 import {isAlive} from '../state/peer.ts';
 import {no, ours, stalled} from './refusal.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
@@ -41,7 +41,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   vouched,
   awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
   copyWhole,
-  entitled: ({engine, service, reading}) => withoutRight(engine, service, reading.rights),
+  entitled: ({engine, service, reading}) => withoutLease(engine, service, reading.rights),
   steady: ({engine, service, reading}) => unsteady(engine, service, reading.rights),
   acknowledged,
   armed,

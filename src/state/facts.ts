@@ -25,10 +25,10 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     ...triesOf(service),
     ...failbackFacts(service.failback),
     ...(service.retry.mark?.isSeen === false && {marked: true as const}),
-    ...((service.suspension !== null || service.side?.purpose === 'resume') && {
+    ...((service.lease.suspension !== null || service.side?.purpose === 'resume') && {
       suspended: true as const,
     }),
-    ...(service.isSpared && {spared: true as const}),
+    ...(service.lease.isSpared && {spared: true as const}),
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),
     ...(isLeftRunning(service) && {removed: asText(service.config)}),
     epoch: service.epoch,

@@ -15,6 +15,7 @@ import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 import type {Replica} from './replica.ts';
+import type {LeaseHold} from './lease-hold.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -47,19 +48,7 @@ export interface ServiceRuntime {
    */
   readonly epoch: number;
   readonly owner: boolean;
-  /**
-   * True if this node's lease for the service expired while the daemon was stalled. Another node
-   * may have taken the service over in that gap. So the service must be stopped here, even if the
-   * lease has been renewed since.
-   */
-  rightLost: boolean;
-  /**
-   * Set while the guard has suspended the service. `endMs` is the deadline that has passed, and
-   * `endedBy` says that the guard has killed the processes since.
-   */
-  suspension: {readonly endMs: number; readonly endedBy: Cause | null} | null;
-  /** True if the service outlives the lease, because the others know that this node is frozen. */
-  isSpared: boolean;
+  readonly lease: LeaseHold;
   waiting: Cause | null;
   waitUntilMs: number | null;
   /** The last verdict on each other node, for the journal and `ha explain`. */
@@ -189,14 +178,6 @@ export interface ServiceRuntime {
    * no such problem.
    */
   unableSinceMs: number | null;
-  /**
-   * The last time at which this node had neither a lease nor contact with its peers. The next
-   * automatic start of the service is delayed until a while after this time. Null unless the
-   * service was stopped because both were missing, and not for the first time.
-   */
-  rightlessMs: number | null;
-  /** When the service was last stopped for that reason. */
-  lapsedMs: number | null;
   /**
    * Set if an operator ordered a start here. Then `orchestrate` and the preference among the nodes
    * do not matter.

@@ -87,7 +87,7 @@ describe('a confirmation that replaces the lease', () => {
     expect(stopsOn(stage, 'node2')).toBe(0);
     stage.do('cut * *>*');
     stage.run(60_000);
-    expect(stage.engine('node2').services[0]!.suspension).not.toBeNull();
+    expect(stage.engine('node2').services[0]!.lease.suspension).not.toBeNull();
     expect(stage.broken).toEqual([]);
   });
 });

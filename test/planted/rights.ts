@@ -35,7 +35,7 @@ export const rights: readonly Defect[] = [
   {
     name: 'a right that was lost counts again at once',
     file: 'ownership/own-conditions.ts',
-    find: 'if (service.rightlessMs === null || service.ordered !== null) return null;',
+    find: 'if (service.ordered !== null) return null;',
     replace: 'if (service.ordered !== undefined) return null;',
     by: {scenario: 'right-comes-and-goes'},
   },

@@ -58,7 +58,7 @@ const mayHaveAddress: readonly ServiceState[] = [...running, 'STOPPING', 'STOP_F
 export function mayHold(engine: Engine | null, name: ServiceName, nowMs: number): boolean {
   const service = engine?.byName.get(engineName(engine, name));
   if (engine === null || service === undefined || !isCurrent(engine, nowMs)) return false;
-  if (!running.includes(service.state) || service.rightLost) return false;
+  if (!running.includes(service.state) || service.lease.isLost) return false;
   if (service.plan?.aborted === true) return false;
   const rival = findRival(engine, service);
   return rival === null || (service.state !== 'FROZEN_START' && outranks(engine, service, rival));

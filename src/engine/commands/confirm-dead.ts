@@ -52,7 +52,7 @@ export function confirmDead(
 function countOut(engine: Engine, confirmation: Confirmation): void {
   confirm(engine, engine.peers.get(confirmation.node)!, confirmation);
   // The operator has explained the lost contact, so no start waits for it to be stable.
-  for (const service of engine.services) service.rightlessMs = null;
+  for (const service of engine.services) service.lease.trust();
 }
 
 /**

@@ -36,7 +36,7 @@ export function redirect(engine: Engine, service: ServiceRuntime, asked: Asked):
 
 export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
   const {name} = service.config;
-  if (service.suspension !== null && service.plan === null) {
+  if (service.lease.suspension !== null && service.plan === null) {
     return answer(exitCodes.failed, `${name} is suspended here. To see why: ha explain ${name}`);
   }
   // Suggest `ha unfreeze`, except after a failed stop, where it would not help.

@@ -43,7 +43,7 @@ export function obeyNodeOrders(engine: Engine): void {
   };
   if (fields.every((field) => facts[field] === next[field])) return;
   if (next.frozen === null && next.clusterFrozen === null) {
-    for (const service of engine.services) service.isSpared = false;
+    for (const service of engine.services) service.lease.spare(false);
     if (engine.guard.told?.isKeep === false) engine.guard.told = null;
   }
   const isLifted = fields.some((field) => facts[field] !== null && next[field] === null);

@@ -122,14 +122,14 @@ function tend(
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
-    service.suspension = null;
+    service.lease.endSuspension();
   }
   if (guard.doomed.has(name) && isUp(service)) {
-    service.rightLost = true;
+    service.lease.noteLost(true);
     markDirty(engine, service);
   }
   noteUnguarded(engine, service, isBound);
-  if (service.suspension?.endedBy === null) return suspendedTerm(engine, service);
+  if (service.lease.suspension?.endedBy === null) return suspendedTerm(engine, service);
   const term = isNeeded(engine, service) ? termOf(engine, service, {rights, isBound}) : null;
   if (term === null || isSpent(engine, name, term)) {
     guard.deadlines.delete(name);
@@ -142,7 +142,7 @@ function tend(
 
 /** Its deadline has passed, so that a new guard suspends it as well. */
 function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
-  const {endMs} = service.suspension!;
+  const {endMs} = service.lease.suspension!;
   const isStopping = service.state === 'STOPPING' || service.plan?.aborted === true;
   engine.guard.deadlines.set(service.config.name, endMs);
   return {
@@ -277,7 +277,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     if (service === undefined || !guard.deadlines.has(report.service)) return;
     const wasAble = willSuspend(engine, service);
     guard.measured.set(report.service, report);
-    if (wasAble || service.suspension !== null) markDirty(engine, service);
+    if (wasAble || service.lease.suspension !== null) markDirty(engine, service);
     guard.changed.add(report.service);
     return;
   }
@@ -308,7 +308,8 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
   const service = engine.byName.get(name) ?? null;
   // The daemon takes the last steps too if the guard is late, so the same news can come twice.
   if (date === undefined && guard.spent.has(name)) return;
-  const isNoted = date === undefined && (service?.suspension != null || guard.doomed.has(name));
+  const isNoted =
+    date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
   if (kind === 'suspended' && isNoted) return;
   if (kind === 'resumed') {
     guard.last = {news, atMs: engine.nowMs - ageMs};
@@ -328,7 +329,7 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
     if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
     return;
   }
-  if (service.suspension !== null) service.suspension = {...service.suspension, endedBy: why};
+  service.lease.noteKilled(why);
   // What the guard has ended while no daemon listened is started again too.
   if (date !== undefined && kind !== 'unplugged') service.resumes = true;
   if (date !== undefined || endMs === undefined) return;
@@ -341,7 +342,7 @@ function onNews(engine: Engine, report: GuardReport & {readonly kind: 'news'}): 
 }
 
 function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
-  service.suspension = {endMs, endedBy: null};
+  service.lease.suspend(endMs);
   // A check that is under way may have found the service half suspended.
   service.looksAnew ||= service.probing;
   engine.guard.changed.add(service.config.name);

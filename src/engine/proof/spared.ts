@@ -25,13 +25,14 @@ export function noteTold(engine: Engine): void {
 /** Updates `isSpared`. It is saved, because the next daemon may be unable to ask the others. */
 export function noteSpared(engine: Engine, service: ServiceRuntime): void {
   const {told, doomed} = engine.guard;
-  const {state, isSpared, config} = service;
+  const {state, lease, config} = service;
+  const {isSpared} = lease;
   if (told === null && !isSpared) return;
-  if (told === null || isDown(state) || doomed.has(config.name)) service.isSpared = false;
+  if (told === null || isDown(state) || doomed.has(config.name)) service.lease.spare(false);
   else if (state === 'STARTED' && !isSpared && !told.isKeep) {
-    service.isSpared = allHeedFreeze(engine) && isKnown(engine, service, told);
+    service.lease.spare(allHeedFreeze(engine) && isKnown(engine, service, told));
   }
-  if (service.isSpared !== isSpared) persistChanged(engine, service);
+  if (service.lease.isSpared !== isSpared) persistChanged(engine, service);
 }
 
 /** Release 0.2 takes services over from a frozen node. */

@@ -351,7 +351,7 @@ function isLeftRunning({state}: ServiceRuntime): boolean {
 
 /** True if the service runs under a freeze of this node that the other nodes know of. */
 function isSpared(service: ServiceRuntime): boolean {
-  return service.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
+  return service.lease.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
 }
 
 function isBusy(state: ServiceState): boolean {

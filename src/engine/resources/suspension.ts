@@ -20,7 +20,8 @@ const resumed = cause('guard-resumed', 'the same processes run again');
 
 /** Called before each other decision about the service. True if it is suspended. */
 export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
-  const {suspension, state, plan, failed, interrupted} = service;
+  const {lease, state, plan, failed, interrupted} = service;
+  const {suspension} = lease;
   if (suspension === null || state === 'STOPPING' || state === 'STOP_FAILED') return false;
   if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
   if (plan !== null || failed !== null || interrupted !== null) {
@@ -50,7 +51,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
 
 /** The guard thaws the processes with its next order, and a start brings the addresses back. */
 function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false {
-  service.suspension = null;
+  service.lease.endSuspension();
   engine.guard.resumed.add(service.config.name);
   notice(engine, 'info', service, resumed);
   const {removed} = engine.guard.measured.get(service.config.name)!;
@@ -78,7 +79,7 @@ export function resumeEnded(
 
 /** The guard has killed the processes. In a freeze only a probe follows. */
 function tidyUp(engine: Engine, service: ServiceRuntime, why: Cause): false {
-  service.suspension = null;
+  service.lease.endSuspension();
   persistChanged(engine, service);
   if (service.freeze !== null) lookAnew(engine, service);
   else if (service.plan?.aborted !== true) stop(engine, service, why);

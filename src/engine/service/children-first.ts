@@ -47,7 +47,7 @@ export function beginStop(
   const waitMs = childrenWaitMs(config.services, service.config.name);
   if (service.handUntilMs !== null) service.handUntilMs += orderDelayMs(engine, service);
   const isFree = waitMs === 0 || !isUpState(from) || safetyReasons.has(why.reason);
-  if (isFree && service.suspension === null) {
+  if (isFree && service.lease.suspension === null) {
     startPlan(engine, service, {type: 'stop', cause: why});
     return;
   }
@@ -74,7 +74,7 @@ export function orderDelayMs({config: {services}}: Engine, {config}: ServiceRunt
 }
 
 interface Look {
-  readonly rightLost: boolean;
+  readonly leaseLost: boolean;
   readonly reading: Reading;
 }
 
@@ -83,11 +83,11 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
   const {plan, config} = service;
   if (plan?.isHeld !== true) return;
   const {nowMs} = engine;
-  if (service.suspension?.endedBy === null && nowMs < plan.startedMs + killMsMax) {
+  if (service.lease.suspension?.endedBy === null && nowMs < plan.startedMs + killMsMax) {
     service.waitUntilMs = plan.startedMs + killMsMax;
     return;
   }
-  service.suspension = null;
+  service.lease.endSuspension();
   const {rights} = look.reading;
   const children = awaitedChildren(engine, service, look.reading);
   const limitOf = ({state}: Child): number =>
@@ -122,10 +122,10 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
 function dangerOf(
   engine: Engine,
   service: ServiceRuntime,
-  {rightLost, reading}: Look,
+  {leaseLost, reading}: Look,
 ): string | null {
   const isDoomed = engine.guard.doomed.has(service.config.name);
-  if (rightLost || isDoomed || reading.rights.isOver(service)) return 'its lease ends';
+  if (leaseLost || isDoomed || reading.rights.isOver(service)) return 'its lease ends';
   if (findRival(engine, service) !== null) return 'another node runs it too';
   const isLost = service.probe?.resources.some(({lost}) => lost === true) === true;
   return isLost ? 'another node has taken one of its resources' : null;

@@ -103,6 +103,7 @@ function decide(type: Proposal['type'], request: StartRequest): PermitScope | nu
   const {status, error} = service.actor.getSnapshot();
   // XState catches the exception of a guard. A defect in a rule must end the daemon like any other.
   if (status === 'error') throw error;
+  if (request.refusal?.rule === 'entitled') service.lease.noteMissing(engine.nowMs);
   const [intent] = engine.intents.splice(0);
   return intent?.type === 'start' ? intent.scope : null;
 }
@@ -142,6 +143,7 @@ function enter(
   // STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.toldSequence = 0;
   if (to === 'START_READY' || to === 'FROZEN_START') service.readySequence = 0;
+  if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
   if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);

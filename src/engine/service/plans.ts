@@ -172,7 +172,7 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
   // No probe is useful while an action of the previous daemon may still run.
   if (service.probing || service.leftover !== null) return;
   // A frozen program answers no check.
-  if (service.suspension !== null) return;
+  if (service.lease.suspension !== null) return;
   service.probing = true;
   // The result of this probe determines the time of the next one.
   service.nextProbeMs = null;

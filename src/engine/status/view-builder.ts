@@ -103,7 +103,7 @@ function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceVi
   if (endMs === undefined) return {};
   const hold = {leftMs: Math.max(0, endMs - engine.nowMs), loose: looseOf(engine, service)};
   const limit = willSuspend(engine, service) && {suspendMs: suspendMsOf(engine, service)};
-  return {hold: {...hold, ...limit, ...(service.suspension !== null && {suspended: true})}};
+  return {hold: {...hold, ...limit, ...(service.lease.suspension !== null && {suspended: true})}};
 }
 
 function watchdogView(engine: Engine): WatchdogView {

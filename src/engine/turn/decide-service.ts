@@ -49,8 +49,8 @@ import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
-  const {rightLost} = service;
-  service.rightLost = false;
+  const leaseLost = service.lease.isLost;
+  service.lease.noteLost(false);
   dropOldWaits(engine, service);
   settleName(engine, service);
   obeyOrders(engine, service);
@@ -79,16 +79,16 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
       lookAtReady(engine, service, reading);
       break;
     case 'STARTING':
-      // Undo the running start if this node has lost the right to run the service. A start that was
+      // Undo the running start if this node has lost the lease for the service. A start that was
       // already aborted needs nothing more.
       if (service.plan?.aborted === true) break;
-      if (rightLost || reading.rights.isOver(service))
-        giveUp(engine, service, {rightLost, reading});
+      if (leaseLost || reading.rights.isOver(service))
+        giveUp(engine, service, {leaseLost, reading});
       followParents(engine, service, reading);
       break;
     case 'STARTED':
-      if (mustStop(engine, service, {rightLost, reading}))
-        giveUp(engine, service, {rightLost, reading});
+      if (mustStop(engine, service, {leaseLost, reading}))
+        giveUp(engine, service, {leaseLost, reading});
       else freezeOnceStarted(engine, service);
       stopIfUnfit(engine, service);
       followParents(engine, service, reading);
@@ -110,7 +110,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
     case 'FROZEN_START':
       break;
   }
-  awaitChildren(engine, service, {rightLost, reading});
+  awaitChildren(engine, service, {leaseLost, reading});
   tendFailback(engine, service);
   if (service.state !== 'UNKNOWN') probeDue(engine, service);
   settleOrders(engine, service);
@@ -187,25 +187,22 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 interface Look {
-  readonly rightLost: boolean;
+  readonly leaseLost: boolean;
   readonly reading: Reading;
 }
 
 /** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
-function mustStop(engine: Engine, service: ServiceRuntime, {rightLost, reading}: Look): boolean {
-  if (service.isSpared || willSuspend(engine, service)) return false;
-  return rightLost || reading.rights.isOver(service);
+function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): boolean {
+  if (service.lease.isSpared || willSuspend(engine, service)) return false;
+  return leaseLost || reading.rights.isOver(service);
 }
-
-/** A lease that is lost again within this many dead times is flapping. */
-const flappingDeads = 60;
 
 /**
  * Stops a service because this node has lost both its lease and its contact with the peers. If that
  * repeats itself, the lease or the contact must be stable for some time before the next start here.
- * There is no such wait if the cause was a stall of this daemon (`rightLost`).
+ * There is no such wait if the cause was a stall of this daemon (`leaseLost`).
  */
-function giveUp(engine: Engine, service: ServiceRuntime, {rightLost, reading}: Look): void {
+function giveUp(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): void {
   const leftMs = Math.round(reading.rights.untilMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
@@ -213,10 +210,9 @@ function giveUp(engine: Engine, service: ServiceRuntime, {rightLost, reading}: L
       `acknowledge its heartbeats (${leftMs} ms left for the stop)`,
   );
   notice(engine, 'alarm', service, why);
-  if (!rightLost) {
-    const agoMs = engine.nowMs - (service.lapsedMs ?? -Infinity);
-    if (agoMs < flappingDeads * engine.config.timing.deadMs) service.rightlessMs = engine.nowMs;
-    service.lapsedMs = service.unableSinceMs = engine.nowMs;
+  if (!leaseLost) {
+    service.lease.noteStopped({nowMs: engine.nowMs, deadMs: engine.config.timing.deadMs});
+    service.unableSinceMs = engine.nowMs;
   }
   service.resumes = true;
   abortPlan(engine, service);
@@ -273,7 +269,8 @@ export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Ri
     lookDueMs(service),
     trackingDueMs(service),
   );
-  const holds = (service.state === 'STARTED' && !service.isSpared) || service.state === 'STARTING';
+  const holds =
+    (service.state === 'STARTED' && !service.lease.isSpared) || service.state === 'STARTING';
   if (!holds || service.plan?.aborted === true || !rights.bind(service)) return due;
   return willSuspend(engine, service) ? due : Math.min(due, rights.stopBeginsMs(service));
 }

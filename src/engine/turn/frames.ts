@@ -242,8 +242,8 @@ function lacksClaims(engine: Engine): boolean {
 
 /** For a suspended service the other nodes and the disks are asked at once, and at each beat. */
 function awaitsAnswer({services, nowMs, config, nextBeatMs}: Engine): boolean {
-  const isAsked = ({suspension, sinceMs}: ServiceRuntime): boolean =>
-    suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
+  const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>
+    lease.suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
   return services.some(isAsked);
 }
 

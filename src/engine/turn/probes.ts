@@ -66,7 +66,7 @@ export function onProbeResult(
   const {looksAgain: isOld, looksAnew: isOver} = service;
   service.looksAgain = service.looksAnew = false;
   if (isOld || isOver) requestProbe(engine, service);
-  if (isOver || service.suspension !== null) return;
+  if (isOver || service.lease.suspension !== null) return;
   if (isReviewing(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
     service.nextProbeMs = engine.nowMs;

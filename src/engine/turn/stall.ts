@@ -53,7 +53,7 @@ export function onDrained(engine: Engine): void {
     // A start must not go on for even a moment after its deadline.
     const hasLapsed = !isAlone && engine.nowMs >= (deadlines.get(service.config.name) ?? Infinity);
     const isLate = service.plan !== null && hasLapsed && rights.bind(service);
-    service.rightLost = isLate || rights.isOver(service);
+    service.lease.noteLost(isLate || rights.isOver(service));
   }
   markAllDirty(engine);
   engine.reviewLeft = engine.dirty.length;
