@@ -44,6 +44,7 @@ import {createReady} from '../state/readiness.ts';
 import {Replica, type Replication} from '../state/replica.ts';
 import {kindOf} from '../drivers/types.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
+import {Announcement} from '../state/announcement.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -320,7 +321,6 @@ const nothingSeen = {
 const nothingAdrift = {
   rest: null,
   severedMs: null,
-  foundRunning: false,
   byHand: false,
   dual: false,
 } as const;
@@ -379,8 +379,7 @@ export function addService(
     tracking: createTracking(),
     restarts: new Map(),
     fallback: null,
-    readySequence: 0,
-    toldSequence: 0,
+    told: new Announcement(),
     ...nothingPending,
     ordered: null,
     freezeAfterStart: null,

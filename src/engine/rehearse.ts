@@ -208,7 +208,7 @@ function assumeHeard(copy: Engine): void {
   for (const service of copy.services) {
     if (service.look.question !== 0 && !service.probing) confirmLooks(copy, service);
     if (service.state !== 'START_READY') continue;
-    service.readySequence = Math.max(1, service.readySequence);
+    service.told.noteSent(1);
     markDirty(copy, service);
   }
 }

@@ -87,7 +87,7 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
 function hasPromised(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   const echoMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   const isRecent = engine.nowMs < echoMs + promiseMs(engine.config) / 2;
-  return isRecent && peer.complete && hasHeard(engine, peer, service.toldSequence);
+  return isRecent && peer.complete && hasHeard(engine, peer, service.told.sequence);
 }
 
 /**

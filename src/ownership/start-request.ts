@@ -119,7 +119,7 @@ function alone({engine, service}: StartRequest): Refusal | null {
  * silent node. Its resources start only if that is ruled out.
  */
 function vouched(request: StartRequest): Refusal | null {
-  return request.service.foundRunning ? peersOut(request) : null;
+  return request.service.told.isFound ? peersOut(request) : null;
 }
 
 function copyWhole({service, over}: StartRequest): Refusal | null {
@@ -136,7 +136,7 @@ function copyWhole({service, over}: StartRequest): Refusal | null {
  */
 function acknowledged({engine, service}: StartRequest): Refusal | null {
   const late = livingPeers(engine, service).filter(
-    (peer) => !hasHeard(engine, peer, service.readySequence),
+    (peer) => !hasHeard(engine, peer, service.told.sequence),
   );
   if (late.length === 0) return null;
   const who = `${late.map(({name}) => name).join(', ')} ${late.length === 1 ? 'has' : 'have'}`;

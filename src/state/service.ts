@@ -16,6 +16,7 @@ import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
 import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
+import type {Announcement} from './announcement.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -137,11 +138,6 @@ export interface ServiceRuntime {
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
   /**
-   * True if a probe found the service running here, but this daemon had not started it. In that
-   * case another node may be running it too.
-   */
-  foundRunning: boolean;
-  /**
    * True if the service runs here, but no daemon on this node has started it since the last boot.
    */
   byHand: boolean;
@@ -150,17 +146,7 @@ export interface ServiceRuntime {
    * and failed.
    */
   fallback: MonitorAction | null;
-  /**
-   * The sequence number of our first heartbeat that announced START_READY or FROZEN_START. 0 if
-   * none was sent yet.
-   */
-  readySequence: number;
-  /**
-   * The sequence number of our first heartbeat with the current state, or 0 if none was sent yet.
-   * The change from STARTING to STARTED does not reset this number, because the peers already treat
-   * a STARTING service as running.
-   */
-  toldSequence: number;
+  readonly told: Announcement;
   /**
    * Describes a planned move away from this node. `handTo` is the target node's position in
    * `nodes`, counted from 1, or 0 if there is no move. `handUntilMs` is when this node stops

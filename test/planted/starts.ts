@@ -36,7 +36,7 @@ export const starts: readonly Defect[] = [
   {
     name: 'what was found running is restarted like what was started',
     file: 'ownership/start-request.ts',
-    find: 'request.service.foundRunning ? peersOut(request) : null',
+    find: 'request.service.told.isFound ? peersOut(request) : null',
     replace: 'request.service.dirty === null ? peersOut(request) : null',
     by: {scenario: 'found-running-dies'},
   },

@@ -232,7 +232,7 @@ function isNeeded(engine: Engine, service: ServiceRuntime): boolean {
     return wasHeld || (!isForbidden && (interrupted !== null || mayRun(engine, service)));
   }
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
-    const said = {sequence: service.toldSequence, atMs: service.sinceMs};
+    const said = {sequence: service.told.sequence, atMs: service.sinceMs};
     return wasHeld && !isKnown(engine, service, said);
   }
 

@@ -377,7 +377,7 @@ export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
  * a service.
  */
 function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
-  return isKnown(engine, service, service.readySequence);
+  return isKnown(engine, service, service.told.sequence);
 }
 
 /** True if all other nodes of the service have received our heartbeat number `sequence`. */

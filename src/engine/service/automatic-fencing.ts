@@ -250,8 +250,8 @@ function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRu
 }
 
 /** True if the peer has acknowledged a heartbeat with the service's current state. */
-function isTold({toldSequence}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
-  return toldSequence > 0 && ackSequence >= toldSequence;
+function isTold({told}: ServiceRuntime, {ackSequence}: PeerRuntime): boolean {
+  return told.sequence > 0 && ackSequence >= told.sequence;
 }
 
 function isActive(state: ServiceState | undefined): boolean {

@@ -141,8 +141,7 @@ function enter(
   // Mark the new state as not yet sent in a heartbeat, so that the peers must acknowledge it. This
   // is not needed for the change from STARTING to STARTED, because the peers already treat a
   // STARTING service as running.
-  if (from !== 'STARTING' || to !== 'STARTED') service.toldSequence = 0;
-  if (to === 'START_READY' || to === 'FROZEN_START') service.readySequence = 0;
+  if (from !== 'STARTING' || to !== 'STARTED') service.told.begin();
   if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
@@ -175,9 +174,12 @@ export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
 
 function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
   if (from === 'UNKNOWN') {
-    service.foundRunning = !ranHere(engine, service);
+    service.told.noteFound(!ranHere(engine, service));
     service.byHand = !wasStartedHere(engine, service);
-  } else if (from !== 'FROZEN_START') service.foundRunning = service.byHand = from === 'STOPPED';
+  } else if (from !== 'FROZEN_START') {
+    service.byHand = from === 'STOPPED';
+    service.told.noteFound(service.byHand);
+  }
 }
 
 function isResting(state: ServiceState): boolean {

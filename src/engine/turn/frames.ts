@@ -273,13 +273,9 @@ function noteClaimsSent(
     const service = services[index]!;
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
-    if (service.toldSequence === 0) service.toldSequence = engine.sequence;
+    service.told.noteSent(engine.sequence);
     if (service.look.askedSequence === 0) service.look.askedSequence = engine.sequence;
     service.replica.noteSent(engine.sequence, {lacks: copiesLack(service)});
-    const isAwaited = service.state === 'START_READY' || service.state === 'FROZEN_START';
-    if (isAwaited && service.readySequence === 0) {
-      service.readySequence = engine.sequence;
-    }
   }
   if (engine.services.some((service) => service.announceLeft > 0) && engine.burst.length === 0) {
     engine.burst = burstOffsetsMs.map((offsetMs) => engine.nowMs + offsetMs);

@@ -213,8 +213,8 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
     if (heard.sequence <= peer.ackSequence) continue;
     peer.ackSequence = heard.sequence;
     for (const service of engine.services) {
-      const waits = service.state === 'START_READY' && service.readySequence > 0;
-      if (waits && heard.sequence >= service.readySequence) markDirty(engine, service);
+      const waits = service.state === 'START_READY' && service.told.sequence > 0;
+      if (waits && heard.sequence >= service.told.sequence) markDirty(engine, service);
       if (service.lease.suspension !== null) markDirty(engine, service);
       // A primary may write alone as soon as the others know that they are behind.
       if (service.replica.lackSequence > 0 && service.ready.election?.alone === false)

@@ -139,7 +139,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STARTED':
       if (onResourceLost(engine, service, probe)) return;
       if (isFoundStopped(engine, service, probe)) return;
-      if (service.foundRunning) service.foundRunning = !isKnownToAll(engine, service);
+      if (service.told.isFound) service.told.noteFound(!isKnownToAll(engine, service));
       if (needsRepair(service, probe, believed.state)) onResourceDown(engine, service, probe);
       else service.waiting = heldCause(service);
       return;
