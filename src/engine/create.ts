@@ -45,6 +45,7 @@ import {Replica, type Replication} from '../state/replica.ts';
 import {kindOf} from '../drivers/types.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
+import {Holders} from '../state/holders.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -358,13 +359,13 @@ export function addService(
     ready: createReady(),
     lastAction: facts.lastAction,
     bootId: facts.bootId,
-    peerLatch: facts.peerLatch,
     plan: null,
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
     side: null,
     ...nothingAdrift,
-    ...heardBefore(facts),
+    replica: new Replica(replicationOf, facts.ahead ?? null),
+    holders: new Holders(facts),
     held: new Set(facts.held),
     startPart: null,
     startForced: false,
@@ -478,16 +479,4 @@ function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
   const kind = kindOf(resource);
   if (kind.mirrors === true) return 'mirror';
   return kind.keepsCopy?.(resource) === true ? 'script' : null;
-}
-
-/** What earlier daemons have heard about the service on other nodes. */
-function heardBefore(
-  facts: ServiceFacts,
-): Pick<ServiceRuntime, 'replica' | 'holder' | 'outlives' | 'outlasting'> {
-  return {
-    replica: new Replica(replicationOf, facts.ahead ?? null),
-    holder: facts.holder ?? null,
-    outlives: facts.outlives ?? null,
-    outlasting: facts.outlasting ?? [],
-  };
 }

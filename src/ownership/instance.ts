@@ -3,10 +3,8 @@
  * that would hold a failover service back counts as one instance.
  */
 
-import type {ServiceState} from '../base/common/words.ts';
 import {hasHeard} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
-import {unguardedOn} from '../state/guard.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
@@ -93,30 +91,9 @@ export function instanceAcknowledged(question: Question): Refusal | null {
   return no('unacknowledged', `this node will start an instance when it has the consent of ${who}`);
 }
 
-/**
- * Remembers for the next daemon which instances would outlast a lease. It replaces `peerLatch`,
- * which has room for one node. Returns true if it must be saved.
- */
-export function noteOutlasting(
-  service: ServiceRuntime,
-  peer: PeerRuntime,
-  {state, isCurrent}: {readonly state: ServiceState; readonly isCurrent: boolean},
-): boolean {
-  const {config, outlasting} = service;
-  if (config.flex === undefined && outlasting.length === 0) return false;
-  const isLatched = state === 'FROZEN_START' || state === 'STOP_FAILED';
-  const lasts = isLatched || unguardedOn(peer, config.name) !== null;
-  if (lasts === outlasting.includes(peer.name)) return false;
-  if (!lasts && (state === 'UNKNOWN' || !isCurrent)) return false;
-  service.outlasting = lasts
-    ? [...outlasting, peer.name]
-    : outlasting.filter((one) => one !== peer.name);
-  return true;
-}
-
 function mayOutlast(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
   const isTold = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
-  if (isTold || isAlive(peer) || isOff(peer) || !service.outlasting.includes(peer.name))
+  if (isTold || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
     return null;
   const what = `the instance on ${peer.name} was frozen or unguarded, or failed to stop`;
   return ours(no('peer-state-unknown', `${what}; ${wayIfOff(peer)}`));

@@ -25,9 +25,9 @@ export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): b
 /** True if the service may run on a frozen peer, and no operator has ordered its start here. */
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
-  const {ordered, holder, owner} = service;
+  const {ordered, holders, owner} = service;
   if (ordered === 'start' || ordered === 'takeover') return false;
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
-  return holder === null ? !owner : holder === peer.name;
+  return holders.last === null ? !owner : holders.last === peer.name;
 }

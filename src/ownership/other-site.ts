@@ -65,11 +65,11 @@ export function isDownByWord(
   peer: PeerRuntime,
   starter = engine.node,
 ): boolean {
-  const {config, peerLatch} = service;
+  const {config, holders} = service;
   if (!isDisasterNode(config, peer.name) || isDisasterNode(config, starter)) return false;
   // With a different configuration, that node may start the service automatically.
   if (peer.isSkewed) return false;
-  const isWhole = peer.heardThisLife && peer.complete && peerLatch?.node !== peer.name;
+  const isWhole = peer.heardThisLife && peer.complete && holders.latch?.node !== peer.name;
   return isWhole && isDown(claimOf(service, peer)?.state);
 }
 

@@ -115,7 +115,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   if (isAlive(peer)) return passAlive(question);
   if (isDownByWord(engine, service, peer)) return {ok: true, judged: null};
-  // Get the service's last known state on the silent peer. `peerLatch` remembers a reported
+  // Get the service's last known state on the silent peer. The latch remembers a reported
   // FROZEN_START or STOP_FAILED until a fresh report replaces it. It takes precedence here, because
   // a report that still contradicts it must be an old record from a shared disk.
   const last = latchOf(service, peer) ?? claimOf(service, peer)?.state;
@@ -181,7 +181,7 @@ function latchOf(
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): 'FROZEN_START' | 'STOP_FAILED' | null {
-  return service.peerLatch?.node === peer.name ? service.peerLatch.state : null;
+  return service.holders.latch?.node === peer.name ? service.holders.latch.state : null;
 }
 
 function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {

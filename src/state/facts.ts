@@ -10,8 +10,6 @@ import {activeStates} from './claims.ts';
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
   const ahead = service.replica.ahead === null ? {} : {ahead: service.replica.ahead};
-  const outlives = service.outlives === null ? {} : {outlives: service.outlives};
-  const holder = service.holder === null ? {} : {holder: service.holder, ...outlives};
   const unlooked = service.look.question === 0 ? {} : {unlooked: true as const};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.
@@ -19,9 +17,8 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
   return {
     ...held,
     ...ahead,
-    ...holder,
+    ...service.holders.saved,
     ...unlooked,
-    ...(service.outlasting.length > 0 && {outlasting: service.outlasting}),
     ...triesOf(service),
     ...failbackFacts(service.failback),
     ...(service.retry.mark?.isSeen === false && {marked: true as const}),
@@ -38,7 +35,6 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
     failed: isInTheWay ? null : service.failed,
     lastAction: service.lastAction,
     bootId: service.bootId,
-    peerLatch: service.peerLatch,
     underWay: service.plan?.kind ?? service.interrupted?.kind ?? null,
   };
 }

@@ -84,26 +84,7 @@ export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | n
   return peer.frozen && !rests ? 'frozen' : null;
 }
 
-/**
- * Remembers what the holder says of the service, because a later daemon may find only an older slot
- * of it, or nothing. So only a recent heartbeat takes it back. Returns true if it must be saved.
- */
-export function noteOutlives(
-  service: ServiceRuntime,
-  peer: PeerRuntime,
-  isRecent: boolean,
-): boolean {
-  if (service.holder !== peer.name) return false;
-  const why = unguardedOn(peer, service.config.name);
-  if (why === service.outlives || (why === null && !isRecent)) return false;
-  service.outlives = why;
-  return true;
-}
-
 /** Like `unguardedOn`, but also with what an earlier daemon has heard. */
 export function outlivesOn(peer: PeerRuntime, service: ServiceRuntime): Outliving | null {
-  return (
-    unguardedOn(peer, service.config.name) ??
-    (service.holder === peer.name ? service.outlives : null)
-  );
+  return unguardedOn(peer, service.config.name) ?? service.holders.outlivesOn(peer.name);
 }

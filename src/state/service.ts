@@ -13,10 +13,11 @@ import type {FailbackRuntime} from './failback.ts';
 import type {LeftoverKind} from './ports.ts';
 import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
-import type {FreezeInfo, Outliving, PeerLatch} from './saved-state.ts';
+import type {FreezeInfo} from './saved-state.ts';
 import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
+import type {Holders} from './holders.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -60,8 +61,6 @@ export interface ServiceRuntime {
   readonly retry: RetryRuntime;
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
-  peerLatch: PeerLatch | null;
-  outlasting: readonly NodeName[];
   plan: RunningPlan | null;
   /**
    * A start or stop that the previous daemon began and did not complete. `untilMs` is the time
@@ -88,13 +87,7 @@ export interface ServiceRuntime {
   /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
   readonly replica: Replica;
-  /**
-   * The peer that most recently reported the service as running or possibly running. The report may
-   * date from before this daemon started.
-   */
-  holder: NodeName | null;
-  /** Why the holder has said that the service may outlive its lease. */
-  outlives: Outliving | null;
+  readonly holders: Holders;
   /**
    * Resources that an operator stopped while the service ran. They stay down until an operator
    * starts them.

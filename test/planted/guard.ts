@@ -63,9 +63,9 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a new daemon forgets that the lease of a peer is not enforced',
-    file: 'engine/create.ts',
-    find: 'outlives: facts.outlives ?? null,',
-    replace: 'outlives: null,',
+    file: 'state/holders.ts',
+    find: 'outlives: outlives ?? null',
+    replace: 'outlives: null',
     by: {scenario: 'guard-unguarded-remembered'},
   },
   {

@@ -64,8 +64,10 @@ export const retries: readonly Defect[] = [
   {
     name: 'an unfreeze forgets a stop that failed on a silent node',
     file: 'engine/orders/obey-service.ts',
-    find: "if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;",
-    replace: 'forgetSilentPeers(engine, service);',
+    find: 'service.holders.thaw({mayRunTwice});',
+    replace:
+      'if (mayRunTwice) forgetSilentPeers(engine, service);\n' +
+      '  else service.holders.thaw({mayRunTwice});',
     by: {scenario: 'unfreeze-after-failed-stop'},
   },
   {

@@ -95,7 +95,7 @@ export function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
   // Incarnation 0 means that no heartbeat of the peer has arrived since this daemon started. In
   // that case, rely on the saved `holder` of each service: the peer that was last known to run the
   // service.
-  if (peer.incarnation === 0) return services.every(({holder}) => holder !== peer.name);
+  if (peer.incarnation === 0) return services.every(({holders}) => holders.last !== peer.name);
   const shared = services.filter(({config}) => config.nodes.includes(peer.name));
   return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
 }

@@ -95,7 +95,7 @@ function apply(engine: Engine, changes: readonly OrderChange[], lifted: Cause): 
 
 /** An unfreeze counts here even if the service was frozen only on the node that is now silent. */
 function thawIfLifted(engine: Engine, service: ServiceRuntime, before: StandingOrder): void {
-  const node = service.config.flex === undefined ? service.peerLatch?.node : before.node;
+  const node = service.config.flex === undefined ? service.holders.latch?.node : before.node;
   if (node === undefined || !binds(before, node)) return;
   const peer = engine.peers.get(node);
   if (peer !== undefined && isAlive(peer)) return;

@@ -128,8 +128,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 
 /** Stores an operator's confirmation that the service does not run on the silent nodes. */
 export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
-  service.peerLatch = null;
-  service.outlasting = [];
+  service.holders.confirmStopped();
   tellOfSilent(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
 
@@ -143,16 +142,8 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
 export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
-  const {peerLatch} = service;
-  if (mayRunTwice) {
-    // Forget only that the peer had the service frozen. If the peer had a failed stop, keep that
-    // record, because an unfreeze does not resolve a failed stop.
-    if (peerLatch?.state === 'FROZEN_START') service.peerLatch = null;
-    tellOfSilent(engine, service, ['FROZEN_START'], 'STOPPED');
-    return;
-  }
-  if (peerLatch !== null) service.peerLatch = {...peerLatch, state: 'STOP_FAILED'};
-  tellOfSilent(engine, service, ['FROZEN_START'], 'STOP_FAILED');
+  service.holders.thaw({mayRunTwice});
+  tellOfSilent(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
 }
 
 function tellOfSilent(

@@ -6,7 +6,6 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import type {ServiceState} from '../../base/common/words.ts';
 import {ranHere} from './machine.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -39,7 +38,8 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
   // The removed node has not reported this service to this daemon. If our saved state says that the
   // service last ran there (`holder`), keep the node in the list. Drop the node once it is alive
   // and has reported all its services, or once another node runs the service.
-  if (claim === undefined) return service.holder === node && !(isAlive(peer) && peer.complete);
+  if (claim === undefined)
+    return service.holders.last === node && !(isAlive(peer) && peer.complete);
   // A node that was removed from the configuration stays in the service's node list while it hands
   // the service over. Only its heartbeats say which node is to receive the service.
   if (claim.handTo !== 0 && isAlive(peer)) return true;
@@ -53,26 +53,4 @@ function mayHold(engine: Engine, service: ServiceRuntime, node: NodeName): boole
 function mayStartByOldFiles({config}: Engine, peer: PeerRuntime): boolean {
   const isKnown = peer.incarnation !== 0 && !peer.left && !isOff(peer);
   return isKnown && peer.configDigest !== config.digest;
-}
-
-/**
- * Updates `service.holder` from a peer's report. The holder is the peer on which the service runs
- * or may be running. Returns true if the holder has changed and must be saved.
- */
-export function noteHolder(
-  service: ServiceRuntime,
-  said: {readonly node: NodeName; readonly state: ServiceState; readonly isCurrent: boolean},
-): boolean {
-  const {node, state, isCurrent} = said;
-  const isHeld = activeStates.includes(state);
-  if (isHeld === (service.holder === node)) return false;
-  // The instances of a clone would replace each other with each heartbeat, and each time be saved.
-  if (isHeld && service.holder !== null && service.config.flex !== undefined) return false;
-  // Ignore a report that the service is down if the report may be old. It could be a record that
-  // the peer wrote to the shared disk before it started the service. A report is known to be recent
-  // (`isCurrent`) only if it acknowledges a heartbeat of this daemon.
-  if (!isHeld && (state === 'UNKNOWN' || !isCurrent)) return false;
-  service.holder = isHeld ? node : null;
-  service.outlives = null;
-  return true;
 }

@@ -212,7 +212,7 @@ function rememberOutcome(
   // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
   // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
   if (runs) service.replica.noteAhead(null);
-  if (runs) service.holder = null;
+  if (runs) service.holders.forgetLast();
   if (!runs && (!rests || from === 'UNKNOWN')) return;
   service.lastAction = runs ? 'started' : 'stopped';
   service.bootId = engine.bootId;

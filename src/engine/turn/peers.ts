@@ -7,23 +7,20 @@
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
-import type {ServiceState} from '../../base/common/words.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
 import {noteCopy} from '../../ownership/copies.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
 import {hearOff} from '../proof/told-off.ts';
-import {noteHolder} from '../service/former-nodes.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import type {ServiceRuntime} from '../../state/service.ts';
 import {countInstances} from '../../state/instances.ts';
-import {noteOutlives} from '../../state/guard.ts';
+import {unguardedOn} from '../../state/guard.ts';
 import {heardAgeMs, markAllDirty, markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view.ts';
@@ -33,7 +30,6 @@ import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ow
 import {hearConfig} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
-import {noteOutlasting} from '../../ownership/instance.ts';
 import {hearBid} from '../readiness/bid.ts';
 
 export function onPacket(
@@ -251,7 +247,9 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (peer.guard !== 'partial') peer.guarded.clear();
   // The heartbeat may not have room for all services.
   for (const service of isFreezeNews ? engine.services : []) {
-    if (noteOutlives(service, peer, isNow(word))) persistChanged(engine, service);
+    const outlives = unguardedOn(peer, service.config.name);
+    if (service.holders.hearOutlives(peer.name, outlives, isNow(word)))
+      persistChanged(engine, service);
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
@@ -280,22 +278,24 @@ function heardOf(engine: Engine, frame: Frame): number {
 
 function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
   const {frame, heard} = word;
-  const said = {node: peer.name, isCurrent: isNow(word)};
+  const node = peer.name;
+  const isCurrent = isNow(word);
   for (const claim of frame.claims) {
     const service = engine.byHash.get(claim.service);
     if (service === undefined) continue;
-    if (service.peerLatch !== null || isLatching(claim.state)) {
-      noteLatch(engine, service, {...said, state: claim.state});
-    }
-    const isNewHolder = noteHolder(service, {...said, state: claim.state});
+    const {holders, config} = service;
+    const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
+    if (holders.hearLatch(report)) persistChanged(engine, service);
+    const isNewHolder = holders.hearHolder(report);
     hearLooks(engine, service, {peer, claim, heard});
     hearReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
     else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
-    const lasts = noteOutlasting(service, peer, {state: claim.state, isCurrent: said.isCurrent});
-    const isMoved = noteOutlives(service, peer, said.isCurrent) || isNewHolder || lasts;
+    const outlives = unguardedOn(peer, config.name);
+    const lasts = holders.hearOutlasting(report, outlives);
+    const isMoved = holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts;
     const known = peer.claims.get(service.config.name);
     if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
       if (isMoved) persistChanged(engine, service);
@@ -320,34 +320,6 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
   peer.claimsTotal = frame.claimsTotal;
   peer.claimsDigest = frame.claimsDigest;
   peer.complete = peer.knownDigest === frame.claimsDigest;
-}
-
-/**
- * Saves to disk that a peer reports the service as FROZEN_START or STOP_FAILED, the two states that
- * forbid a takeover. The entry is cleared when the same peer reports another state, except UNKNOWN.
- * That report must be known to be recent (`isCurrent`), because a heartbeat read from a shared disk
- * can be outdated.
- */
-function noteLatch(
-  engine: Engine,
-  service: ServiceRuntime,
-  claim: {readonly node: NodeName; readonly state: ServiceState; readonly isCurrent: boolean},
-): void {
-  const {node, state, isCurrent} = claim;
-  const known = service.peerLatch;
-  if (isLatching(state)) {
-    if (service.config.flex !== undefined) return;
-    if (known?.node === node && known.state === state) return;
-    // An old slot must not bring back a freeze that an operator has ended here (thawSilentPeers).
-    if (known?.node === node && state === 'FROZEN_START' && !isCurrent) return;
-    service.peerLatch = {node, state};
-  } else if (known?.node === node && state !== 'UNKNOWN' && isCurrent) service.peerLatch = null;
-  else return;
-  persistChanged(engine, service);
-}
-
-function isLatching(state: ServiceState): state is 'FROZEN_START' | 'STOP_FAILED' {
-  return state === 'FROZEN_START' || state === 'STOP_FAILED';
 }
 
 /**
