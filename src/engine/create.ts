@@ -46,6 +46,7 @@ import {kindOf} from '../drivers/types.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
+import {StartOrder} from '../state/start-order.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -367,8 +368,6 @@ export function addService(
     replica: new Replica(replicationOf, facts.ahead ?? null),
     holders: new Holders(facts),
     held: new Set(facts.held),
-    startPart: null,
-    startForced: false,
     stopAll: false,
     planCount: 0,
     startGrounds: {},
@@ -382,7 +381,7 @@ export function addService(
     fallback: null,
     told: new Announcement(),
     ...nothingPending,
-    ordered: null,
+    ordered: new StartOrder(),
     freezeAfterStart: null,
     takenOverAtMs: null,
     dirty: false,

@@ -270,5 +270,5 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
   const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
-  return !mayStillRun(engine, one) && ordered === null && side === null && !isAwaited;
+  return !mayStillRun(engine, one) && ordered.kind === null && side === null && !isAwaited;
 }

@@ -72,11 +72,11 @@ export function noteCopy(
  * replica is or may be out of date. Returns the reason if so, otherwise null.
  */
 export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
-  const {config, ordered, startForced, replica} = service;
+  const {config, ordered, replica} = service;
   const {ahead, replication} = replica;
   const isCopied = config.resources.some((one) => replication(one) === 'mirror' && !one.disabled);
   const isScripted = replica.scriptsOf(config.resources).length > 0;
-  if (!(isCopied || isScripted) || (ordered === 'start' && startForced)) return null;
+  if (!(isCopied || isScripted) || ordered.isForced) return null;
   if (gone.some(({name}) => name === ahead)) {
     return cause(
       'copy-behind',

@@ -93,8 +93,7 @@ export class Reading {
    */
   #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
     const {byName, config} = this.#engine;
-    const ordered = byName.get(service)?.ordered ?? null;
-    return ordered === 'start' || ordered === 'takeover' ? 'proven' : config.takeover;
+    return byName.get(service)!.ordered.isExplicit ? 'proven' : config.takeover;
   }
 }
 

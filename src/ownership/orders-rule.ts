@@ -26,7 +26,7 @@ export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): b
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
   const {ordered, holders, owner} = service;
-  if (ordered === 'start' || ordered === 'takeover') return false;
+  if (ordered.isExplicit) return false;
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
   return holders.last === null ? !owner : holders.last === peer.name;

@@ -93,7 +93,7 @@ export function tooWeakAcross(
   if (verdict.proof === 'P4' || !isAcross(service.config, starter, peer.name)) return null;
   const {serviceClass} = service.config;
   const isOrdered =
-    movesTo !== undefined || service.ordered !== null || handedBy(engine, service) !== null;
+    movesTo !== undefined || service.ordered.kind !== null || handedBy(engine, service) !== null;
   const need = proofRank(proofNeeded[serviceClass]);
   if (serviceClass === 'none' || (isOrdered && need < proofRank('P2'))) return null;
   const what =

@@ -74,7 +74,7 @@ export function withoutLease(
 export function unsteady(engine: Engine, service: ServiceRuntime, rights: Rights): Refusal | null {
   const {nowMs, config} = engine;
   if (!rights.bind(service)) return null;
-  if (service.ordered !== null) return null;
+  if (service.ordered.kind !== null) return null;
   const restMs = service.lease.steadyAtMs(config.timing.deadMs) - nowMs;
   if (restMs <= 0) return null;
   const detail =

@@ -18,6 +18,7 @@ import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
+import type {StartOrder} from './start-order.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -93,10 +94,6 @@ export interface ServiceRuntime {
    * starts them.
    */
   readonly held: Set<ResourceId>;
-  /** The resources that the operator's start command includes. Null for all. */
-  startPart: ReadonlySet<ResourceId> | null;
-  /** True if the operator has accepted that this start loses data (`--force`). */
-  startForced: boolean;
   /** True if the stop in progress also stops the standby resources. */
   stopAll: boolean;
   planCount: number;
@@ -157,11 +154,7 @@ export interface ServiceRuntime {
    * no such problem.
    */
   unableSinceMs: number | null;
-  /**
-   * Set if an operator ordered a start here. Then `orchestrate` and the preference among the nodes
-   * do not matter.
-   */
-  ordered: 'start' | 'takeover' | 'restart' | null;
+  readonly ordered: StartOrder;
   /** The freeze to apply after the next successful start. The service then becomes FROZEN_START. */
   freezeAfterStart: FreezeInfo | null;
   /** True if it was stopped for a parent or for lack of a lease, and is to come back. */

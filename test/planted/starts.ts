@@ -30,7 +30,7 @@ export const starts: readonly Defect[] = [
     name: 'of two that are ordered to start it, neither yields',
     file: 'engine/service/rank.ts',
     find: 'if (outrun !== null)',
-    replace: 'if (outrun !== null && service.ordered === null)',
+    replace: 'if (outrun !== null && service.ordered.kind === null)',
     by: {scenario: 'start-ordered-twice'},
   },
   {

@@ -49,17 +49,18 @@ function unneeded({engine, service}: StartRequest): Refusal | null {
   const {target} = config.flex!;
   if (handTo !== 0)
     return no('hand-over-pending', `the instance moves to ${config.nodes[handTo - 1] ?? '?'}`);
-  if (ordered === 'restart' || handedBy(engine, service) !== null) return null;
+  if (ordered.kind === 'restart' || handedBy(engine, service) !== null) return null;
   const peers = peersOf(engine, service);
   // It may know of an order to stop.
   const unheard = peers.find(({state}) => state === 'joining');
   if (unheard !== undefined) return no('peer-state-unknown', `${unheard.name} was not heard yet`);
-  if (ordered !== null && config.orchestrate !== 'ha') return null;
+  if (ordered.kind !== null && config.orchestrate !== 'ha') return null;
   const taken = placesTaken(engine, service);
   if (taken.length >= target) {
     const where = taken.length === 0 ? '' : ` on ${taken.join(', ')}`;
     const move = `ha switch ${config.name} --node ${taken.at(-1)} --to ${engine.node}`;
-    const way = ordered === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
+    const way =
+      ordered.kind === null || target === 0 ? '' : `; raise it, or move an instance: ${move}`;
     // The end of a maintenance is no event.
     const waitMs = peers.some(({keepingUntilMs}) => keepingUntilMs !== null)
       ? engine.config.timing.deadMs
@@ -102,7 +103,7 @@ function placesTaken(engine: Engine, service: ServiceRuntime): readonly NodeName
 /** True if only an operator replaces the instance of a node that is not heard. */
 function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
-  if (!isUpState(state) || isOff(peer) || service.ordered !== null) return false;
+  if (!isUpState(state) || isOff(peer) || service.ordered.kind !== null) return false;
   const isKept = (peer.keepingUntilMs ?? 0) > engine.nowMs;
   return isKept || state === 'FROZEN_START' || peer.frozen || engine.config.takeover === 'manual';
 }
@@ -110,7 +111,7 @@ function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
 /** The best placed nodes fill the free places. If they do not, the next ones follow one by one. */
 function outranked({engine, service}: StartRequest): Refusal | null {
   const {state, ordered, config} = service;
-  if (state === 'START_READY' || ordered !== null || handedBy(engine, service) !== null)
+  if (state === 'START_READY' || ordered.kind !== null || handedBy(engine, service) !== null)
     return null;
   const taken = placesTaken(engine, service);
   const probing = peersOf(engine, service).filter((peer) => probeWaitMs(engine, service, peer) > 0);

@@ -205,7 +205,7 @@ function freezeStart(
     const why = cause('cleared', `freeze-start by ${asked.actor}`);
     sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: why});
   }
-  service.ordered = 'start';
+  service.ordered.give('start');
   service.freezeAfterStart = freeze;
   openOrder(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
 }

@@ -193,11 +193,7 @@ function orderStart(
   }
   // `ordered` stores the operator's start command until it can be carried out. Do not set it if the
   // service is already running, or the stored command would cause an unexpected start later.
-  if (service.state !== 'STARTED') {
-    service.ordered = verb;
-    service.startForced = isForced;
-    service.startPart = part;
-  }
+  if (service.state !== 'STARTED') service.ordered.give(verb, {isForced, part});
   if (service.state === 'UNKNOWN') requestProbe(engine, service);
   openOrder(engine, service, {...asked, verb, target: engine.node});
 }
@@ -252,7 +248,7 @@ function orderRestart(
     return;
   }
   const why = cause('operator-order', `restart by ${asked.actor}`);
-  service.ordered = 'restart';
+  service.ordered.give('restart');
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   openOrder(engine, service, {...asked, verb: 'restart', target: engine.node});
 }

@@ -76,7 +76,7 @@ function orderKeep(engine: Engine, by: string): void {
  */
 function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   const why = cause('shutdown', 'the daemon on this node is shutting down');
-  service.ordered = null;
+  service.ordered.end();
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   const frozen = service.state === 'UNKNOWN' && service.freeze !== null;
   if (service.state !== 'STOP_FAILED' && !frozen)

@@ -25,7 +25,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   const election = electionOf(engine, service);
   followRoles(engine, service, election);
   // The start of a service also starts what an operator has stopped.
-  if (service.ordered !== null) {
+  if (service.ordered.kind !== null) {
     for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
   }
   const {bid, bar} = ownBid(engine, service, election);

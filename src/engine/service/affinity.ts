@@ -67,7 +67,7 @@ function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
     ['STOPPING', 'STOPPED', 'FROZEN_STOP', 'START_FAILED'].includes(stateHere(engine, name)),
   );
   const isComing = (name: ServiceName): boolean =>
-    (engine.byName.get(name)?.ordered ?? null) !== null;
+    (engine.byName.get(name)?.ordered.kind ?? null) !== null;
   const name = gone.find((one) => !isComing(one)) ?? gone[0];
   if (name === undefined) return null;
   const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;

@@ -105,7 +105,8 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
     return null;
   }
   for (const service of engine.services) {
-    const isUnasked = service.ordered === null && isAcross(service.config, engine.node, peer.name);
+    const isUnasked =
+      service.ordered.kind === null && isAcross(service.config, engine.node, peer.name);
     const isShared = service.config.nodes.includes(peer.name) && !isUnasked;
     if (!isShared || service.freeze !== null || service.config.orchestrate !== 'ha') continue;
     const why =

@@ -52,7 +52,7 @@ function isUnderWay(engine: Engine, move: GroupMove): boolean {
   }
   if (first.handTo !== 0) return true;
   const runner = runnerOf(engine, first);
-  const isPassing = first.ordered !== null || isOnItsWay(engine, first);
+  const isPassing = first.ordered.kind !== null || isOnItsWay(engine, first);
   if (runner === null && isPassing) return true;
   if (runner !== move.to) {
     for (const one of along) {

@@ -13,15 +13,15 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 
 export function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
-  const {ready, ordered, startForced, state, handTo} = service;
+  const {ready, ordered, state, handTo} = service;
   const {election} = ready;
-  if (election === undefined || handTo !== 0 || (ordered === 'start' && startForced)) return null;
+  if (election === undefined || handTo !== 0 || ordered.isForced) return null;
   if (election.bids.get(engine.node)?.isFinal !== true) {
     return no('waiting-for-probe', 'the instance on this node is being started or checked');
   }
   if (election.bar !== null) return ours(no('not-promotable', election.bar));
   const isChosen =
-    ordered !== null || state === 'START_READY' || handedBy(engine, service) !== null;
+    ordered.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
   return isChosen ? null : awaitOthers(engine, service, election);
 }
 

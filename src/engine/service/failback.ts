@@ -227,7 +227,7 @@ function hasLeftByOrder(service: ServiceRuntime, peer: PeerRuntime): boolean {
  */
 function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
   const preferred = preferredPeers(engine, service);
-  if (service.ordered === 'start' || service.ordered === 'takeover') {
+  if (service.ordered.isExplicit) {
     return preferred.some(
       (peer) => isAlive(peer) && !isShut(peer) && claimOf(service, peer)?.state !== 'START_FAILED',
     );

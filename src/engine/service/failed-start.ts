@@ -57,7 +57,7 @@ export function noteRetry(
 }
 
 function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
-  const goal = {heir: config.nodes[handTo - 1] ?? null, isRestart: ordered === 'restart'};
+  const goal = {heir: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
@@ -87,7 +87,8 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // `mayStay` allows this node to retry at once, before another node gets a chance. It is false:
     // - if an operator requested the start. The operator sees the failure and decides what to do.
     // - if the service was being moved here, so that the previous node can take it back.
-    const mayStay = from === 'STARTING' && ordered === null && handedBy(engine, service) === null;
+    const mayStay =
+      from === 'STARTING' && ordered.kind === null && handedBy(engine, service) === null;
     // The program of a primary that has crashed runs on as a standby, which the checks look at.
     const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
     if (!retry.isLost) retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen};

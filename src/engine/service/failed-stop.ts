@@ -63,5 +63,6 @@ function resume(engine: Engine, service: ServiceRuntime, {heir, isRestart}: Fail
   const peer = heir === null || flex !== undefined ? undefined : engine.peers.get(heir);
   const isOpen = peer !== undefined && firstObstacle(engine, [service], peer) === null;
   if (isOpen && nodes.includes(peer.name)) handOver(engine, service, nodes.indexOf(peer.name));
-  else if (isRestart || (peer !== undefined && orchestrate !== 'ha')) service.ordered = 'restart';
+  else if (isRestart || (peer !== undefined && orchestrate !== 'ha'))
+    service.ordered.give('restart');
 }

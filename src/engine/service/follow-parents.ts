@@ -52,6 +52,7 @@ export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Re
     return;
   }
   if ((unmetHere(engine, service) ?? forbidden(engine, service)) !== null) return;
-  if (passOthers({engine, service, reading}).ok) service.ordered ??= 'restart';
+  if (passOthers({engine, service, reading}).ok)
+    service.ordered.give(service.ordered.kind ?? 'restart');
   else service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
 }

@@ -49,7 +49,7 @@ export function handOver(engine: Engine, service: ServiceRuntime, target: number
  */
 export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
-  service.ordered = 'restart';
+  service.ordered.give('restart');
   endHandOver(engine, service);
 }
 

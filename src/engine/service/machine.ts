@@ -149,11 +149,7 @@ function enter(
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
   if (isResting(to) && from !== 'UNKNOWN') forgetHeld(service);
   // The service is up, so an order to start it is fulfilled.
-  if (to === 'STARTED') {
-    service.ordered = null;
-    service.startPart = null;
-    service.startForced = false;
-  }
+  if (to === 'STARTED') service.ordered.end();
   if (to === 'STARTED' && from === 'STARTING') {
     service.restarts.clear();
     // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the

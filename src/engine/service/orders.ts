@@ -81,9 +81,7 @@ export function openOrder(
  */
 export function withdrawStart(service: ServiceRuntime): void {
   service.resumes = false;
-  service.ordered = null;
-  service.startPart = null;
-  service.startForced = false;
+  service.ordered.end();
   service.freezeAfterStart = null;
 }
 
@@ -145,14 +143,14 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   const {state, cause} = service;
   const name = order.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
-    if (service.ordered === 'restart' || service.freezeAfterStart !== null) return null;
+    if (service.ordered.kind === 'restart' || service.freezeAfterStart !== null) return null;
     return answer(exitCodes.done, `${name} is ${state} on ${engine.node}`);
   }
   if (state === 'START_FAILED' || state === 'STOP_FAILED') {
     if (service.sinceMs < order.startedMs) return null;
     return answer(exitCodes.failed, `${name} is ${state} on ${engine.node}: ${cause.detail}`);
   }
-  if (state === 'FROZEN_STOP' || (state === 'STOPPED' && service.ordered === null)) {
+  if (state === 'FROZEN_STOP' || (state === 'STOPPED' && service.ordered.kind === null)) {
     const exit = state === 'STOPPED' ? exitCodes.failed : exitCodes.frozen;
     return answer(
       exit,
@@ -288,8 +286,8 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
   const {config, ordered, waiting} = service;
   const isBack = service.owner && isDisasterNode(config, engine.node);
   if (config.orchestrate === 'ha' && !isBack) return null;
-  if (ordered === null) {
-    service.ordered = 'start';
+  if (ordered.kind === null) {
+    service.ordered.give('start');
     markDirty(engine, service);
     return null;
   }

@@ -81,7 +81,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
  * one start, not to a later repair or automatic start.
  */
 function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boolean {
-  return type === 'start' && !repair && service.ordered === 'start' && service.startForced;
+  return type === 'start' && !repair && service.ordered.isForced;
 }
 
 /**
@@ -95,11 +95,11 @@ function extentOf(
   {kind, repair}: {readonly kind: 'start' | 'stop'; readonly repair: boolean},
 ): Pick<PlanIntent, 'rids' | 'force'> {
   if (kind === 'stop') return extentOfStop(engine, service);
-  const {held, startPart, config} = service;
+  const {held, config} = service;
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
   if (!repair) {
     held.clear();
-    const part = service.ordered === 'start' ? startPart : null;
+    const {part} = service.ordered;
     const left = part === null ? [] : all.filter((rid) => !part.has(rid));
     for (const rid of left) held.add(rid);
   }
@@ -109,7 +109,7 @@ function extentOf(
 /** A restart includes the promotable instances, but no other standby resources. */
 function extentOfStop(engine: Engine, service: ServiceRuntime): Pick<PlanIntent, 'rids' | 'force'> {
   const force = service.stopAll || engine.leaving === 'stopping';
-  if (force || service.ordered !== 'restart') return {force};
+  if (force || service.ordered.kind !== 'restart') return {force};
   const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }

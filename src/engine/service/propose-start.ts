@@ -51,7 +51,7 @@ export function proposeStart(
   const from = comes ? lastOwner(engine, service) : null;
   sendProposal(request, (to) => {
     const {over} = request;
-    const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered === null;
+    const isAgreed = to === 'STARTING' && over.length === 0 && service.ordered.kind === null;
     return isAgreed ? agreement(engine, service) : reasonToStart(engine, service, weakest(over));
   });
   if (comes && service.state === 'STARTING') noteArrival(engine, service, from);
@@ -81,7 +81,7 @@ function agreement(engine: Engine, service: ServiceRuntime): Cause {
  * node counts as an operator's command.
  */
 function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | null {
-  if (service.ordered !== null || handedBy(engine, service) !== null) return null;
+  if (service.ordered.kind !== null || handedBy(engine, service) !== null) return null;
   const otherSite = awaitsOrder(engine, service);
   if (otherSite !== null) return otherSite;
   const {orchestrate} = service.config;
@@ -100,7 +100,8 @@ export function isDamped({config}: Engine, proof: ProofClass): boolean {
 
 function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[]): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
-  if (service.ordered !== null || service.takenOverAtMs === null || windowMs === 0) return null;
+  if (service.ordered.kind !== null || service.takenOverAtMs === null || windowMs === 0)
+    return null;
   // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
   if (!over.some(({verdict}) => isDamped(engine, verdict.proof))) return null;
@@ -120,10 +121,10 @@ function damping(engine: Engine, service: ServiceRuntime, over: readonly Over[])
 }
 
 function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict | null): Cause {
-  if (service.ordered === 'restart' && service.resumes === true) {
+  if (service.ordered.kind === 'restart' && service.resumes === true) {
     return cause('last-owner', 'it was stopped here without an order, and comes back');
   }
-  if (service.ordered !== null) return cause('operator-order', 'ordered by an operator');
+  if (service.ordered.kind !== null) return cause('operator-order', 'ordered by an operator');
   if (verdict !== null) return verdict.cause;
   const handed = handedBy(engine, service);
   const {flex} = service.config;

@@ -48,7 +48,7 @@ export function ranking(engine: Engine, service: ServiceRuntime): Refusal | null
       'better-placed-peer',
       `${outrun.name} has priority and is about to start the service`,
     );
-  if (service.ordered !== null) return null;
+  if (service.ordered.kind !== null) return null;
   if (!isByOrder(service.config.placement)) return placed(engine, service);
   const better = betterPlaced(engine, service);
   return better === null

@@ -23,8 +23,8 @@ export const orders: readonly Defect[] = [
   {
     name: 'an order is no operator where takeover = manual waits for one',
     file: 'ownership/evidence.ts',
-    find: "ordered === 'start' || ordered === 'takeover' ? 'proven' : config.takeover",
-    replace: 'ordered === null ? config.takeover : config.takeover',
+    find: "ordered.isExplicit ? 'proven' : config.takeover",
+    replace: 'ordered.isExplicit ? config.takeover : config.takeover',
     by: {scenario: 'manual-takeover'},
     fast: true,
   },
