@@ -47,6 +47,7 @@ import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
 import {StartOrder} from '../state/start-order.ts';
+import {Stall} from '../state/stall.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -104,7 +105,7 @@ export function buildEngine(options: EngineOptions): Engine {
     arbiter: createArbiter(nowMs),
     ...noTrouble,
     deferred: [],
-    ...noStall(nowMs),
+    stall: new Stall(),
     judgedAny: false,
     readyNewsCount: 0,
     alarms: new Map(),
@@ -168,7 +169,6 @@ const nothingSaid = {
 const noTrouble = {
   fenced: null,
   storageFault: null,
-  draining: false,
   reviewLeft: 0,
   duplicateNode: false,
 } as const;
@@ -184,17 +184,6 @@ const notLeaving = {
 
 function noChange(): Engine['change'] {
   return {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity, beside: []};
-}
-
-function noStall(nowMs: number) {
-  return {
-    stallCount: 0,
-    stallSinceMs: nowMs,
-    stallLastMs: null,
-    stallWorstMs: 0,
-    stallSequence: 0,
-    unfitUntilMs: 0,
-  };
 }
 
 export function createPeerView(

@@ -64,8 +64,8 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
     for (const late of engine.deferred.splice(0)) handle(engine, late);
   }
   handle(engine, input);
-  if (input.hasMore !== true || engine.draining) {
-    if (!engine.draining && !stalled && engine.fenced === null) act(engine);
+  if (input.hasMore !== true || engine.stall.isDraining) {
+    if (!engine.stall.isDraining && !stalled && engine.fenced === null) act(engine);
     engine.dueMs = nextDue(engine);
   }
   const effects = engine.out;
@@ -356,7 +356,8 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
 }
 
 function nextDue(engine: Engine): number {
-  if (engine.draining || engine.fenced !== null) return engine.nowMs + engine.config.timing.beatMs;
+  if (engine.stall.isDraining || engine.fenced !== null)
+    return engine.nowMs + engine.config.timing.beatMs;
   if (engine.dirty.length > 0 || engine.deferred.length > 0) return engine.nowMs;
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
   dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);

@@ -101,7 +101,7 @@ export function ownEvidence(engine: Engine): Omit<OwnEvidence, 'configSkew'> {
   const links = engine.media.filter((medium) => medium.kind === 'link');
   const healthy = links.filter((link) => link.fault === null);
   return {
-    stalled: engine.draining || engine.nowMs < engine.unfitUntilMs,
+    stalled: engine.stall.isDraining || engine.nowMs < engine.stall.graceEndsMs,
     isolated: links.length > 0 && healthy.length === 0,
     pingReachable: pingReachable(engine),
     quorum: hasQuorum(engine),

@@ -35,7 +35,7 @@ export function no(reason: Cause['reason'], detail: string): Refusal {
 }
 
 export function stalled(engine: Engine): Refusal {
-  const waitMs = Math.max(0, engine.unfitUntilMs - engine.nowMs);
+  const waitMs = Math.max(0, engine.stall.graceEndsMs - engine.nowMs);
   const why = cause(
     'stalled',
     'this daemon stalled, and starts nothing until it has checked the cluster again',

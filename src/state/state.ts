@@ -25,6 +25,7 @@ import type {Command, Effect, Input} from './types.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';
+import type {Stall} from './stall.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -206,7 +207,7 @@ export interface Engine {
    */
   fenced: Cause | null;
   storageFault: string | null;
-  draining: boolean;
+  readonly stall: Stall;
   /**
    * How many services still have to be re-evaluated after a stall. They are the first entries of
    * `dirty`.
@@ -219,21 +220,6 @@ export interface Engine {
   readonly deferred: (Input & {readonly type: 'command' | 'plan-result'})[];
   /** Grows when a peer changes its word about its readiness. The daemon then fetches the reason. */
   readyNewsCount: number;
-  stallCount: number;
-  /**
-   * The start time of the current or last stall. A stall starts at the moment when the engine was
-   * due to run but did not.
-   */
-  stallSinceMs: number;
-  stallLastMs: number | null;
-  stallWorstMs: number;
-  /**
-   * The sequence number of the last heartbeat that we sent before the last stall ended. If a peer
-   * acknowledges a higher number, that peer has heard us after the stall.
-   */
-  stallSequence: number;
-  /** Until this time after a stall, no node is fenced and no service is started. */
-  unfitUntilMs: number;
   duplicateNode: boolean;
   /** True if a verdict was computed in this turn. */
   judgedAny: boolean;

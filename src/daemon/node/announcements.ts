@@ -67,8 +67,8 @@ export function mayHold(engine: Engine | null, name: ServiceName, nowMs: number)
 /** False after a stall or the start of a daemon, until the other nodes could have their say. */
 function isCurrent(engine: Engine, nowMs: number): boolean {
   const {stallMs, deadMs} = engine.config.timing;
-  if (engine.draining || nowMs - engine.dueMs > stallMs) return false;
-  if (nowMs < engine.unfitUntilMs) return false;
+  if (engine.stall.isDraining || nowMs - engine.dueMs > stallMs) return false;
+  if (nowMs < engine.stall.graceEndsMs) return false;
   return [...engine.peers.values()].every((peer) => {
     const isNew = isAlive(peer) && !peer.complete && nowMs - peer.lifeSinceMs < deadMs;
     return peer.state !== 'joining' && !isNew;

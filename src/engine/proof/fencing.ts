@@ -178,7 +178,7 @@ export function lookAgain(engine: Engine, peer: PeerRuntime): void {
   const sign = fence.asked.length > 0 ? null : whyNotSilent(engine, peer);
   if (sign !== null) return recall(engine, peer, sign);
   // After a stall the heartbeats of the peer may still be missing.
-  secondLook.goMs = Math.max(secondLook.goMs, engine.unfitUntilMs);
+  secondLook.goMs = Math.max(secondLook.goMs, engine.stall.graceEndsMs);
   if (engine.nowMs < secondLook.goMs) return;
   secondLook.goMs = Infinity;
   secondLook.isSent = true;

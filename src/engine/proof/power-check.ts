@@ -69,7 +69,7 @@ export function onPower(
   if (answer.attempt === look.testing?.attempt) return onTested(engine, peer, answer);
   if (answer.attempt !== asked?.attempt) return;
   look.asked = null;
-  const changedMs = Math.max(peer.stateSinceMs, engine.stallLastMs ?? -Infinity);
+  const changedMs = Math.max(peer.stateSinceMs, engine.stall.history.lastMs ?? -Infinity);
   const isSame = changedMs <= asked.atMs && peer.latestLife === asked.latestLife;
   if (!isSame || !lacksProof(engine, peer) || !look.tests.includes(asked.test)) return;
   look.vain += 1;

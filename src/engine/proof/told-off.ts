@@ -28,7 +28,7 @@ export function offWords(engine: Engine): Pick<Frame, 'off'> {
 
 /** Call this with the newest heartbeat of `teller`, if it acknowledges one of this daemon. */
 export function hearOff(engine: Engine, teller: PeerRuntime, {off = []}: Frame): void {
-  for (const {node, incarnation, ageMs} of engine.draining ? [] : off) {
+  for (const {node, incarnation, ageMs} of engine.stall.isDraining ? [] : off) {
     const peer = engine.peersByHash.get(node);
     if (peer === undefined || !lacksProof(engine, peer)) continue;
     if (incarnation < lastLife(engine, peer)) continue;

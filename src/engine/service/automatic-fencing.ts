@@ -87,7 +87,7 @@ function isFit(engine: Engine): boolean {
     (frozen ?? drained ?? clusterFrozen) === null &&
     engine.storageFault === null &&
     !engine.duplicateNode &&
-    engine.nowMs >= engine.unfitUntilMs
+    engine.nowMs >= engine.stall.graceEndsMs
   );
 }
 

@@ -7,7 +7,7 @@ import {stopRefusal} from './stop-conditions.ts';
 
 /** Returns why the service must not move to any other node. Null if it may, unless it is busy. */
 export function heldBy(engine: Engine, service: ServiceRuntime): string | null {
-  const {config, facts, leaving, storageFault, nowMs, unfitUntilMs} = engine;
+  const {config, facts, leaving, storageFault, nowMs, stall} = engine;
   const {name, orchestrate} = service.config;
   if (config.takeover === 'manual')
     return `takeover = manual, so only an operator can move it: ha switch ${name}`;
@@ -17,7 +17,7 @@ export function heldBy(engine: Engine, service: ServiceRuntime): string | null {
   if (facts.clusterFrozen !== null) return 'the cluster is frozen';
   if (storageFault !== null) return storageFault;
   if (leaving !== 'no') return 'this daemon is shutting down';
-  if (nowMs < unfitUntilMs) return 'this daemon has just resumed after a stall';
+  if (nowMs < stall.graceEndsMs) return 'this daemon has just resumed after a stall';
   if (service.freeze !== null) return `${name} is frozen`;
   if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
   return neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)?.text ?? null;

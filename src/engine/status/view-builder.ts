@@ -62,9 +62,9 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     alarms: [...standingViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},
     stalls: {
-      count: engine.stallCount,
-      lastAgeMs: engine.stallLastMs === null ? null : nowMs - engine.stallLastMs,
-      worstMs: engine.stallWorstMs,
+      count: engine.stall.history.count,
+      lastAgeMs: engine.stall.history.lastMs === null ? null : nowMs - engine.stall.history.lastMs,
+      worstMs: engine.stall.history.worstMs,
     },
     watchdog: watchdogView(engine),
     ...guardView(engine),

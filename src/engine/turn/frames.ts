@@ -206,7 +206,8 @@ function frameOf(
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
       wantAll: lacksClaims(engine) || isInGrace(engine) || awaitsAnswer(engine),
-      unfit: engine.leaving === 'stopping' || engine.draining || engine.storageFault !== null,
+      unfit:
+        engine.leaving === 'stopping' || engine.stall.isDraining || engine.storageFault !== null,
       diskless: isDiskless(engine),
     },
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),

@@ -37,7 +37,7 @@ export function onPacket(
   packet: {readonly link: LinkId; readonly bytes: Uint8Array; readonly from: string},
 ): void {
   if (!isConfigured(engine, packet.link)) return;
-  const options = {draining: engine.draining};
+  const options = {draining: engine.stall.isDraining};
   const got = engine.peerView.receive(packet.link, packet.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
   if (got.kind !== 'accepted') return;
@@ -62,7 +62,7 @@ export function onSlot(
   slot: {readonly disk: DiskId; readonly node: NodeName; readonly bytes: Uint8Array},
 ): void {
   if (!isConfigured(engine, slot.disk) || !engine.peers.has(slot.node)) return;
-  const options = {draining: engine.draining};
+  const options = {draining: engine.stall.isDraining};
   const got = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
   const peer = engine.peers.get(slot.node);
@@ -328,7 +328,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
  */
 export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // After a stall, do not update a peer's state until all queued packets have been read.
-  if (engine.draining) return;
+  if (engine.stall.isDraining) return;
   peer.left &&= isLastWord(engine, peer);
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);

@@ -16,12 +16,8 @@ import type {Engine} from '../../state/state.ts';
 /** Returns true if this turn or its input is so late that the daemon must have been blocked. */
 export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolean {
   const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
-  if (lateMs <= engine.config.timing.stallMs || engine.draining) return false;
-  engine.stallCount += 1;
-  engine.stallSinceMs = nowMs - lateMs;
-  engine.stallLastMs = nowMs;
-  engine.stallWorstMs = Math.max(engine.stallWorstMs, lateMs);
-  engine.draining = true;
+  if (lateMs <= engine.config.timing.stallMs || engine.stall.isDraining) return false;
+  engine.stall.begin({nowMs, lateMs});
   trustGuard(engine, nowMs);
   const why = cause('stalled', `this daemon stalled for ${Math.round(lateMs)} ms`);
   record(engine, {kind: 'stall', service: null, cause: why, data: {lateMs: Math.round(lateMs)}});
@@ -35,14 +31,13 @@ export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolea
  * operation, and each peer gets a full dead time again.
  */
 export function onDrained(engine: Engine): void {
-  if (!engine.draining) return;
-  engine.draining = false;
+  if (!engine.stall.isDraining) return;
+  const graceEndsMs = engine.nowMs + engine.config.timing.graceMs;
+  engine.stall.noteDrained({graceEndsMs, sequence: engine.sequence});
   // A further stall while draining is not detected.
   trustGuard(engine, engine.nowMs);
-  engine.peerView.restartTimers({sinceMs: engine.stallSinceMs, nowMs: engine.nowMs});
+  engine.peerView.restartTimers({sinceMs: engine.stall.history.sinceMs, nowMs: engine.nowMs});
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
-  engine.unfitUntilMs = engine.nowMs + engine.config.timing.graceMs;
-  engine.stallSequence = engine.sequence;
   // During the grace time after a stall, this node fences no node and starts no service. The grace
   // time ends early once all peers have acknowledged a new heartbeat, so send one now.
   engine.nextBeatMs = engine.nowMs;
@@ -69,8 +64,8 @@ function trustGuard({guard, config}: Engine, nowMs: number): void {
 }
 
 /** True during the grace time after a stall. */
-export function isInGrace({nowMs, unfitUntilMs}: Engine): boolean {
-  return nowMs < unfitUntilMs;
+export function isInGrace({nowMs, stall}: Engine): boolean {
+  return nowMs < stall.graceEndsMs;
 }
 
 /**
@@ -80,9 +75,9 @@ export function isInGrace({nowMs, unfitUntilMs}: Engine): boolean {
 export function endGraceEarly(engine: Engine): void {
   if (!isInGrace(engine) || isReviewing(engine)) return;
   for (const peer of engine.peers.values()) {
-    if (!isAlive(peer) || !peer.complete || peer.ackSequence <= engine.stallSequence) return;
+    if (!isAlive(peer) || !peer.complete || !engine.stall.isBefore(peer.ackSequence)) return;
   }
-  engine.unfitUntilMs = engine.nowMs;
+  engine.stall.endGrace(engine.nowMs);
   markAllDirty(engine);
 }
 
@@ -91,5 +86,5 @@ export function endGraceEarly(engine: Engine): void {
  * outdated.
  */
 export function isReviewing(engine: Engine): boolean {
-  return engine.draining || engine.reviewLeft > 0;
+  return engine.stall.isDraining || engine.reviewLeft > 0;
 }

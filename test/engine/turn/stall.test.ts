@@ -214,8 +214,8 @@ describe('a busy daemon', () => {
     const {one} = lost();
     const {stallMs} = one.engine.config.timing;
     one.give({type: 'tick', waitedMs: stallMs});
-    expect(one.engine.draining).toBe(false);
+    expect(one.engine.stall.isDraining).toBe(false);
     one.give({type: 'tick', waitedMs: stallMs + 1});
-    expect(one.engine.draining).toBe(true);
+    expect(one.engine.stall.isDraining).toBe(true);
   });
 });
