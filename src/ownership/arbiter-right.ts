@@ -4,13 +4,13 @@
  */
 
 import type {Engine} from '../state/state.ts';
-import type {Mark} from '../state/own-rights.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
+import type {Mark} from '../state/arbiter-lease.ts';
 
 /** True if this node has a valid lease, by its own clock. */
 export function isHeld({arbiter, nowMs}: Engine): boolean {
-  return arbiter.leaseId !== null && nowMs < arbiter.heldUntilMs;
+  return arbiter.lease.isHeld(nowMs);
 }
 
 /**
@@ -25,9 +25,7 @@ export function arbiterRightMs(
   {arbiter, config}: Engine,
   basis: 'presumed' | 'proven' = 'presumed',
 ): number {
-  if (arbiter.leaseId !== null || arbiter.everHeld || config.arbiter === null) {
-    return arbiter.heldUntilMs;
-  }
+  if (!arbiter.lease.isPresumed || config.arbiter === null) return arbiter.lease.untilMs;
   const isRefused =
     basis === 'proven' || arbiter.markedUs !== null || arbiter.fault?.kind === 'foreign';
   return isRefused ? -Infinity : arbiter.bornMs + config.arbiter.ttlMs;
@@ -38,10 +36,7 @@ export function arbiterRightMs(
  * only valid while this node holds the same lease as when it set the mark.
  */
 export function markOf(engine: Engine, peer: NodeName): Mark | null {
-  const mark = engine.arbiter.marks.get(peer);
-  return mark !== undefined && mark.leaseId === engine.arbiter.leaseId && isHeld(engine)
-    ? mark
-    : null;
+  return engine.arbiter.lease.markOf(peer, engine.nowMs);
 }
 
 /**

@@ -284,10 +284,9 @@ function quorumMs(engine: Engine, basis: RightBasis = 'presumed'): number {
 }
 
 function arbiterMs(engine: Engine, basis: RightBasis = 'presumed'): number {
-  const {everHeld, leaseId} = engine.arbiter;
   const rightMs = arbiterRightMs(engine, basis);
   const leftMs = engine.rightsLeft?.arbiterMs ?? null;
-  if (everHeld || leaseId !== null || leftMs === null) return rightMs;
+  if (!engine.arbiter.lease.isPresumed || leftMs === null) return rightMs;
   return basis === 'proven' ? leftMs : Math.min(rightMs, leftMs);
 }
 

@@ -14,19 +14,13 @@ import type {
 import type {leasesOf} from '../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import type {NodeName, DiskId} from '../base/common/ids.ts';
+import type {ArbiterLease} from './arbiter-lease.ts';
 
 /** The lease of this node in the arbiter, and what the arbiter reports about the other nodes. */
 export interface ArbiterRuntime {
   /** When this daemon began to use the arbiter. */
   readonly bornMs: number;
-  /** The id of our lease, as the arbiter last confirmed it. Null if there is none. */
-  leaseId: string | null;
-  /**
-   * When our lease expires, by our own clock. To be safe, the lease is counted from when we sent
-   * the request for it, not from when the arbiter's response arrived.
-   */
-  heldUntilMs: number;
-  everHeld: boolean;
+  readonly lease: ArbiterLease;
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
   /** The last test of a write that counts, and how many since then have got no answer. */
   write: {readonly atMs: number; readonly fault: WriteFault | null; readonly lostCount: number};
@@ -55,7 +49,6 @@ export interface ArbiterRuntime {
    * to be taken over from them.
    */
   readonly wanted: Set<NodeName>;
-  readonly marks: Map<NodeName, Mark>;
   /** For each node, the time of its last sign of life on any link or disk. */
   readonly lifeMs: Map<NodeName, number>;
   /**
@@ -72,16 +65,6 @@ export interface ArbiterRuntime {
    * - `over`: the lease has been released, or is being left to expire.
    */
   releasing: 'no' | 'asked' | 'over';
-}
-
-export interface Mark {
-  /**
-   * The etcd revision at which the node was marked as dead. A service that is taken over from that
-   * node gets an epoch of at least this number, which is higher than any epoch the node has used.
-   */
-  readonly revision: number;
-  readonly leaseId: string;
-  readonly atMs: number;
 }
 
 export interface WatchdogRuntime {

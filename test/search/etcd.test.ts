@@ -71,21 +71,19 @@ const after =
 
 const planted: Readonly<Record<string, StepFunction>> = {
   'a lease counts for ever once it was given': after(({arbiter}) => {
-    if (arbiter.leaseId !== null) arbiter.heldUntilMs = Infinity;
+    if (arbiter.lease.id !== null) arbiter.lease.renew(Infinity);
   }),
   'a lease counts from its answer, and a second longer': after(({arbiter, nowMs}) => {
-    if (arbiter.leaseId !== null && arbiter.answeredMs !== null) {
-      arbiter.heldUntilMs = Math.max(arbiter.heldUntilMs, nowMs + 7_000);
+    if (arbiter.lease.id !== null && arbiter.answeredMs !== null) {
+      arbiter.lease.renew(nowMs + 7_000);
     }
   }),
   'no answer of etcd is taken for a mark': after((engine) => {
     const {arbiter, nowMs, peers} = engine;
     if (arbiter.fault === null) return;
     arbiter.fault = null;
-    arbiter.leaseId ??= 'made up';
-    arbiter.heldUntilMs = nowMs + 10_000;
-    const {leaseId} = arbiter;
-    for (const peer of peers.keys()) arbiter.marks.set(peer, {revision: 1, leaseId, atMs: nowMs});
+    arbiter.lease.acquire(arbiter.lease.id ?? 'made up', nowMs + 10_000);
+    for (const peer of peers.keys()) arbiter.lease.mark(peer, {revision: 1, atMs: nowMs});
   }),
 };
 

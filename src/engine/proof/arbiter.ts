@@ -27,6 +27,7 @@ import type {Engine} from '../../state/state.ts';
 import {mayRun} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
+import {ArbiterLease} from '../../state/arbiter-lease.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -36,9 +37,7 @@ const idsPerNonce = 2n ** 31n;
 export function createArbiter(nowMs: number): ArbiterRuntime {
   return {
     bornMs: nowMs,
-    leaseId: null,
-    heldUntilMs: -Infinity,
-    everHeld: false,
+    lease: new ArbiterLease(),
     fault: null,
     write: {atMs: nowMs, fault: null, lostCount: 0},
     warnings: {},
@@ -51,7 +50,6 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     nextMs: nowMs,
     nextMarkMs: nowMs,
     wanted: new Set(),
-    marks: new Map(),
     lifeMs: new Map(),
     markedUs: null,
     written: null,
@@ -64,7 +62,7 @@ export function arbiterDueMs({arbiter, config, leaving}: Engine): number {
   if (config.arbiter === null || leaving === 'gone') return Infinity;
   if (arbiter.asked !== null) return arbiter.asked.untilMs;
   if (arbiter.releasing !== 'no') return arbiter.releasing === 'asked' ? -Infinity : Infinity;
-  const isWanted = arbiter.wanted.size > 0 && arbiter.leaseId !== null;
+  const isWanted = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
   return isWanted ? Math.min(arbiter.nextMs, arbiter.nextMarkMs) : arbiter.nextMs;
 }
 
@@ -74,7 +72,7 @@ export function arbiterDueMs({arbiter, config, leaving}: Engine): number {
  */
 export function noteArbiterLife({arbiter, nowMs}: Engine, peer: NodeName): void {
   arbiter.lifeMs.set(peer, nowMs);
-  arbiter.marks.delete(peer);
+  arbiter.lease.unmark(peer);
   arbiter.wanted.delete(peer);
 }
 
@@ -89,20 +87,20 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
   arbiter.asked = null;
   if (arbiter.releasing !== 'no') return release(engine, config.arbiter);
-  const hasNews = beat && arbiter.leaseId !== null && memberNews(engine) !== null;
+  const hasNews = beat && arbiter.lease.id !== null && memberNews(engine) !== null;
   if (nowMs >= arbiter.nextMs || hasNews) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
     ask(engine, config.arbiter, dueQuestion(engine, config.arbiter));
     return;
   }
   const [peer] = arbiter.wanted;
-  if (peer === undefined || arbiter.leaseId === null || nowMs < arbiter.nextMarkMs) return;
+  if (peer === undefined || arbiter.lease.id === null || nowMs < arbiter.nextMarkMs) return;
   arbiter.wanted.delete(peer);
   // Each call asks the arbiter to mark one peer as dead. Start the pause between such requests only
   // when no peer is left in `wanted`. Otherwise the remaining peers would be marked late.
   if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.arbiter.ttlMs);
   const entry = {by: engine.node, life: engine.incarnation};
-  ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.leaseId, entry});
+  ask(engine, config.arbiter, {kind: 'mark', peer, leaseId: arbiter.lease.id, entry});
 }
 
 /**
@@ -112,7 +110,7 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
  */
 export function isLeaseGiven({arbiter, config}: Engine): boolean {
   if (config.arbiter === null || arbiter.releasing === 'over') return true;
-  if (arbiter.leaseId === null && arbiter.releasing === 'no') return true;
+  if (arbiter.lease.id === null && arbiter.releasing === 'no') return true;
   if (arbiter.releasing === 'no') arbiter.releasing = 'asked';
   return false;
 }
@@ -123,7 +121,7 @@ export function isLeaseGiven({arbiter, config}: Engine): boolean {
  */
 function release(engine: Engine, config: ArbiterConfig): void {
   const {arbiter} = engine;
-  const {leaseId} = arbiter;
+  const leaseId = arbiter.lease.id;
   if (leaseId === null) arbiter.releasing = 'over';
   if (arbiter.releasing === 'over' || leaseId === null) return;
   ask(engine, config, {
@@ -146,9 +144,9 @@ function ask(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): 
 
 function dueQuestion(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
   const {arbiter, node, incarnation: life, nonce} = engine;
-  if (arbiter.leaseId !== null) {
+  if (arbiter.lease.id !== null) {
     const test = isWriteDue(engine, config) && {testsWrite: true as const};
-    return {kind: 'renew', leaseId: arbiter.leaseId, member: memberNews(engine), ...test};
+    return {kind: 'renew', leaseId: arbiter.lease.id, member: memberNews(engine), ...test};
   }
   const own = arbiter.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
@@ -275,10 +273,10 @@ function apply(engine: Engine, config: ArbiterConfig, answered: Answered): void 
       return;
     case 'mark': {
       const {peer, leaseId} = question;
-      const isLate = issuedMs <= (arbiter.lifeMs.get(peer) ?? -1) || leaseId !== arbiter.leaseId;
+      const isLate = issuedMs <= (arbiter.lifeMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;
       if (!outcome.done || isLate) return;
       const revision = outcome.revision;
-      arbiter.marks.set(peer, {revision, leaseId, atMs: nowMs});
+      arbiter.lease.mark(peer, {revision, atMs: nowMs});
       const why = cause(
         'arbiter-granted',
         `this node has marked ${peer} as dead in the arbiter (etcd revision ${revision})`,
@@ -297,17 +295,14 @@ function hold(
   if (question.kind !== 'acquire' && question.kind !== 'renew') return;
   const ttlMs = Math.min(config.ttlMs, outcome.grantedMs ?? config.ttlMs);
   const untilMs = issuedMs + heldMs(ttlMs, engine.config.timing.clockErrorRatio);
-  arbiter.heldUntilMs = Math.max(arbiter.heldUntilMs, untilMs);
+  if (question.kind === 'acquire') arbiter.lease.acquire(question.leaseId, untilMs);
+  else arbiter.lease.renew(untilMs);
   if (question.member !== null) arbiter.written = question.member;
-  arbiter.everHeld = true;
   noteLeaseHeld(engine);
   if (question.kind === 'acquire' || question.testsWrite === true) {
     noteWrite(arbiter, outcome.writeFault ?? null, issuedMs);
   }
-  if (question.kind === 'renew') return;
-  arbiter.leaseId = question.leaseId;
-  arbiter.nextMs = engine.nowMs + config.renewMs;
-  arbiter.marks.clear();
+  if (question.kind === 'acquire') arbiter.nextMs = engine.nowMs + config.renewMs;
 }
 
 /**
@@ -316,9 +311,7 @@ function hold(
  */
 function lose(engine: Engine): void {
   const {arbiter} = engine;
-  arbiter.leaseId = null;
-  arbiter.heldUntilMs = -Infinity;
-  arbiter.marks.clear();
+  arbiter.lease.lose();
   arbiter.nextMs = engine.nowMs;
 }
 
@@ -360,7 +353,7 @@ function failed(engine: Engine, {fault: kind, detail}: Fault): void {
   arbiter.fault = {kind, detail};
   if (kind === 'foreign') {
     lose(engine);
-    arbiter.everHeld = true;
+    arbiter.lease.distrust();
     if (engine.longLease !== null) engine.longLease.arbiterMs = -Infinity;
   }
   const {timeoutMs = 0} = config.arbiter ?? {};
@@ -380,7 +373,10 @@ function tellChange(engine: Engine, wasHeld: boolean): void {
   const id = config.arbiter?.id ?? '';
   const detail = arbiter.fault?.detail ?? 'this node has lost its lease';
   const why = holds
-    ? cause('arbiter-back', `${id}: lease ${arbiter.leaseId ?? ''} at revision ${arbiter.revision}`)
+    ? cause(
+        'arbiter-back',
+        `${id}: lease ${arbiter.lease.id ?? ''} at revision ${arbiter.revision}`,
+      )
     : cause('arbiter-lost', `${id}: ${detail}`);
   record(engine, {
     kind: 'link',

@@ -104,7 +104,7 @@ export function noteLeaseHeld(engine: Engine): void {
   const {longLease, arbiter, config, node} = engine;
   if (longLease?.inArbiter !== true) return;
   const extraMs = arbiter.rows.get(node)?.member?.extraMs ?? 0;
-  longLease.arbiterMs = arbiter.heldUntilMs + heldMs(extraMs, config.timing.clockErrorRatio);
+  longLease.arbiterMs = arbiter.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
 }
 
 /**

@@ -8,14 +8,14 @@ import type {ArbiterView} from '../../state/view.ts';
 export function arbiterView(engine: Engine): ArbiterView | null {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null) return null;
-  const {fault, answeredMs, heldUntilMs, revision} = arbiter;
+  const {fault, answeredMs, lease, revision} = arbiter;
   const holds = isHeld(engine);
   return {
     id: config.arbiter.id,
     state: fault !== null ? 'failed' : holds ? 'held' : 'none',
     detail: fault === null ? '' : `${fault.kind}: ${fault.detail}`,
     ...(arbiter.write.fault !== null && {writeFault: arbiter.write.fault.detail}),
-    leftMs: holds ? heldUntilMs - nowMs : null,
+    leftMs: holds ? lease.untilMs - nowMs : null,
     ttlMs: config.arbiter.ttlMs,
     answeredAgeMs: answeredMs === null ? null : nowMs - answeredMs,
     revision,
