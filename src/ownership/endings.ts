@@ -9,7 +9,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
 import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
-import {heardAgeMs, markAllDirty} from '../state/state.ts';
+import {heardAgeMs, markAllDirty, writable} from '../state/state.ts';
 import {
   isBoundByLease,
   isLeasedByMajority,
@@ -43,8 +43,8 @@ export function lastLife({facts}: Engine, {name, latestLife, heardThisLife}: Pee
 
 /** Saves an operator's statement that the peer is off. The caller has looked for signs of life. */
 export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirmation): void {
-  peer.latestLife = confirmation.incarnation;
-  peer.confirmedDead = confirmation;
+  writable(peer).latestLife = confirmation.incarnation;
+  writable(peer).confirmedDead = confirmation;
   peer.state = 'dead';
   peer.stateSinceMs = engine.nowMs;
   saveConfirmations(engine);
@@ -67,14 +67,32 @@ export function saveConfirmations(engine: Engine): void {
   if (confirmed.length + (engine.facts.confirmed?.length ?? 0) > 0) remember(engine, {confirmed});
 }
 
+/** Call this for each fresh heartbeat of the peer. */
+export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
+  writable(peer).latestLife = peer.incarnation;
+  unconfirm(engine, peer);
+}
+
+/** Call this when a heartbeat that is known to be recent says goodbye. */
+export function noteGoodbye(engine: Engine, peer: PeerRuntime): void {
+  if (peer.left || !isLastWord(engine, peer)) return;
+  writable(peer).left = true;
+  markAllDirty(engine);
+}
+
+/** Drops a goodbye that is not the last word any more. That of an earlier daemon never is. */
+export function doubtGoodbye(engine: Engine, peer: PeerRuntime, {isNewLife = false} = {}): void {
+  writable(peer).left &&= !isNewLife && isLastWord(engine, peer);
+}
+
 /** Call this for each sign of life of the peer. It ends an operator's confirmation. */
 export function unconfirm(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
   if (isCountedOut(engine, peer)) {
     const quorumMs = quorumRightMs(engine, 'proven');
-    peer.spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
+    writable(peer).spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
   }
-  peer.confirmedDead = null;
+  writable(peer).confirmedDead = null;
   saveConfirmations(engine);
   markAllDirty(engine);
 }
@@ -85,13 +103,13 @@ export function unconfirm(engine: Engine, peer: PeerRuntime): void {
  */
 export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number): void {
   if (incarnation <= peer.latestLife) return;
-  peer.latestLife = incarnation;
+  writable(peer).latestLife = incarnation;
   cancelEnding(engine, peer);
 }
 
 function cancelEnding(engine: Engine, peer: PeerRuntime): void {
   if (!peer.left && !isOff(peer)) return;
-  peer.left = false;
+  writable(peer).left = false;
   unconfirm(engine, peer);
   if (peer.fence.state === 'confirmed') peer.fence.state = 'none';
   engine.peerDueMs = engine.nowMs;
@@ -105,12 +123,13 @@ function cancelEnding(engine: Engine, peer: PeerRuntime): void {
 export function noteArbiterRows(engine: Engine, gapMs: number): void {
   const {arbiter, config, nowMs} = engine;
   const ttlMs = config.arbiter?.ttlMs ?? 0;
+  const longestMs = leaseLives * ttlMs;
   for (const peer of engine.peers.values()) {
     const {present = null, member = null} = arbiter.rows.get(peer.name) ?? {};
     noteIncarnation(engine, peer, Math.max(present?.life ?? 0, member?.life ?? 0));
     // An etcd that was down gives each lease a new TTL, so count again after a gap.
-    if (present === null || !isOff(peer) || gapMs > ttlMs) peer.leaseSeenMs = null;
-    else if (nowMs - (peer.leaseSeenMs ??= nowMs) > leaseLives * ttlMs) cancelEnding(engine, peer);
+    if (present === null || !isOff(peer) || gapMs > ttlMs) writable(peer).leaseSeenMs = null;
+    else if (nowMs - (writable(peer).leaseSeenMs ??= nowMs) > longestMs) cancelEnding(engine, peer);
   }
 }
 
@@ -125,7 +144,7 @@ export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
  * True if the peer's goodbye is about the only machine with its name. That is not known if a second
  * one was heard during the life of the daemon that said goodbye, or if a later life exists.
  */
-export function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
+function isLastWord({peerView}: Engine, peer: PeerRuntime): boolean {
   return peer.incarnation >= peer.latestLife && !peerView.hadStranger(peer.name);
 }
 

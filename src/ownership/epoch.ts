@@ -1,5 +1,5 @@
 /**
- * The ownership of a service: its epoch, its owner and its freeze, and the freezes of the node.
+ * The ownership of a service: its state, epoch, owner and freeze, and the freezes of the node.
  * These fields are read-only everywhere else, so this file has every way in which they change.
  */
 
@@ -9,16 +9,20 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {assert} from '../base/common/assert.ts';
-import {claimOf, markAllDirty} from '../state/state.ts';
+import {claimOf, markAllDirty, writable} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import {isDown} from '../state/claims.ts';
+import {stateOf} from '../fsm/service-machine.ts';
 
-type Ownership = {-readonly [Field in 'epoch' | 'owner' | 'freeze']: ServiceRuntime[Field]};
+/** Takes over the state of the service's machine, which alone decides it. */
+export function followMachine(service: ServiceRuntime): void {
+  writable(service).state = stateOf(service.actor.getSnapshot());
+}
 
 /** Makes this node the owner under a new epoch, which is higher than any that it knows. */
 export function takeOwnership(service: ServiceRuntime, epoch = service.epoch + 1): void {
   assert(epoch > service.epoch, 'a new epoch must be higher than the last one');
-  const ownership: Ownership = service;
+  const ownership = writable(service);
   ownership.epoch = epoch;
   ownership.owner = true;
 }
@@ -28,15 +32,14 @@ export function takeOwnership(service: ServiceRuntime, epoch = service.epoch + 1
  * clone that may run keeps its owner.
  */
 export function cedeOwnership(service: ServiceRuntime, epoch: number): void {
-  const ownership: Ownership = service;
+  const ownership = writable(service);
   ownership.epoch = Math.max(service.epoch, epoch);
   ownership.owner &&= service.config.flex !== undefined && !isDown(service.state);
 }
 
 /** Freezes the service on this node. Null ends the freeze. */
 export function setFreeze(service: ServiceRuntime, freeze: FreezeInfo | null): void {
-  const ownership: Ownership = service;
-  ownership.freeze = freeze;
+  writable(service).freeze = freeze;
 }
 
 export type NodeFreezes = Pick<NodeFacts, 'frozen' | 'drained' | 'clusterFrozen'>;
@@ -57,8 +60,7 @@ export function remember(
 }
 
 function saveFacts(engine: Engine, facts: NodeFacts): void {
-  const saved: {facts: NodeFacts} = engine;
-  saved.facts = facts;
+  writable(engine).facts = facts;
   engine.out.push({type: 'persist-node', facts});
 }
 

@@ -38,19 +38,20 @@ export interface PeerRuntime {
   /**
    * The highest incarnation of the peer that any source has shown: its heartbeats, a third node, or
    * the arbiter. A goodbye, a fencing and a confirmation only count until this number grows.
+   * Only ownership/endings.ts changes it, and the `readonly` fields of an ending below.
    */
-  latestLife: number;
+  readonly latestLife: number;
   /** True if the last daemon on the other node has announced its shutdown. */
-  left: boolean;
+  readonly left: boolean;
   keepingUntilMs: number | null;
-  confirmedDead: Confirmation | null;
+  readonly confirmedDead: Confirmation | null;
   /**
    * Set when a node that was confirmed dead comes back: until when its absence had allowed this
    * node to run services. That leaves it time to acknowledge our heartbeats.
    */
-  spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
+  readonly spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
   /** Since when the arbiter has shown a lease of a node that is said to be off. */
-  leaseSeenMs: number | null;
+  readonly leaseSeenMs: number | null;
   /** What each shared disk was seen to carry of this node. */
   readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;

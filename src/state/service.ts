@@ -41,13 +41,13 @@ export interface ServiceRuntime {
   /** Null if this host knows the service by its present name: see `host-names.ts`. */
   startedAs: StartedAs | null;
   actor: ServiceActor;
-  state: ServiceState;
+  readonly state: ServiceState;
   sinceMs: number;
   cause: Cause;
   /**
    * `epoch` grows with each start of the service on any node. This is the highest value that this
    * node knows. `owner` is true if the start with this epoch happened on this node. Only
-   * ownership/epoch.ts changes these two, and `freeze`.
+   * ownership/epoch.ts changes these two, `state` and `freeze`.
    */
   readonly epoch: number;
   readonly owner: boolean;

@@ -227,6 +227,14 @@ export interface Engine {
   out: Effect[];
 }
 
+/**
+ * A field with many readers is `readonly`, and names the one file that changes it. That file gets
+ * access here. A test has the list of such files.
+ */
+export function writable<Value>(value: Value): {-readonly [Field in keyof Value]: Value[Field]} {
+  return value;
+}
+
 /** Formats an engine time as an RFC 3339 date. */
 export function dateOf(engine: Engine, atMs: number): string {
   return new Date(engine.wallOffsetMs + atMs).toISOString();

@@ -24,6 +24,7 @@ import {StartRequest} from '../../ownership/start-request.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {issuePermit, type Permit} from '../../ownership/permit.ts';
 import {no} from '../../ownership/refusal.ts';
+import {followMachine} from '../../ownership/epoch.ts';
 
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
   return startActor(createActor(serviceMachine, {input}), intents);
@@ -114,7 +115,7 @@ function enter(
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
-  service.state = to;
+  followMachine(service);
   service.sinceMs = engine.nowMs;
   // When a failed start has been rolled back (STOPPING to START_FAILED), keep the earlier cause.
   // That cause tells the operator why the start failed.
@@ -226,7 +227,7 @@ function replaceBroken(engine: Engine, service: ServiceRuntime): boolean {
     'internal error in the state machine: the service is frozen until an operator has checked it',
   );
   const from = service.state;
-  service.state = 'UNKNOWN';
+  followMachine(service);
   notice(engine, 'alarm', service, why);
   recordTransition(engine, service, {from, to: 'UNKNOWN', cause: why});
   announceService(engine, service);

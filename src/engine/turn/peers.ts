@@ -26,7 +26,13 @@ import type {Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
 import {expectSlots, forgetCarried, noteCarried} from '../../ownership/slot-trust.ts';
-import {isLastWord, noteHeardByOther, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
+import {
+  noteHeardByOther,
+  noteIncarnation,
+  doubtGoodbye,
+  noteGoodbye,
+  noteHeartbeat,
+} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
@@ -100,8 +106,7 @@ function noteLife(
   peer: PeerRuntime,
   sign: {readonly frame: Frame; readonly pathMs: number},
 ): void {
-  peer.latestLife = peer.incarnation;
-  unconfirm(engine, peer);
+  noteHeartbeat(engine, peer);
   noteArbiterLife(engine, peer.name);
   doubtFence(engine, peer, sign.pathMs);
   noteHeard(engine, peer, sign.frame);
@@ -152,7 +157,7 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   peer.incarnation = incarnation;
   peer.appliedSequence = 0;
   peer.ackSequence = 0;
-  peer.left = false;
+  doubtGoodbye(engine, peer, {isNewLife: true});
   // The peer's daemon may have announced maintenance earlier, so restore the end time of that
   // maintenance from our saved data. The heartbeat being handled is not enough: it can be a record
   // on a shared disk that was written before the announcement.
@@ -253,10 +258,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
-  if (flags.leaving && !peer.left && isNow(word) && isLastWord(engine, peer)) {
-    peer.left = true;
-    markAllDirty(engine);
-  }
+  if (flags.leaving && isNow(word)) noteGoodbye(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
     markAllDirty(engine);
@@ -329,7 +331,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
 export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // After a stall, do not update a peer's state until all queued packets have been read.
   if (engine.stall.isDraining) return;
-  peer.left &&= isLastWord(engine, peer);
+  doubtGoodbye(engine, peer);
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
