@@ -58,8 +58,8 @@ export interface ServiceRuntime {
   readonly verdicts: Map<NodeName, {readonly verdict: Verdict; readonly atMs: number}>;
   readonly freeze: FreezeInfo | null;
   failed: 'start' | 'stop' | null;
-  /** The service's failed starts on this node, and the time of the next retry. */
-  readonly retry: RetryRuntime;
+  /** Only failed-start.ts and retry.ts of engine/service change it. */
+  readonly retry: Readonly<RetryRuntime>;
   lastAction: 'started' | 'stopped' | null;
   bootId: string;
   plan: RunningPlan | null;
@@ -116,10 +116,12 @@ export interface ServiceRuntime {
   looksAnew: boolean;
   nextProbeMs: number | null;
   readonly look: LookRuntime;
-  readonly reach: ReachRuntime;
+  /** Only engine/placement/reach.ts changes it. */
+  readonly reach: Readonly<ReachRuntime>;
   readonly tracking: TrackingRuntime;
   readonly ready: ReadyRuntime;
-  readonly failback: FailbackRuntime;
+  /** Only engine/service/failback.ts changes it. */
+  readonly failback: Readonly<FailbackRuntime>;
   /**
    * For each resource: how often it was restarted on this node since the last start of the service,
    * and when it was last restarted.

@@ -97,8 +97,7 @@ describe('a check that is not required', () => {
   it('moves the service as soon after many moves as hold_down says', () => {
     const {one, two, live} = pairOf(preferred);
     live(15_000);
-    one.desk.engine.byName.get(web)!.reach.moves = 12;
-    one.desk.engine.byName.get(web)!.reach.movedMs = one.desk.nowMs;
+    Object.assign(one.desk.engine.byName.get(web)!.reach, {moves: 12, movedMs: one.desk.nowMs});
     one.fails = true;
     expect(live(30_000)).toBe(first);
     expect(live(40_000)).toBe(second);

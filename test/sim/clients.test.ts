@@ -45,7 +45,7 @@ const trusting = believing(({reach}) => {
 const hasty = believing((service) => {
   const track = {devices: ['eth1'], usesPing: true, delayMs: 0};
   service.config = {...service.config, track};
-  service.reach.moves = 0;
+  Object.assign(service.reach, {moves: 0});
 });
 const deaf = believing(({reach}) => {
   reach.sinceMs = null;

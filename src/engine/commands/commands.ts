@@ -41,6 +41,7 @@ import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
+import {setMark} from '../service/failed-start.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
@@ -336,7 +337,7 @@ function clear(
   const why = cause('cleared', `cleared by ${asked.actor}`);
   service.takenOverAtMs = null;
   service.restarts.clear();
-  service.retry.mark = null;
+  setMark(service, null);
   forgetFailbacks(service);
   service.ready.dueMs = 0;
   if (confirmStopped) {

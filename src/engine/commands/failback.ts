@@ -5,7 +5,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {moveAway} from '../service/companions.ts';
-import {failbackTriesMax, tendFailback} from '../service/failback.ts';
+import {failbackTriesMax, tendFailback, noteFailback} from '../service/failback.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -45,14 +45,12 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
   if (dueTarget(engine, service) !== to) return;
   const target = chooseTarget(engine, service, to, 'ready');
   if (typeof target !== 'number') {
-    failback.refused = {count: (failback.refused?.count ?? 0) + 1, why: target.text};
-    failback.fit = failback.word = null;
+    noteFailback(service, target.text);
     return notice(engine, 'warning', service, cause('move-refused', target.text));
   }
   const readyMs = Math.round(engine.nowMs - failback.fit!.sinceMs);
-  failback.tries += 1;
+  noteFailback(service, null);
   persistChanged(engine, service);
-  failback.fit = failback.word = null;
   const again = failback.tries === 1 ? '' : ` (try ${failback.tries} of ${failbackTriesMax})`;
   const why = cause('failback', `moving the service back to ${to}, which is ready${again}`);
   const data = {command, actor, readyMs, tries: failback.tries};

@@ -11,12 +11,13 @@ import {announceService} from '../../state/claims.ts';
 import {pingText} from '../proof/ping.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ReachRuntime, ServiceRuntime} from '../../state/service.ts';
-import {markDirty} from '../../state/state.ts';
+import {markDirty, writable} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck} from '../../state/tracking.ts';
 import type {Input} from '../../state/types.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {pingIntervalsKept} from '../../config/times/inequalities.ts';
+import type {Cause} from '../../base/common/words.ts';
 
 export function createReach(): ReachRuntime {
   return {
@@ -68,7 +69,7 @@ export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
   if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
   const {word, isOut, isCut} = reach;
-  look(engine, reach, withChecks(service, seenNow(engine, config.track)));
+  look(engine, writable(reach), withChecks(service, seenNow(engine, config.track)));
   if (reach.word !== word) announceService(engine, service);
   const isSame = reach.word === word && reach.isOut === isOut && reach.isCut === isCut;
   if (!isSame) markDirty(engine, service);
@@ -177,7 +178,23 @@ export function forgetReach(engine: Engine, node: NodeName): void {
   for (const {reach} of engine.services) reach.heard.delete(node);
 }
 
-export function noteMove({nowMs}: Engine, {reach}: ServiceRuntime): void {
+/** Why the service stays although clients can not reach it, and when to look again. */
+export function awaitClients(
+  service: ServiceRuntime,
+  waiting: Cause | null,
+  dueMs: number | null = null,
+): void {
+  const reach = writable(service.reach);
+  reach.waiting = waiting;
+  reach.dueMs = dueMs;
+}
+
+export function noteLeaving({reach}: ServiceRuntime, isLeft: boolean): void {
+  writable(reach).isLeft = isLeft;
+}
+
+export function noteMove({nowMs}: Engine, service: ServiceRuntime): void {
+  const reach = writable(service.reach);
   reach.moves = movesKept(nowMs, reach) + 1;
   reach.movedMs = nowMs;
 }

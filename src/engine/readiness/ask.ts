@@ -18,6 +18,7 @@ import {answered, type Question} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
+import {setMark} from '../service/failed-start.ts';
 
 /** Without the key `ready_interval`, a check is as frequent as the probe of a stopped service. */
 const monitorFactor = 6;
@@ -117,8 +118,8 @@ function followMark(engine: Engine, service: ServiceRuntime, checks: readonly Ch
   const {retry} = service;
   if (retry.mark === null || checks.length === 0) return;
   const word = weakestOf(checks)?.word;
-  if (word === 'not-ready') retry.mark = {...retry.mark, isSeen: true};
-  else if (word === undefined && retry.mark.isSeen) retry.mark = null;
+  if (word === 'not-ready') setMark(service, {...retry.mark, isSeen: true});
+  else if (word === undefined && retry.mark.isSeen) setMark(service, null);
   persistChanged(engine, service);
 }
 
@@ -132,7 +133,7 @@ function markEndsMs({retry: {mark}, config}: ServiceRuntime): number {
 
 export function expireMark(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < markEndsMs(service)) return;
-  service.retry.mark = null;
+  setMark(service, null);
   persistChanged(engine, service);
 }
 

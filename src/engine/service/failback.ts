@@ -20,7 +20,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {createFailback, type FailbackWord} from '../../state/failback.ts';
 import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {claimOf, type Engine, writable} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
 import {heldBy, isBusy} from './held.ts';
 
@@ -36,7 +36,8 @@ const recordsMax = 16;
 
 /** Says in `service.failback.word` whether and when the service moves. Call it at each look. */
 export function tendFailback(engine: Engine, service: ServiceRuntime): void {
-  const {failback, config, state} = service;
+  const {config, state} = service;
+  const failback = writable(service.failback);
   if (config.failback === undefined) {
     if (failback.word === null && failback.tries === 0 && !failback.isChosen) return;
     Object.assign(failback, createFailback());
@@ -174,23 +175,32 @@ function tell(engine: Engine, service: ServiceRuntime, word: FailbackWord): void
   const {cause: why, to, dueMs} = word;
   const count = failback.told?.count ?? 0;
   if (failback.told?.reason === why.reason || count >= recordsMax) return;
-  failback.told = {reason: why.reason, count: count + 1};
+  writable(failback).told = {reason: why.reason, count: count + 1};
   const leftMs = dueMs === null ? null : Math.round(dueMs - engine.nowMs);
   const data = {to, leftMs, tries: failback.tries};
   record(engine, {kind: 'failback', service: config.name, cause: why, data});
   notice(engine, why.reason === 'failback-given-up' ? 'warning' : 'info', service, why);
 }
 
+/** Counts a failback that has begun, or that the last check has refused. The delay begins anew. */
+export function noteFailback(service: ServiceRuntime, refusal: string | null): void {
+  const failback = writable(service.failback);
+  if (refusal === null) failback.tries += 1;
+  else failback.refused = {count: (failback.refused?.count ?? 0) + 1, why: refusal};
+  failback.fit = failback.word = null;
+}
+
 /** An operator wants the service on this node. One with a `hard_affinity` never moves alone. */
 export function chooseHere(engine: Engine, service: ServiceRuntime): void {
   const {failback, config} = service;
   if (failback.isChosen || config.placement.hardAffinity.length > 0) return;
-  failback.isChosen = preferredPeers(engine, service).length > 0;
+  writable(failback).isChosen = preferredPeers(engine, service).length > 0;
   persistChanged(engine, service);
 }
 
 /** An operator has taken care of what went wrong. The delay begins anew. */
-export function forgetFailbacks({failback}: ServiceRuntime): void {
+export function forgetFailbacks(service: ServiceRuntime): void {
+  const failback = writable(service.failback);
   if (failback.tries > 0) failback.fit = null;
   failback.tries = 0;
   failback.refused = null;
@@ -201,7 +211,7 @@ export function forgetFailbacks({failback}: ServiceRuntime): void {
  * that node, if it is known.
  */
 export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeName | null): void {
-  const {failback} = service;
+  const failback = writable(service.failback);
   const last = from === null ? undefined : engine.peers.get(from);
   const isChosen = isOperatorsChoice(engine, service);
   const hasLasted = engine.nowMs - (failback.awayMs ?? engine.nowMs) >= lastedMs;

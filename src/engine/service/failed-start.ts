@@ -17,6 +17,7 @@ import {isOff} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {handedBy} from '../../ownership/epoch.ts';
+import {writable} from '../../state/state.ts';
 
 /**
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,
@@ -42,7 +43,8 @@ export function noteRetry(
   service: ServiceRuntime,
   {from, to}: {readonly from: ServiceState; readonly to: ServiceState},
 ): void {
-  const {retry, cause} = service;
+  const {cause} = service;
+  const retry = writable(service.retry);
   if (to === 'START_FAILED') noteFailedStart(engine, service, from);
   else if (from === 'START_FAILED' && !byItself.includes(cause.reason)) {
     // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
@@ -56,13 +58,23 @@ export function noteRetry(
   if (to !== 'START_FAILED') retry.isLost = cause.reason === 'reservation-lost';
 }
 
+/** Call this with the result of an action, before the state changes. Null for a repair. */
+export function noteEnded({retry}: ServiceRuntime, ended: RetryRuntime['ended']): void {
+  writable(retry).ended = ended;
+}
+
+export function setMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): void {
+  writable(retry).mark = mark;
+}
+
 function failedStop({config, handTo, ordered}: ServiceRuntime): FailedStop {
   const goal = {heir: config.nodes[handTo - 1] ?? null, isRestart: ordered.kind === 'restart'};
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }
 
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
-  const {retry, config, ordered} = service;
+  const {config, ordered} = service;
+  const retry = writable(service.retry);
   const {nowMs} = engine;
   const {ended, failures, obstacle} = retry;
   const refusedBy = ended?.refusedBy ?? [];
@@ -114,7 +126,7 @@ export function reconsider({nowMs}: Engine, service: ServiceRuntime, before: Pac
   const {failures} = retry;
   if (state !== 'START_FAILED' || failures === null || isUntilCleared(config)) return;
   const waitsForPerson = failures.nextMs === null && !isUntilCleared(before);
-  if (!waitsForPerson && !retry.isLost) retry.failures = {...failures, nextMs: nowMs};
+  if (!waitsForPerson && !retry.isLost) writable(retry).failures = {...failures, nextMs: nowMs};
 }
 
 export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {

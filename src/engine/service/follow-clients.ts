@@ -12,7 +12,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';
 import {abortPlan} from './plans.ts';
-import {movesKept, noteMove, reachOn} from '../placement/reach.ts';
+import {movesKept, noteMove, reachOn, awaitClients, noteLeaving} from '../placement/reach.ts';
 import {parentElsewhere, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -26,17 +26,14 @@ const patienceMsMax = 3_600_000;
 export function followClients(engine: Engine, service: ServiceRuntime): void {
   const {reach} = service;
   if (service.state !== 'STARTED' || engine.moves.length > 0) return;
-  reach.isLeft = false;
+  noteLeaving(service, false);
   if (reach.sinceMs === null) return;
   const busy = isBusy(engine, service) ? 'another action is running' : null;
   const held = heldBy(engine, service) ?? busy;
   const target = held === null ? betterNode(engine, service) : held;
   if (typeof target === 'string') {
-    reach.waiting = cause(
-      'clients-cut-off',
-      `${reach.detail}; the service stays on this node: ${target}`,
-    );
-    return;
+    const detail = `${reach.detail}; the service stays on this node: ${target}`;
+    return awaitClients(service, cause('clients-cut-off', detail));
   }
   const next = service.config.nodes[target]!;
   // The service moves after a delay. The delay counts from the latest of these three times:
@@ -51,9 +48,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < dueMs) {
     const plan = `the service will move to ${next}, where clients can reach it`;
     const detail = `${reach.detail}; if this lasts, ${plan}`;
-    reach.waiting = cause('clients-cut-off', detail);
-    reach.dueMs = dueMs;
-    return;
+    return awaitClients(service, cause('clients-cut-off', detail), dueMs);
   }
   // The move is due. But if the clients' connection to this node comes and goes, move only at a
   // moment when it is down, so that the move interrupts no client.
@@ -98,7 +93,7 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   });
   notice(engine, 'warning', service, why);
   noteMove(engine, service);
-  reach.isLeft = true;
+  noteLeaving(service, true);
   // A restart in place may wait for the very link that is lost.
   abortPlan(engine, service);
   moveAway(engine, service, {to, why, order: null});

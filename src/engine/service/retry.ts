@@ -16,6 +16,7 @@ import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
 import type {Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
+import {writable} from '../../state/state.ts';
 
 /** The time between two checks of an obstacle, ms. */
 const lookMs = 5_000;
@@ -60,7 +61,7 @@ export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): v
     found === undefined
       ? {isGone: true}
       : {isGone: false, isSeen: true, detail: `${found.about}: ${found.detail}`};
-  service.retry.obstacle = {...obstacle, ...seen, isAsked: false};
+  writable(service.retry).obstacle = {...obstacle, ...seen, isAsked: false};
 }
 
 function tendObstacle(
@@ -94,7 +95,7 @@ function tendObstacle(
     return wait(service, waits, isAsked ? nowMs + lookMs : obstacle.nextLookMs);
   }
   const nextLookMs = nowMs + lookMs;
-  retry.obstacle = {...obstacle, isAsked: true, nextLookMs, probeAtMs};
+  writable(retry).obstacle = {...obstacle, isAsked: true, nextLookMs, probeAtMs};
   wait(service, waits, nextLookMs);
 }
 
@@ -130,7 +131,7 @@ function movesByItself({config, autostarted}: ServiceRuntime): boolean {
 function isAnotherOff(engine: Engine, service: ServiceRuntime): boolean {
   const {retry} = service;
   const known = retry.offCount;
-  retry.offCount = countOff(engine, service);
+  writable(retry).offCount = countOff(engine, service);
   return retry.offCount > known;
 }
 

@@ -47,6 +47,7 @@ import {noteSpared} from '../proof/spared.ts';
 import {readyDueMs} from '../readiness/ask.ts';
 import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
+import {awaitClients} from '../placement/reach.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const leaseLost = service.lease.isLost;
@@ -121,7 +122,7 @@ function dropOldWaits(engine: Engine, service: ServiceRuntime): void {
   const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   // The wait for clients only exists while `followClients` renews it.
-  service.reach.waiting = service.reach.dueMs = null;
+  awaitClients(service, null);
   service.relativesDueMs = Infinity;
 }
 

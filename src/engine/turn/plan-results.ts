@@ -16,6 +16,7 @@ import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
+import {noteEnded} from '../service/failed-start.ts';
 
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);
@@ -84,7 +85,7 @@ export function onPlanResult(
   service.plan = null;
   service.progress = null;
   const refusedBy = running.repair ? [] : refusedIn(service, outcome);
-  service.retry.ended = running.repair ? null : {beganMs: running.startedMs, refusedBy};
+  noteEnded(service, running.repair ? null : {beganMs: running.startedMs, refusedBy});
   const event = eventOf(running.kind, outcome, refusedBy.length > 0);
   record(engine, {
     kind: 'plan-end',
