@@ -55,6 +55,7 @@ import {noteSlotsRead} from '../ownership/slot-trust.ts';
 import {onPacketBeside, onPropose, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
+import {checkInvariants} from '../ownership/invariants.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
@@ -64,10 +65,12 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
     for (const late of engine.deferred.splice(0)) handle(engine, late);
   }
   handle(engine, input);
-  if (input.hasMore !== true || engine.stall.isDraining) {
-    if (!engine.stall.isDraining && !stalled && engine.fenced === null) act(engine);
-    engine.dueMs = nextDue(engine);
-  }
+  const isLast = input.hasMore !== true || engine.stall.isDraining;
+  const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
+  const touched = mayAct ? act(engine) : [];
+  // No failed check may keep this node from resetting itself.
+  if (engine.fenced === null) checkInvariants(engine, touched);
+  if (isLast) engine.dueMs = nextDue(engine);
   const effects = engine.out;
   engine.out = [];
   return effects;
@@ -171,9 +174,9 @@ function deferCommand(engine: Engine, input: Input & {readonly type: 'command'})
 /**
  * The part of an engine step that can start actions. After the daemon has stalled, this part is
  * skipped until all waiting packets have been read, so that no action is based on outdated news of
- * the peers.
+ * the peers. Returns the services that it has touched: at a heartbeat all.
  */
-function act(engine: Engine): void {
+function act(engine: Engine): readonly ServiceRuntime[] {
   const {nowMs} = engine;
   const beat = nowMs >= engine.nextBeatMs;
   if (beat || nowMs >= engine.peerDueMs) {
@@ -198,7 +201,7 @@ function act(engine: Engine): void {
   yieldAdopted(engine);
   if (!isReviewing(engine)) tendPlannedMoves(engine);
   if (beat && !isReviewing(engine)) beginFailbacks(engine);
-  if (engine.dirty.length > 0) lookAtDirty(engine, reading);
+  const looked = lookAtDirty(engine, reading);
   if (!isReviewing(engine)) tendOrders(engine);
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
@@ -212,11 +215,12 @@ function act(engine: Engine): void {
   tendGuard(engine, reading.rights, beat);
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
-  if (engine.fenced !== null) return;
+  if (engine.fenced !== null) return [];
   tendChange(engine);
   tendArbiter(engine, beat);
   if (sendDue(engine)) endLeave(engine);
   recordJudged(engine);
+  return beat ? engine.services : looked;
 }
 
 /**
@@ -241,7 +245,8 @@ function markDueServices(engine: Engine, rights: Rights, {all}: {readonly all: b
  * Evaluates the dirty services, up to a limit per turn. The rest are evaluated in the next turn,
  * which follows at once.
  */
-function lookAtDirty(engine: Engine, reading: Reading): void {
+function lookAtDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[] {
+  if (engine.dirty.length === 0) return [];
   // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
   // that still have to be checked, and they must stay in front.
   if (engine.reviewLeft === 0) engine.dirty.sort(byPriority);
@@ -257,6 +262,7 @@ function lookAtDirty(engine: Engine, reading: Reading): void {
     service.dueMs = serviceDueMs(engine, service, reading.rights);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
   }
+  return looked;
 }
 
 /**

@@ -55,7 +55,7 @@ export class Holders {
     const {node, state, isClone} = report;
     const isHeld = activeStates.includes(state);
     if (isHeld === (this.last === node)) return false;
-    // The instances of a clone would replace each other with each heartbeat, and each time be saved.
+    // The instances of a clone would replace each other with each heartbeat, and be saved.
     if (isHeld ? isClone && this.#last !== null : !takesBack(report)) return false;
     this.#last = isHeld ? {node, outlives: null} : null;
     return true;

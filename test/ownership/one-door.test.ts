@@ -11,7 +11,7 @@ import {readFiles} from '../tidy/files.ts';
 import {rulesOf} from '../../src/fsm/service-machine.ts';
 import type {Rule} from '../../src/fsm/types.ts';
 
-const sources = ['engine', 'ownership', 'fsm'].flatMap((room) => readFiles(`src/${room}`));
+const sources = ['engine', 'ownership', 'fsm', 'state'].flatMap((room) => readFiles(`src/${room}`));
 const filesWith = (pattern: RegExp): readonly string[] =>
   sources.filter(({text}) => pattern.test(text)).map(({path}) => path);
 
@@ -22,9 +22,23 @@ describe('the source', () => {
     expect(filesWith(/\(\{type: 'run-plan'/)).toEqual(['src/engine/service/plans.ts']);
   });
 
-  it('has one file that writes epoch, owner and freeze', () => {
+  it('has one place for each read-only field of the state that may write it', () => {
     expect(filesWith(/\.(?:epoch|owner|freeze|facts) (?:\+|\?\?)?= /)).toEqual([
       'src/ownership/epoch.ts',
+    ]);
+    const opened = sources.flatMap(({path, text}) =>
+      [...text.matchAll(/\bwritable\((?:service\.)?(\w+)\)/g)].map(
+        ([, what]) => `${what}: ${path}`,
+      ),
+    );
+    expect([...new Set(opened)].toSorted()).toEqual([
+      'engine: src/ownership/epoch.ts',
+      'failback: src/engine/service/failback.ts',
+      'peer: src/ownership/endings.ts',
+      'reach: src/engine/placement/reach.ts',
+      'retry: src/engine/service/failed-start.ts',
+      'retry: src/engine/service/retry.ts',
+      'service: src/ownership/epoch.ts',
     ]);
   });
 });

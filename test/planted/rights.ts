@@ -118,14 +118,14 @@ export const rights: readonly Defect[] = [
   {
     name: 'what queued up during a stall counts as news',
     file: 'engine/turn/peers.ts',
-    find: 'const options = {draining: engine.stall.isDraining};\n  const got = engine.peerView.receive(',
-    replace: 'const options = {draining: false};\n  const got = engine.peerView.receive(',
+    find: '{draining: engine.stall.isDraining};\n  const got = engine.peerView.receive(',
+    replace: '{draining: false};\n  const got = engine.peerView.receive(',
     by: {scenario: 'pause-long'},
   },
   {
     name: 'after a stall the others are judged by their old timers',
     file: 'engine/turn/stall.ts',
-    find: '  engine.peerView.restartTimers({sinceMs: engine.stall.history.sinceMs, nowMs: engine.nowMs});\n',
+    find: 'engine.peerView.restartTimers({sinceMs, nowMs: engine.nowMs});',
     replace: '',
     by: {scenario: 'pause-both'},
   },

@@ -7,6 +7,7 @@ import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
 import type {Schedule, TimedAction} from '../../src/sim/schedule.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
+import {writable} from '../../src/state/state.ts';
 
 const boot: readonly TimedAction[] = [1, 2].map((number) => ({
   atMs: 0,
@@ -45,11 +46,11 @@ const trusting = believing(({reach}) => {
 const hasty = believing((service) => {
   const track = {devices: ['eth1'], usesPing: true, delayMs: 0};
   service.config = {...service.config, track};
-  Object.assign(service.reach, {moves: 0});
+  writable(service.reach).moves = 0;
 });
 const deaf = believing(({reach}) => {
-  reach.sinceMs = null;
-  reach.word = 'reachable';
+  writable(reach).sinceMs = null;
+  writable(reach).word = 'reachable';
 });
 
 describe('the checkers notice', () => {

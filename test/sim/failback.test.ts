@@ -10,6 +10,7 @@ import {failbackSeedMin} from '../../src/sim/shape-failback.ts';
 import {defaultService, defaultShape} from '../../src/sim/shape.ts';
 import {drawSchedule} from '../../src/sim/swarm.ts';
 import {drawWorkday} from '../../src/sim/workday.ts';
+import {writable} from '../../src/state/state.ts';
 
 const at = (atS: number, verb: 'boot' | 'crash', node: string): TimedAction => ({
   atMs: atS * 1_000,
@@ -49,7 +50,7 @@ describe('rule L15', () => {
     ['never gives up', 2],
   ])('is broken by a daemon that %s', (_title, most) => {
     const step = believing(({failback}) => {
-      failback.tries = Math.min(failback.tries, most);
+      writable(failback).tries = Math.min(failback.tries, most);
     });
     expect(runSchedule(restless, {step})?.rule).toBe('L15');
   });

@@ -36,7 +36,8 @@ export function onDrained(engine: Engine): void {
   engine.stall.noteDrained({graceEndsMs, sequence: engine.sequence});
   // A further stall while draining is not detected.
   trustGuard(engine, engine.nowMs);
-  engine.peerView.restartTimers({sinceMs: engine.stall.history.sinceMs, nowMs: engine.nowMs});
+  const {sinceMs} = engine.stall.history;
+  engine.peerView.restartTimers({sinceMs, nowMs: engine.nowMs});
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
   // During the grace time after a stall, this node fences no node and starts no service. The grace
   // time ends early once all peers have acknowledged a new heartbeat, so send one now.

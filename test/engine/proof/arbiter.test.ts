@@ -184,7 +184,7 @@ describe('a reload that changes the arbiter', () => {
 
   it('asks for a lease of its own: the former one ends by its former time', () => {
     holding();
-    const {leaseId} = desk.engine.arbiter;
+    const leaseId = desk.engine.arbiter.lease.id;
     desk.give({type: 'reload', config: longer});
     desk.runUntil(desk.nowMs + 10);
     answer();

@@ -1,0 +1,34 @@
+/**
+ * What holds after each step of the engine, whatever its input was. If not, the daemon ends before
+ * any effect of that step. Each class of the state checks its own fields; the rest is here.
+ */
+
+import {assert} from '../base/common/assert.ts';
+import {stateOf} from '../fsm/service-machine.ts';
+import {activeStates} from '../state/claims.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import {claimOf, type Engine} from '../state/state.ts';
+
+export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
+  engine.stall.check(engine.sequence);
+  engine.arbiter.lease.check();
+  for (const {confirmedDead, latestLife} of engine.peers.values()) {
+    const isLatest = (confirmedDead?.incarnation ?? latestLife) === latestLife;
+    assert(isLatest, 'a confirmation has outlived the daemon that it is about');
+  }
+  for (const service of touched) checkService(engine, service);
+}
+
+function checkService(engine: Engine, service: ServiceRuntime): void {
+  const {state, plan, epoch} = service;
+  service.lease.check(engine.nowMs);
+  service.told.check(engine.sequence);
+  service.replica.check(engine.sequence);
+  service.ordered.check();
+  assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');
+  const mayRun = state === 'UNKNOWN' || activeStates.includes(state);
+  assert(mayRun || plan?.kind !== 'start' || plan.repair, 'a service starts, but is told as down');
+  for (const peer of engine.peers.values()) {
+    assert((claimOf(service, peer)?.epoch ?? 0) <= epoch, 'the epoch of a peer is ignored');
+  }
+}
