@@ -19,6 +19,7 @@ import {checkHotPath, checkReach} from './tidy/reach.ts';
 import {
   checkFocus,
   checkLength,
+  checkPeerMarks,
   checkPlurals,
   checkTraces,
   checkUnfinished,
@@ -26,6 +27,9 @@ import {
 } from './tidy/text.ts';
 
 const project = readFiles('.');
+const {version} = JSON.parse(project.find(({path}) => path === 'package.json')!.text) as {
+  version: string;
+};
 const sample = (path: string, ...lines: readonly string[]): TextFile => ({
   path,
   text: `${lines.join('\n')}\n`,
@@ -39,6 +43,7 @@ describe('the project', () => {
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
     ['has no work that was put off', checkUnfinished],
+    ['serves no peer of a release that is no neighbour', checkPeerMarks(version)],
     ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
     ['has no test that forbids a text which nothing prints', checkForbiddenText],
@@ -139,6 +144,7 @@ describe('text', () => {
     ['a wide comment in a test', checkWidth, sample('test/a.ts', `// ${'x'.repeat(101)}`)],
     ['a long file', checkLength, sample('src/a.ts', ...Array<string>(501).fill('x'))],
     ['put off', checkUnfinished, sample('src/a.ts', '// TODO: later')],
+    ['an expired mark', checkPeerMarks('0.5.0'), sample('src/a.ts', '// peer 0.3', '// peer 0.4')],
     ['a plural by hand', checkPlurals, sample('src/a.ts', "n === 1 ? '1 disk' : many")],
     ['an s by hand', checkPlurals, sample('src/a.ts', "n === 1 ? '' : 's'")],
     ['focused', checkFocus, sample('test/a.test.ts', 'test.only("x", f);')],

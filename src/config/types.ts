@@ -407,8 +407,6 @@ export interface ClusterConfig {
   readonly neverReset?: readonly NodeName[];
   /** Only in forecasts: the services that are known to be unguarded on a node. */
   readonly outliving?: readonly Outliving[];
-  /** Only in forecasts: the nodes of an older release, which has no guard. */
-  readonly guardless?: readonly NodeName[];
   /** The TCP port of each node for connections between the nodes. */
   readonly peerPort: ReadonlyMap<NodeName, number>;
   /**

@@ -21,6 +21,7 @@ import {roleChecks} from './status/role-view.ts';
 import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
+import {isTooOld} from '../state/peer.ts';
 
 export {firstConfig} from './change/first-config.ts';
 export {waitText} from './status/change-view.ts';
@@ -148,9 +149,9 @@ export function mayRunHere(engine: Engine, name: ServiceName): boolean {
 /** The peers that have loaded other files than this node, according to their last heartbeat. */
 export function skewedPeers({config, change, peers}: Engine): readonly NodeName[] {
   const {digest} = change.proposal?.config ?? config;
-  const skewed = [...peers.values()].filter(
-    ({configWord: word}) => word !== null && (word.proposal ?? word).digest !== digest,
-  );
+  const skewed = [...peers.values()]
+    .filter((peer) => !isTooOld(peer))
+    .filter(({configWord: word}) => word !== null && (word.proposal ?? word).digest !== digest);
   return skewed.map(({name}) => name);
 }
 

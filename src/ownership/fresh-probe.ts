@@ -10,7 +10,6 @@ import type {Refusal} from './refusal.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
-import {isAwaitedByTime} from './older-probe-freshness.ts';
 
 /**
  * How long a start waits for the peers to answer a probe request, as a multiple of the dead time.
@@ -64,18 +63,11 @@ export function awaitedLook(
   const exit = exitCodes.noProof;
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
   const whose = isLastToLook(engine, service, peer) ? ({isOurs: true} as const) : {};
-  const refusal = {ok: false, exit, ...whose} as const;
-  if (isAwaitedByTime(engine, service, peer)) {
-    const text =
-      `${detail}; ${peer.name} runs an older version of understudy that does not accept probe ` +
-      `requests, so this node waits for the next regular probe on ${peer.name}`;
-    return {...refusal, cause: cause('waiting-for-probe', text), waitMs: null};
-  }
   const way =
     `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
     `ha clear ${name} --confirm-stopped`;
   const why = cause('peer-state-unknown', `${detail}; ${way}`);
-  return {...refusal, cause: why, waitMs: null};
+  return {ok: false, exit, ...whose, cause: why, waitMs: null};
 }
 
 /**

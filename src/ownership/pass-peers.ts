@@ -9,7 +9,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {Reading} from './evidence.ts';
 import {isDown} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
-import {isAlive, isOff, type Judged, type PeerRuntime} from '../state/peer.ts';
+import {isAlive, isOff, type Judged, type PeerRuntime, isTooOld} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isDownByWord, tooWeakAcross} from './other-site.ts';
@@ -19,6 +19,7 @@ import {spentMs} from '../state/fences.ts';
 import {noteJudged} from './evidence.ts';
 import {awaitedLook} from './fresh-probe.ts';
 import {unlearnedOrders} from './orders-rule.ts';
+import {tooOldText} from '../base/common/too-old.ts';
 
 /**
  * Checks that each other node of the service is either alive and not running the service, or proven
@@ -186,6 +187,7 @@ function latchOf(
 
 function passAlive({engine, service, peer}: PeerQuestion): PeerAnswer {
   const name = peer.name;
+  if (isTooOld(peer)) return no('config-skew', tooOldText(name));
   if (peer.configDigest !== engine.config.digest) {
     return no('config-skew', `the configuration of ${name} differs from ours`);
   }

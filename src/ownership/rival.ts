@@ -67,7 +67,8 @@ export function outranks(engine: Engine, service: ServiceRuntime, rival: Rival):
   if (ownEpoch !== rivalEpoch) return ownEpoch > rivalEpoch;
   // If the two configurations differ, the order of `nodes` may differ too, and both nodes could
   // think that they win. In that case, the node whose name sorts first wins.
-  if (rival.peer.configDigest !== engine.config.digest) return engine.node < rival.peer.name;
+  // A node that is too old does not know that it is refused, so its mark does not count here.
+  if (!rival.peer.configDigest.endsWith(engine.config.digest)) return engine.node < rival.peer.name;
   const {nodes} = service.config;
   return nodes.indexOf(engine.node) < nodes.indexOf(rival.peer.name);
 }

@@ -8,10 +8,13 @@ import {markAllDirty, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './epoch.ts';
 
-/** True if the peer may use another configuration, by its heartbeats or by its entry in etcd. */
+/**
+ * True if the peer may use another configuration, by its heartbeats or by its entry in etcd. An
+ * entry without a digest is of a release that is too old.
+ */
 export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {
-  const announced = arbiter.rows.get(peer.name)?.member?.config;
-  return peer.isSkewed || (announced !== undefined && announced !== config.digest);
+  const member = arbiter.rows.get(peer.name)?.member ?? null;
+  return peer.isSkewed || (member !== null && member.config !== config.digest);
 }
 
 /**
@@ -47,7 +50,7 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
 
 /**
  * Call this if the daemon has fallen back to its last accepted files, because newer ones have an
- * error. A node of release 0.2 may already use those. The doubt ends with the next reload.
+ * error. A node that has booted with those may use them. The doubt ends with the next reload.
  */
 export function doubtUnheard(engine: Engine): void {
   engine.change.doubtsUnheard = true;

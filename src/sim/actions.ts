@@ -24,8 +24,6 @@ export type Action =
   /** Ends or starts only the daemon. The services of the node continue to run. */
   | {readonly verb: 'kill-daemon' | 'start-daemon'; readonly node: string}
   | {readonly verb: 'guard'; readonly node: string; readonly fault: GuardFault}
-  /** On a node of release 0.2, installs this version for the next start of the daemon. */
-  | {readonly verb: 'upgrade'; readonly node: string}
   /** Cuts or repairs one direction of a link. `*` means all links or nodes. */
   | {
       readonly verb: 'cut' | 'heal';

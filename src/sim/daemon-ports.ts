@@ -30,16 +30,13 @@ export interface DaemonPorts {
   readonly auth: Authenticator;
   readonly disks: readonly SharedDisk[];
   readonly etcd: SimEtcd | null;
-  /** Null for a daemon of release 0.2, which has no guard. */
-  readonly guards: Guards | null;
+  readonly guards: Guards;
   readonly bmc: (node: NodeName) => SimBmc;
   /** True if the ping target answers now. */
   readonly hasPing: () => boolean;
   readonly observer: Required<Observer>;
   /** Called for each new heartbeat that the daemon finds on a shared disk. */
   readonly onSlotHeard: (disk: DiskId, news: SlotNews) => void;
-  /** True if the daemon imitates release 0.2. */
-  readonly isOld: boolean;
   readonly step: StepFunction;
   /** Random delays for timers. Null if all timers run on time. */
   readonly lateness: Chance | null;

@@ -19,7 +19,6 @@ import {Roughness} from './rough.ts';
 import {SimShell, type ShellProcess} from './shell.ts';
 import {beginSenses} from './senses.ts';
 import {StorageWrites} from './storage-writes.ts';
-import {said02} from './other-version.ts';
 
 /** The date on which the simulated machines boot. It is only used to display dates. */
 export const wallOffsetMs = 1_767_225_600_000;
@@ -29,12 +28,10 @@ const latenessMsMax = 3;
 
 export class Daemon implements ShellProcess {
   readonly engine: Engine;
-  /** True if it plays release 0.2. */
-  readonly isOld: boolean;
   readonly #ports: DaemonPorts;
   readonly #executor: WriteAheadExecutor;
   readonly #shell: SimShell;
-  readonly #supervisor: SimSupervisor | null;
+  readonly #supervisor: SimSupervisor;
   /** What the guard reports before the engine exists. Null afterwards. */
   #firstReports: GuardReport[] | null = [];
   /**
@@ -56,7 +53,6 @@ export class Daemon implements ShellProcess {
 
   constructor(ports: DaemonPorts, incarnation: number) {
     this.#ports = ports;
-    this.isOld = ports.isOld;
     const {machine, config, auth} = ports;
     this.#bootId = machine.bootId;
     this.#rough = new Roughness(ports.rough);
@@ -103,7 +99,7 @@ export class Daemon implements ShellProcess {
     });
     this.engine = engine;
     this.#firstReports = null;
-    this.#submit({type: 'tick'}, ports.isOld ? effects.map((one) => said02(one, auth)) : effects);
+    this.#submit({type: 'tick'}, effects);
     leftovers.begin();
     this.#arm();
     const {hasPing} = ports;
@@ -203,7 +199,7 @@ export class Daemon implements ShellProcess {
 
   reload(config: ClusterConfig): void {
     this.give({type: 'reload', config});
-    this.event(() => this.#supervisor?.apply(config));
+    this.event(() => this.#supervisor.apply(config));
   }
 
   give(input: Input): void {
@@ -243,9 +239,8 @@ export class Daemon implements ShellProcess {
     this.#shell.close();
   }
 
-  #openSupervisor(): SimSupervisor | null {
+  #openSupervisor(): SimSupervisor {
     const {guards, config} = this.#ports;
-    if (guards === null) return null;
     const supervisor = new SimSupervisor({
       life: this,
       guards,

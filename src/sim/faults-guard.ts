@@ -1,6 +1,6 @@
 /**
  * Adds to random runs what concerns the guard: resources that it can not end, nodes that it may not
- * reset, nodes of release 0.2, and faults of its own process. This file has its own random
+ * reset, and faults of its own process. This file has its own random
  * generators, so that the rest of a seed does not depend on it.
  */
 
@@ -17,23 +17,17 @@ export function withGuardTroubles(schedule: Schedule): Schedule {
   const others = schedule.actions.filter(({atMs}) => atMs > 5_000 && atMs < quietFromMs);
   const count = others.length > 0 && chance.percent(40) ? chance.between(1, 4) : 0;
   const faults = Array.from({length: count}, () => drawFault(chance, shape, chance.pick(others)));
-  const upgrades = (shape.old ?? []).map((number): TimedAction => ({
-    atMs: chance.between(0, 2 * quietFromMs),
-    action: {verb: 'upgrade', node: `node${number}`},
-  }));
-  const added = [...faults.flat(), ...upgrades].filter(({atMs}) => atMs < quietFromMs);
+  const added = faults.flat().filter(({atMs}) => atMs < quietFromMs);
   const actions = [...schedule.actions, ...added].toSorted((one, two) => one.atMs - two.atMs);
   return {...schedule, shape, actions};
 }
 
 function drawShape(chance: Chance, shape: ClusterShape): ClusterShape {
-  const needsNew = shape.services.some(
-    (one) => (one.flex ?? one.promotable ?? one.softParents) !== undefined,
-  );
+  const reset = chance.percent(20) ? ({reset: 'no'} as const) : {};
+  chance.fraction(); // Without this draw, each seed that is on record would play another run.
   return {
     ...shape,
-    ...(chance.percent(20) ? {reset: 'no'} : {}),
-    ...(chance.percent(10) && !needsNew ? {old: [chance.between(1, 2)]} : {}),
+    ...reset,
     services: shape.services
       .map((service) => drawService(chance, service))
       .map((service) => ({

@@ -96,7 +96,7 @@ const skew: FaultKind = (draw) => {
 const version: FaultKind = (draw) => {
   const node = draw.chance.pick(draw.nodes);
   return during(draw, someTime(draw) * 4, [
-    {verb: 'speaks', node, version: draw.chance.pick(['older', 'newer', 'unreadable'] as const)},
+    {verb: 'speaks', node, version: draw.chance.pick(['newer', 'newer', 'unreadable'] as const)},
     {verb: 'speaks', node, version: 'same'},
   ]);
 };

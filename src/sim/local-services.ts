@@ -16,11 +16,11 @@ import {SimScripts} from './scripts.ts';
 
 type Process = Life & {give(input: Input): void};
 
-/** The other parts of the daemon. A daemon of release 0.2 has no supervisor of a guard. */
+/** The other parts of the daemon. */
 export interface Helpers {
   readonly rough: Roughness;
   readonly leftovers: SimLeftovers;
-  readonly supervisor: SimSupervisor | null;
+  readonly supervisor: SimSupervisor;
 }
 
 export class LocalServices {
@@ -55,7 +55,7 @@ export class LocalServices {
       parallelMax,
       onProgress: (progress) => {
         this.#running.set(progress.service, this.#open.get(progress.plan)!);
-        supervisor?.step(progress);
+        supervisor.step(progress);
         process.give({type: 'plan-progress', progress});
       },
       onResult: ({id, service}, outcome) => {

@@ -23,7 +23,7 @@ import type {MachineAction} from './machine-actions.ts';
 import {Machine} from './machine.ts';
 import type {Packet, Sender} from './network.ts';
 import type {DaemonEvent, Observer} from './observer.ts';
-import {asRead, asVersion, asRelease02, isReadable} from './other-version.ts';
+import {asVersion, isReadable} from './other-version.ts';
 import type {Version} from './other-version.ts';
 import type {Behaviour} from './resource.ts';
 import {natureOf} from './shape-resources.ts';
@@ -73,8 +73,6 @@ export class SimNode {
   /** The fence device of the node. Null if no node can fence it. */
   readonly bmc: SimBmc | null;
   readonly guards: Guards;
-  /** True if the next daemon is of release 0.2. */
-  isOld: boolean;
   /** The software version that the node imitates in its heartbeats. */
   version: Version = 'same';
   readonly #ports: NodePorts;
@@ -114,7 +112,6 @@ export class SimNode {
       onTruth: (service) => ports.observer().onTruth(name, service, clock.nowMs()),
       onExpire: () => this.#reset(),
     });
-    this.isOld = shape.old?.includes(config.nodes.indexOf(name) + 1) === true;
     this.guards = new Guards({
       clock,
       machine: this.machine,
@@ -187,7 +184,7 @@ export class SimNode {
     // The daemon can not start without saving its new incarnation number. If the write has failed,
     // retry in a second, as systemd would.
     if (incarnation === null) return this.#startSoon();
-    const before = this.isOld ? undefined : machine.storage.accepted?.config;
+    const before = machine.storage.accepted?.config;
     const first = this.#chooseFiles();
     this.#report('up');
     const daemon: Daemon = new Daemon(
@@ -201,13 +198,12 @@ export class SimNode {
         auth,
         disks: ports.disks,
         etcd: ports.etcd,
-        guards: this.isOld ? null : this.guards,
+        guards: this.guards,
         bmc: ports.bmc,
         hasPing: () => machine.hasPing,
         observer: ports.observer(),
         onSlotHeard: (disk, news) => this.#onSlotHeard(disk, news),
-        isOld: this.isOld,
-        step: this.isOld ? asRelease02(ports.step) : ports.step,
+        step: ports.step,
         rough: ports.isRough() ? chance.fork() : null,
         lateness: ports.noise ? chance.fork() : null,
         send: (link, bytes, beside) =>
@@ -246,7 +242,7 @@ export class SimNode {
   #chooseFiles(): ReturnType<typeof firstConfig> {
     const {storage, bootId} = this.machine;
     const files = this.#loaded;
-    const accepted = this.isOld ? files : (storage.accepted ?? files);
+    const accepted = storage.accepted ?? files;
     const facts = storage.facts();
     const first = firstConfig({files: files.config, accepted: accepted.config, facts, bootId});
     this.#other = {same: null, propose: files, try: accepted}[first];
@@ -276,7 +272,7 @@ export class SimNode {
     this.#tellUnplugged();
   }
 
-  /** What `ha daemon reload` does. Release 0.2 puts new files in force at once. */
+  /** What `ha daemon reload` does. */
   #load(files: Files): void {
     const {config} = files;
     const wasProposed = this.#other !== null && this.#other === this.#loaded;
@@ -284,8 +280,7 @@ export class SimNode {
     if (this.#daemon === null) return;
     if (config.digest === this.#inForce.config.digest) {
       if (wasProposed) this.#use(files);
-    } else if (this.isOld) this.#use(files);
-    else {
+    } else {
       this.#other = files;
       this.#daemon.give({type: 'propose', config});
     }
@@ -352,7 +347,7 @@ export class SimNode {
   }
 
   deliver(packet: Packet): void {
-    const {daemon, version} = this;
+    const {daemon} = this;
     if (daemon === null) return;
     const {from: sender, to, link: medium, sentMs} = packet;
     const from = sender.node;
@@ -370,7 +365,7 @@ export class SimNode {
       observer.onHeard({from, to, medium, sentMs, order, atMs, isNews: !sender.isClone});
     }
     const address = sender.isClone ? `${from}-clone` : from;
-    daemon.receive(medium, asRead(packet.bytes, {version, engine: daemon.engine}), address);
+    daemon.receive(medium, packet.bytes, address);
   }
 
   #sender(beside?: OwnLink): Sender {

@@ -62,9 +62,8 @@ export class SimOperator {
   }
 
   /**
-   * Gives an order to the cluster, as `ha` does without TCP. Other commands, and all if a node runs
-   * release 0.2, go to each node that `node` hears and reaches; a stop to the passive nodes first.
-   * A stop is an order even then, if the daemon of `node` takes orders.
+   * Gives an order to the cluster, as `ha` does without TCP. Other commands go to each node that
+   * `node` hears and reaches.
    */
   orderAll(node: NodeName, text: string): void {
     const command = parseCommand(text);
@@ -75,7 +74,7 @@ export class SimOperator {
     const askedMs = cluster.clock.nowMs();
     const {nodes} = view(daemon.engine, daemon.nowMs());
     const order = forAll(command);
-    if (order !== null && nodes.every(({takesNoOrders}) => takesNoOrders !== true)) {
+    if (order !== null) {
       this.#give(node, order, {text, onDone: () => this.#observer.onObeyed(command, askedMs)});
       return;
     }
@@ -83,18 +82,7 @@ export class SimOperator {
       .filter(({local, state}) => local || state === 'alive' || state === 'degraded')
       .map(({name}) => name)
       .filter((name) => name === node || cluster.connects(node, name));
-    const active = heard.filter(
-      (one) => command.verb === 'stop' && cluster.machine(one).isActive(command.service),
-    );
-    const isOrder = order !== null && command.verb === 'stop' && !daemon.isOld;
-    const told = heard.filter(
-      (one) => !isOrder || nodes.some(({name, takesNoOrders}) => name === one && takesNoOrders),
-    );
-    const first = told.filter((one) => !active.includes(one));
-    const last = told.filter((one) => active.includes(one));
-    const onDone = (): void =>
-      this.#orderEach(last, text, () => this.#observer.onObeyed(command, askedMs));
-    this.#orderEach(first, text, isOrder ? () => this.#give(node, order, {text, onDone}) : onDone);
+    this.#orderEach(heard, text, () => this.#observer.onObeyed(command, askedMs));
   }
 
   #orderEach(nodes: readonly NodeName[], text: string, onDone: () => void): void {

@@ -18,7 +18,6 @@ const nodeVerbs = [
   'resume',
   'kill-daemon',
   'start-daemon',
-  'upgrade',
   'suspend',
   'wake',
   'state-tear',

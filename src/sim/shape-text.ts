@@ -33,7 +33,6 @@ export function formatShape(shape: ClusterShape): readonly string[] {
     ping: [shape.ping === true ? 'yes' : 'no', 'no'],
     stopfailed: [shape.stopFailed ?? 'fence', 'fence'],
     reset: [shape.reset ?? 'yes', 'yes'],
-    old: [shape.old?.join('+') ?? '', ''],
   });
   return [`cluster${cluster}`, ...shape.services.map(formatService)];
 }
@@ -107,7 +106,6 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'ping',
     'stopfailed',
     'reset',
-    'old',
   ]);
   const {fence} = given;
   const kind = watchdogKinds.find((one) => one === given['driver']);
@@ -130,7 +128,6 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     ...(given['ping'] === 'yes' ? {ping: true} : {}),
     ...(given['stopfailed'] === 'latch' ? {stopFailed: 'latch'} : {}),
     ...(given['reset'] === 'no' ? {reset: 'no'} : {}),
-    ...(given['old'] === undefined ? {} : {old: numbers(given['old'])}),
     services: [],
   };
 }

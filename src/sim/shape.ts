@@ -129,8 +129,6 @@ export interface ClusterShape {
   readonly stopFailed?: 'latch';
   /** Set for `guard_reset = no`. */
   readonly reset?: 'no';
-  /** The numbers of the nodes that run release 0.2, which has no guard. */
-  readonly old?: readonly number[];
   readonly services: readonly ServiceShape[];
 }
 

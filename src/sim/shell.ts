@@ -52,7 +52,7 @@ export class SimShell {
   /** Call this when the process has ended. */
   close(): void {
     for (const helper of this.#helpers) helper.close();
-    this.#supervisor?.close();
+    this.#supervisor.close();
   }
 
   perform(effect: OutwardEffect): void {
@@ -116,7 +116,7 @@ export class SimShell {
       case 'exit':
         return onExit();
       case 'guard':
-        this.#supervisor?.order(effect.order);
+        this.#supervisor.order(effect.order);
         return;
       case 'adopt':
       case 'open-beside':
@@ -251,7 +251,7 @@ export class SimShell {
       chance: disk.chance,
       nowMs: () => machine.localMs(),
       give: (input) => {
-        if (input.type === 'slot') this.#supervisor?.read(input.disk, input.node, input.bytes);
+        if (input.type === 'slot') this.#supervisor.read(input.disk, input.node, input.bytes);
         this.#process.give(input);
       },
       onHeard: (news) => this.#ports.onSlotHeard(disk.config.id, news),

@@ -180,11 +180,6 @@ export class World {
     return this.#node(node).daemon;
   }
 
-  /** True if the next daemon of the node is of release 0.2. */
-  isOld(node: NodeName): boolean {
-    return this.#node(node).isOld;
-  }
-
   /** True if a guard runs on the node, and is not paused. */
   hasGuard(node: NodeName): boolean {
     return this.#node(node).guards.current?.process.isPaused === false;
@@ -271,7 +266,7 @@ export class World {
     }
   }
 
-  #maintain(action: Maintenance | (Action & {readonly verb: 'upgrade'})): void {
+  #maintain(action: Maintenance): void {
     const node = this.#nodeOf(action);
     switch (action.verb) {
       case 'edit':
@@ -279,9 +274,6 @@ export class World {
         return node.install(this.#files);
       case 'reload':
         return node.install(this.#files);
-      case 'upgrade':
-        node.isOld = false;
-        return;
       case 'reinstall':
         return node.reinstall(this.#files);
       case 'restore':

@@ -73,11 +73,9 @@ export function createGuard(): GuardRuntime {
 
 /**
  * Why the peer has said that the service may outlive its lease, or null. A frozen node says so of
- * all that it runs. A peer that says nothing of a guard, such as release 0.2, is taken at its
- * lease.
+ * all that it runs.
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
-  if (peer.guard === null && !peer.hasRecord) return null;
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
   const state = peer.claims.get(name)?.state;
   const rests = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';

@@ -62,6 +62,7 @@ export interface PeerRuntime {
   unfit: boolean;
   leaving: boolean;
   decisionAgeMs: number;
+  /** `digestOf` its last heartbeat. */
   configDigest: string;
   /** Null until the peer is heard on any link or disk, also one that is not in force. */
   configWord: ConfigWord | null;
@@ -71,8 +72,6 @@ export interface PeerRuntime {
   watchdogMs: number;
   /** What its last heartbeat said about its guard. Null if nothing. */
   guard: 'whole' | 'partial' | null;
-  /** True if its last heartbeat said that it keeps a record of orders. Release 0.2 keeps none. */
-  hasRecord: boolean;
   /** While `guard` is `partial`: the services that it has since reported as guarded. */
   readonly guarded: Set<ServiceName>;
   peerPort: number;
@@ -88,11 +87,6 @@ export interface PeerRuntime {
    * them all.
    */
   lacksClaims: boolean;
-  /**
-   * True if the peer's version supports probe requests (see probe-freshness.ts). This is known once
-   * the peer has sent such a request or response.
-   */
-  hearsQuestions: boolean;
   /**
    * The sequence number of the newest heartbeat that we have received from the peer. An older
    * heartbeat that arrives later, over a slower link, is ignored.
@@ -309,4 +303,22 @@ export function isAlive(peer: PeerRuntime): boolean {
  */
 export function isOff({confirmedDead, fence}: PeerRuntime): boolean {
   return confirmedDead !== null || fence.state === 'confirmed';
+}
+
+const tooOldMark = 'too old: ';
+
+/**
+ * The digest that counts for the sender of a heartbeat. Releases before 0.3 keep no orders and have
+ * no guard. Such a node gets a digest that no configuration has. So it is alive while it is heard,
+ * nothing starts beside it, and neither its silence nor its lease proves anything.
+ */
+export function digestOf(frame: {
+  readonly configDigest: string;
+  readonly orders?: unknown;
+}): string {
+  return frame.orders === undefined ? tooOldMark + frame.configDigest : frame.configDigest;
+}
+
+export function isTooOld({configDigest}: PeerRuntime): boolean {
+  return configDigest.startsWith(tooOldMark);
 }

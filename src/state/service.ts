@@ -231,19 +231,6 @@ export interface ResourceFault {
   readonly severity: 'note' | 'warning' | 'critical';
 }
 
-/** What another node has reported since this node asked it for a new probe of the service. */
-export interface SaidSince {
-  readonly state: ServiceState;
-  /**
-   * The time since which the peer has reported STOPPED without interruption. A report that can not
-   * be trusted (see `wouldTell`) resets this time.
-   *
-   * This is needed for a peer that runs the previous version of `ha`, which ignores probe requests.
-   * Once it has reported STOPPED for long enough, one of its regular probes must have run.
-   */
-  readonly sinceMs: number;
-}
-
 /**
  * Tracks the probe requests for one service, and the faults that local probes have found. With a
  * probe request, a node asks the others to probe the service again after a freeze has ended
@@ -259,14 +246,7 @@ export interface LookRuntime {
   lifts: number;
   asks: number;
   askedMs: number;
-  /** The sequence number of our first heartbeat with this probe request. 0 if none was sent yet. */
-  askedSequence: number;
   readonly answeredBy: Set<NodeName>;
-  /**
-   * For each peer that has not answered our probe request: the latest service state that the peer
-   * has reported after receiving the request.
-   */
-  readonly saidSince: Map<NodeName, SaidSince>;
   /**
    * For each peer that has asked us to probe the service: the number of its request, and whether we
    * have finished that probe.

@@ -99,7 +99,7 @@ export type Command =
 
 /**
  * The node that an order is for, or `*` for all. The command is then answered when the living nodes
- * have the order. Without it, the order is for the node that gets the command, as in release 0.2.
+ * have the order. Without it, the order is for the node that gets the command.
  */
 export type On = NodeName | '*';
 

@@ -62,7 +62,7 @@ export interface NodeView {
   readonly drained: boolean;
   readonly leaving: boolean;
   readonly keeping: boolean;
-  /** Set if the node runs release 0.2, and so gets an order only by a request of its own. */
+  /** Set if the node runs a release that is too old, and so is refused. */
   readonly takesNoOrders?: true;
   readonly configSkew: boolean;
   /** Set if the node was added to the cluster, and has not been heard yet. */
@@ -77,7 +77,7 @@ export interface NodeView {
    * to report this.
    */
   readonly fence?: FenceView | null;
-  /** What the node says about its guard. Absent if nothing, as with release 0.2. */
+  /** What the node says about its guard. Absent if nothing. */
   readonly guard?: 'whole' | 'partial';
 }
 
@@ -109,7 +109,7 @@ export interface InstanceView {
   readonly unguarded?: true;
   /**
    * Whether the node could take the service over. Absent if it runs the service, is not heard, or
-   * does not check, as release 0.2.
+   * has not told.
    */
   readonly readiness?: ReadinessView;
   /** Absent unless the service has a promotable resource. */
@@ -311,7 +311,7 @@ export interface EngineView {
   readonly arbiter?: ArbiterView;
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
-  /** The standing orders about nodes and the cluster. Absent from a daemon of release 0.2. */
+  /** The standing orders about nodes and the cluster. */
   readonly orders?: readonly OrderView[];
   readonly joining: boolean;
 }

@@ -166,7 +166,9 @@ export const answerDone: Handler = (request, exchange) => {
 
 /** The commands among the requests, as `node: verb`. */
 export function orders(daemon: Daemon): readonly string[] {
-  return daemon.requests.flatMap((request) =>
-    'command' in request ? [`${request.node ?? 'here'}: ${request.command.verb}`] : [],
-  );
+  return daemon.requests.flatMap((request) => {
+    if (!('command' in request)) return [];
+    const {node, command} = request;
+    return [`${node ?? 'here'}: ${command.verb}${'on' in command ? ` for ${command.on}` : ''}`];
+  });
 }

@@ -72,13 +72,12 @@ describe('the forecasts', () => {
     expect((await told(place, 'check')).services).toMatchObject([{worstMs: null}]);
   });
 
-  test('warn of a node of release 0.2', async () => {
+  test('warn of a node that is too old', async () => {
     const place = await initialised();
-    await serve(place, guarded({nodes: [node({guard: 'whole'}), peerNode()]}));
+    await serve(place, guarded({nodes: [node({guard: 'whole'}), peerNode({takesNoOrders: true})]}));
     const {findings} = await told(place, 'check');
     expect(findings.map(({code}) => code)).toContain('HA_CONF_GUARD_OLDER_NODE');
-    const line = await told(place, 'timeline');
-    expect([outcomes(line), line.caveats]).toEqual([['moves', 'split'], [naming('node2')]]);
+    expect((await told(place, 'timeline')).caveats).toEqual([naming('node2', '0.3')]);
   });
 
   test('fill the row of a service with one node', async () => {

@@ -298,10 +298,8 @@ describe('under the name of a service', () => {
       expect((await place.ha(line, {programName: 'p26.opensvc.com'})).exit).toBe(0);
     }
     expect(orders(daemon)).toEqual([
-      'node2: freeze-stop',
-      'node1: freeze-stop',
-      'node1: unfreeze',
-      'node2: unfreeze',
+      'node1: freeze-stop for *',
+      'node1: unfreeze for *',
       'node1: switch',
       'node1: switch',
     ]);

@@ -5,7 +5,7 @@ import {silenceOf} from '../../src/cli/ask-daemon/ask.ts';
 import {limitOf} from '../../src/cli/ask-daemon/wait-options.ts';
 import type {Exchange} from '../../src/operator/control/io/session.ts';
 import {eventually} from '../eventually.ts';
-import {healthy} from '../status/views.ts';
+import {healthy, other, own, service} from '../status/views.ts';
 import {answerDone, orders, Place, serve} from './cli.ts';
 import type {Handler} from './cli.ts';
 
@@ -14,6 +14,11 @@ const takeWhile =
   (_request, exchange: Exchange) => {
     for (const text of texts) exchange.reply({kind: 'progress', text});
   };
+
+/** `ha start` has two steps on the first, and `ha clear` on the second. */
+const [stopped, failed] = (['FROZEN_STOP', 'START_FAILED'] as const).map((state) =>
+  healthy({services: [service('web', {owner: null, instances: [own(state), other(state)]})]}),
+);
 
 describe('waiting', () => {
   test('prints a line per step where there is no terminal', async () => {
@@ -87,30 +92,30 @@ describe('waiting', () => {
 
   test('is left out with --no-wait for each part of an order', async () => {
     const place = new Place();
-    const daemon = await serve(place, healthy(), (_request, exchange) => {
+    const daemon = await serve(place, stopped!, (_request, exchange) => {
       exchange.reply({kind: 'end', exit: 75, text: 'accepted', data: null});
     });
-    expect((await place.ha(['stop', 'web', '--no-wait'])).exit).toBe(75);
-    expect(orders(daemon)).toEqual(['node2: freeze-stop', 'node1: freeze-stop']);
+    expect((await place.ha(['start', 'web', '--no-wait'])).exit).toBe(75);
+    expect(orders(daemon)).toEqual(['node1: unfreeze', 'node1: start']);
   });
 
   test('that ends before all is ordered says what was not, and is no 75', async () => {
     const place = new Place();
-    const daemon = await serve(place, healthy(), takeWhile());
-    const {exit, stderr} = await place.ha(['stop', 'web', '--wait=50ms']);
+    const daemon = await serve(place, stopped!, takeWhile());
+    const {exit, stderr} = await place.ha(['start', 'web', '--wait=50ms']);
     expect(exit).toBe(1);
     expect(stderr).toMatchSnapshot();
-    await eventually(() => expect(orders(daemon)).toEqual(['node2: freeze-stop']));
+    await eventually(() => expect(orders(daemon)).toEqual(['node1: unfreeze']));
   });
 
   test('can be ended by Ctrl-C though more is ordered after it', async () => {
     const place = new Place();
-    const daemon = await serve(place, healthy(), takeWhile('freezing'));
-    const {exit} = await place.ha(['freeze', 'web'], {
+    const daemon = await serve(place, failed!, takeWhile('clearing'));
+    const {exit} = await place.ha(['clear', 'web'], {
       onStderr: (_text, hands) => hands.interrupt(),
     });
     expect(exit).toBe(75);
-    await eventually(() => expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']));
+    await eventually(() => expect(orders(daemon)).toEqual(['node1: clear', 'node2: clear']));
   });
 
   test.each([

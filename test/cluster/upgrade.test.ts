@@ -3,7 +3,7 @@
 import {join} from 'node:path';
 import {expect} from 'vitest';
 import {order, start, untilWell, versions, type Version} from '../upgrade/mixed-pair.ts';
-import {builtVersion, oldCommits} from '../upgrade/version.ts';
+import {builtVersion, neighbourCommit} from '../upgrade/version.ts';
 import {pairTest, type Pair} from './kit/pair.ts';
 
 /** The daemon goes, its services stay, and one of the other version finds them. */
@@ -15,7 +15,7 @@ async function replace(pair: Pair, node: string, from: Version, to: Version): Pr
 }
 
 pairTest('an upgrade stops nothing, one node after the other, and back again', {}, async (pair) => {
-  versions.old = join(await builtVersion(oldCommits.at(-1)!), 'bin/ha');
+  versions.old = join(await builtVersion(neighbourCommit), 'bin/ha');
   await Promise.all([start(pair, 'node1', 'old'), start(pair, 'node2', 'old')]);
   await pair.untilRuns('node1', 'node2');
   await untilWell(pair);

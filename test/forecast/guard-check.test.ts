@@ -34,7 +34,7 @@ function check(cluster: string, web: string, given: Given = {}): ReturnType<type
       running: [],
       loose: new Map([['web', loose]]),
       unable: [],
-      guardless: older === undefined ? [] : [nodeName(older)],
+      tooOld: older === undefined ? [] : [older],
     },
     weak: new Set(),
     stops: new Map(stopMs === undefined ? [] : [['web', stopMs]]),
@@ -69,7 +69,7 @@ const rows: readonly (readonly [string, string, string, Given, string | null, st
   ['a mount, no root', withDisk, mount, noRoot, 'unguarded', 'NO_RESET UNGUARDED'],
   ['no cgroups', withDisk, webService, noCgroups, 'resets', 'NO_CGROUPS'],
   ['one machine', oneMachine, webService, {}, 'trusted', 'ONE_MACHINE'],
-  ['an older node', withDisk, webService, {older: 'node2'}, 'absent', 'OLDER_NODE'],
+  ['a node that is too old', withDisk, webService, {older: 'node2'}, 'resets', 'OLDER_NODE'],
   ['an address', twoLinks, `${head}class = address\n${address}`, noRoot, 'addresses', ''],
   ['no lease', twoLinks, webService, {...noRoot, ...noCgroups, stopMs: 9_000}, null, ''],
 ];

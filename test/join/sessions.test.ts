@@ -142,14 +142,14 @@ it('no link leads a file out of the directory', async () => {
   }
 });
 
-it('a guest of release 0.2 gets no message that it does not know', async () => {
+it('a guest of release 0.2 is told the way, and gets no files', async () => {
   const [up, down] = [new PassThrough(), new PassThrough()];
   const admission = {files, more: files, commit: () => Promise.resolve()};
   const host = {self: who('node1'), admit: () => Promise.resolve(admission)};
   const guest = new Channel(down, up);
   const joined = welcome(new Channel(up, down), host);
   guest.send({kind: 'hello', ...who('node2')()});
-  expect(await guest.next(60_000)).toMatchObject({kind: 'files'});
+  expect(await guest.next(60_000)).toMatchObject({kind: 'refused', why: naming('node2', '0.3')});
   up.end();
   await joined;
 });

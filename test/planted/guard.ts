@@ -48,11 +48,11 @@ export const guard: readonly Defect[] = [
     by: {scenario: 'guard-spares'},
   },
   {
-    name: 'the guard lets go of a frozen node beside release 0.2',
+    name: 'the guard lets go of a frozen node beside one that is too old',
     file: 'engine/proof/spared.ts',
-    find: 'hasRecord || incarnation === 0',
+    find: '![...peers.values()].some(isTooOld)',
     replace: 'true',
-    by: {scenario: 'guard-beside-0.2'},
+    by: {test: 'test/engine/proof/guard.test.ts', title: 'too old'},
   },
   {
     name: 'a lease that nothing enforces passes for proof',

@@ -100,7 +100,7 @@ function promisesOfRound(world: World): readonly Promised[] {
 function promisesNow(world: World): readonly Promised[] {
   return world.nodes.flatMap((node) => {
     const daemon = world.daemon(node);
-    if (daemon === null || daemon.paused || world.nodes.some((one) => world.isOld(one))) return [];
+    if (daemon === null || daemon.paused) return [];
     const seen = view(daemon.engine, daemon.nowMs()) as DaemonView;
     if (!headline(seen, null).text.includes('takeover possible')) return [];
     const excepted = [...unguarded(seen).names, ...(seen.takeover.except ?? [])];

@@ -43,13 +43,11 @@ describe('an excuse', () => {
   it.each([
     ['a split of class address', `cluster disks=0; service web class=address; ${up}; cut * *>*`],
     ['a dead guard beside a dead daemon', `cluster; service web; ${up}; ${bothDead}`],
-    ['a dead daemon of release 0.2', `cluster old=1; service web; ${up}; kill-daemon node1`],
     [
       'a process that survives SIGKILL',
       `cluster reset=no; service web unkillable=1; ${up}; ` +
         'script node1 web stop fail; kill-daemon node1',
     ],
-    ['a reload of release 0.2', `cluster old=1; service web; ${up}; cut * *>*; edit node1 disks`],
     ['a paused machine', `cluster; service web; ${up}; suspend node1`],
     [
       'a false confirmation',
@@ -79,7 +77,6 @@ describe('an excuse', () => {
       'a guard that was replaced',
       `cluster; service web; ${up}; guard node1 kill; run 1s; pause node1`,
     ],
-    ['a new owner beside release 0.2', `cluster old=2; service web; ${up}; kill-daemon node1`],
   ])('does not cover %s', (_title, text) => {
     expect(play(`${text}; run 60s`)).toEqual({broken: null});
     expect(play(`${text}; run 60s`, neverStops)).toEqual({broken: 'S1'});

@@ -36,13 +36,6 @@ describe('the guard in the status', () => {
     ]);
   });
 
-  test('warns of a living node of release 0.2', () => {
-    const view = {...guarded, nodes: [guarded.nodes[0]!, peerNode()]};
-    expect(abnormal(view)).toMatchObject([{code: 'NO_GUARD', severity: 'warning'}]);
-    expect(headline(view, null)).toEqual({level: 'OK', text: naming('node2')});
-    expect(kinds({...view, nodes: [node(), peerNode()]})).toEqual([]);
-  });
-
   test('reports an unguarded service of another node, unless fencing makes up for it', () => {
     const instances = [own('STOPPED'), other('STARTED', {unguarded: true})];
     const fenced = {...guarded, services: [service('web', {instances})]};

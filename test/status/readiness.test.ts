@@ -46,8 +46,12 @@ const wordAlone = (word: 'behind' | 'not-ready'): InstanceView =>
 
 const rows: readonly (readonly [string, DaemonView, Level])[] = [
   ['all checks have passed', pair([passed]), 'OK'],
-  ['a peer of release 0.2', only(db([other('STOPPED')])), 'OK'],
-  ['a peer of release 0.2 where the start failed', only(db([other('START_FAILED')])), 'DEGRADED'],
+  ['a peer that has not told', only(db([other('STOPPED')])), 'OK'],
+  [
+    'a peer that has not told, where the start failed',
+    only(db([other('START_FAILED')])),
+    'DEGRADED',
+  ],
   ['a copy is behind', pair([passed, behind]), 'NOT READY'],
   ['nothing is measured yet', pair([unasked]), 'NOT READY'],
   ['the weakest of three comes first', pair([unasked, behind, missing]), 'NOT READY'],

@@ -327,3 +327,12 @@ export const holding: NonNullable<DaemonView['guard']> = {
   keepRisk: null,
   last: null,
 };
+
+/** After `ha stop web`. */
+export function stoppedByOrder(): DaemonView {
+  const info = {by: 'root', why: '', since: '2026-11-20T22:00:00.000Z', untilMs: null, until: null};
+  const about = {service: serviceName('web'), node: null, except: []};
+  const orders = [{kind: 'stop', version: 1, ...about, ...info}] as const;
+  const instances = [own('FROZEN_STOP'), other('FROZEN_STOP')];
+  return healthy({services: [service('web', {instances, orders})]});
+}

@@ -1,6 +1,6 @@
 /** Which of the four commands runs which tests. suite.test.ts fails for a test that has none. */
 
-import {oldCommits} from '../upgrade/version.ts';
+import {neighbourCommit} from '../upgrade/version.ts';
 
 /** The gate also runs what `npm test` runs. No other command repeats another one. */
 export const commands = {
@@ -57,7 +57,7 @@ export const suites: readonly Suite[] = [
     name: 'mixed-chaos',
     command: 'release',
     minutesMax: 90,
-    steps: [`chaos --old ${oldCommits.at(-1)!} --seeds 8 --parallel 2`],
+    steps: [`chaos --old ${neighbourCommit} --seeds 8 --parallel 2`],
   },
   {name: 'load', command: 'release', minutesMax: 45, steps: ['test:load 30']},
   {name: 'mutants', command: 'release', minutesMax: 240, steps: ['mutants']},

@@ -89,3 +89,18 @@ export const checkTraces: Check = (files) =>
         (match) => `${path}:${lineAt(text, match.index)}: ${match[0]}: belongs to one machine`,
       ),
     );
+
+/** Code that is marked as serving a peer of a release that is not the one before `version`. */
+export function checkPeerMarks(version: string): Check {
+  const [major, minor] = version.split('.').map(Number);
+  return (files) =>
+    files
+      .filter(({path}) => path.startsWith('src/'))
+      .flatMap(({path, text}) =>
+        [...text.matchAll(/\/\/ peer (\d+\.\d+)/g)]
+          .filter(([, release]) => release !== `${major}.${minor! - 1}`)
+          .map(
+            ({index, 1: release}) => `${path}:${lineAt(text, index)}: ${release} is no neighbour`,
+          ),
+      );
+}

@@ -1,5 +1,5 @@
 /**
- * Each release runs one cluster with this version: `npm run test:upgrade`, or with another commit.
+ * The last release runs one cluster with this version, and the one before it is refused.
  * Nothing may run twice, and nothing may stop that nobody stopped. The upgrade itself is in the
  * gate: test/cluster/upgrade.test.ts.
  */
@@ -12,7 +12,9 @@ import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {order, start, untilWell, versions, type Version} from './mixed-pair.ts';
 import {recordStored} from './record-stored.ts';
-import {builtVersion, oldCommits} from './version.ts';
+import {builtVersion, neighbourCommit, tooOldCommit} from './version.ts';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import {naming} from '../naming.ts';
 
 const {RECORD: recorded} = process.env;
 
@@ -89,13 +91,15 @@ function cutOffOwner(first: Version, second: Version): void {
   });
 }
 
-function besideVersion(commit: string): void {
+function besideNeighbour(): void {
   beforeAll(async () => {
-    versions.old = join(await builtVersion(commit), 'bin/ha');
+    versions.old = join(await builtVersion(neighbourCommit), 'bin/ha');
   });
 
   describe('a pair of the old version and this one', () => pairOf('old', 'new'));
   describe('a pair of this version and the old one', () => pairOf('new', 'old'));
+
+  describe('a node that is too old', besideTooOld);
 
   describe('an owner that has lost network and disk', () => {
     cutOffOwner('new', 'old');
@@ -103,5 +107,34 @@ function besideVersion(commit: string): void {
   });
 }
 
-if (recorded === undefined) describe.each(oldCommits)('%s', besideVersion);
-else recordStored(oldCommits.at(-1)!, recorded);
+function besideTooOld(): void {
+  pairTest('is refused, loses no service, and is welcome one release later', {}, async (pair) => {
+    const tooOld = join(await builtVersion(tooOldCommit), 'bin/ha');
+    await pair.startAs('node1', [tooOld, 'daemon']);
+    await start(pair, 'node2', 'old');
+    await pair.untilRuns('node1', 'node2');
+    await order(pair, 'node2', 'old', 'daemon', 'stop', '--keep', '--yes');
+    await pair.daemon('node2').ended;
+    await start(pair, 'node2', 'new');
+    await waitFor('node2 hears node1, and refuses it', async () => {
+      const {nodes, codes} = await pair.status('node2');
+      return nodes['node1']?.state === 'alive' && codes.includes('CONFIG_SKEW');
+    });
+    const stop = await pair.node('node2').exec([versions.new, 'stop', serviceName]);
+    expect(stop).toMatchObject({code: exitCodes.unsafe, stderr: naming('node1', '0.3')});
+
+    // It has no guard, so its service outlives its lease.
+    pair.daemon('node1').signal('SIGKILL');
+    await pair.untilPeer('node2', 'node1', 'silent');
+    await pair.untilRefuses('node2', 'config-skew');
+
+    await start(pair, 'node1', 'old');
+    await untilWell(pair);
+    await order(pair, 'node2', 'new', 'switch', serviceName, '--to', 'node2');
+    expect(pair.starts()).toEqual(['node1', 'node2']);
+    expect(pair.doubleOwners()).toEqual([]);
+  });
+}
+
+if (recorded === undefined) describe(`beside ${neighbourCommit}`, besideNeighbour);
+else recordStored(neighbourCommit, recorded);

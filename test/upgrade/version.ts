@@ -10,8 +10,10 @@ const released = ['926acf9', 'c5c59fd4', '45e3a259'];
 const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;
-/** The commit that `npm run test:upgrade` names, else those of all releases, oldest first. */
-export const oldCommits: readonly string[] = named === undefined ? released : [named];
+/** The commit that `npm run test:upgrade` names, else the last release. */
+export const neighbourCommit = named ?? released.at(-1)!;
+/** The newest release that this version refuses. */
+export const tooOldCommit = released.at(-2)!;
 
 const cache = join(projectRoot, 'node_modules/.cache/versions');
 const git = ['git', '-C', projectRoot];

@@ -110,7 +110,6 @@ const conditions = {
   NODE_MAINTENANCE: {severity: 'note', ends: 'seen'},
   NOT_READY: {severity: 'warning', level: 'DEGRADED'},
   NO_ANSWER: {severity: 'note', ends: 'run'},
-  NO_GUARD: {severity: 'warning'},
   NO_STANDBY: {severity: 'warning', level: 'DEGRADED'},
   PARTIAL: {severity: 'warning', ends: 'run'},
   PART_STOPPED: {severity: 'note', ends: 'run'},

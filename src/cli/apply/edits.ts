@@ -8,7 +8,6 @@ import {isPresent} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';
 import {ask, askView, viewOf} from '../ask-daemon/ask.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
-import {takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {Flags} from '../command-line/parse.ts';
 import {printJson} from '../terminal/print.ts';
@@ -63,14 +62,13 @@ export async function liveView(invocation: Invocation): Promise<DaemonView | num
 }
 
 /**
- * True if a daemon runs here, and hears all other nodes, none of them with release 0.2. `ha invite`
+ * True if a daemon runs here, and hears all other nodes. `ha invite`
  * and `ha witness use` also work otherwise, and then change only the files of this node.
  */
 export async function reachesAll(invocation: Invocation): Promise<boolean> {
   const answer = await ask(invocation, {op: 'view', node: null});
   const view = answer.ok ? viewOf(answer.value) : null;
-  if (view === null || !takesOrders(view)) return false;
-  return view.nodes.every((node) => node.local || (isPresent(node) && !node.takesNoOrders));
+  return view?.nodes.every((node) => node.local || isPresent(node)) ?? false;
 }
 
 /** The new texts in the form that `applyChange` takes. */

@@ -28,11 +28,10 @@ export interface Step {
    * How the step's failure affects the command, and whether the step runs after an earlier failure:
    * - `needed`: fails the command; skipped after a failure
    * - `each`: fails the command; always runs
-   * - `wanted`: only prints a warning; skipped after a failure
    * - `finally`: only prints a warning; always runs
    * - `unless-failed`: like `finally`, but skipped after a failure
    */
-  readonly duty: 'needed' | 'wanted' | 'each' | 'finally' | 'unless-failed';
+  readonly duty: 'needed' | 'each' | 'finally' | 'unless-failed';
   /**
    * True if the step shuts the daemon down. If the connection then closes without a response, the
    * step counts as successful.
@@ -44,12 +43,6 @@ export interface Step {
    * the start already shows what would happen.
    */
   readonly toldByStart?: boolean;
-  /**
-   * If true, the step counts as successful on a node where the service is not configured. A freeze
-   * is an example: its purpose is to keep the node from starting the service, and such a node would
-   * never start it anyway.
-   */
-  readonly mayLack?: boolean;
   /**
    * For an order that `node` should carry out, because it can report the progress. If that node is
    * not reached over TCP, this node gives the order, and the heartbeats carry it.
@@ -67,11 +60,8 @@ interface StepEnd {
   readonly hints?: readonly string[];
 }
 
-/**
- * Builds the last message of a successful command, such as how to undo it. `failed` lists the
- * optional steps that failed.
- */
-export type Afterword = (failed: readonly Step[]) => string;
+/** Builds the last message of a successful command, such as how to undo it. */
+export type Afterword = () => string;
 
 /**
  * After Ctrl-C, the steps that must always run (such as cleanup) are still sent. This is how long
@@ -118,10 +108,7 @@ export async function runSteps(
   const isCut = left.length > 0 && worstExit(steps, ends) === exitCodes.running;
   for (const step of isCut ? left : []) note(step, notOrdered(step));
   const exit = isCut ? exitCodes.failed : worstExit(steps, ends);
-  const failed = steps.filter((step) =>
-    ends.some((end) => end.title === step.title && end.exit !== exitCodes.done),
-  );
-  const afterword = exit === exitCodes.done ? after(failed) : '';
+  const afterword = exit === exitCodes.done ? after() : '';
   if (json) printJson(invocation.world, {exit, steps: ends});
   else if (afterword !== '') invocation.world.stdout.write(`${afterword}\n`);
   return exit;
@@ -169,9 +156,7 @@ async function runStep(
     return runStep(invocation, {...step, node: null, orHere: false}, {line, patience, signal});
   }
   if (answer.ok) {
-    const lacks = step.mayLack === true && answer.value.exit === exitCodes.noSuch;
-    const hints = hintsAfter(step, answer.value);
-    return {title, node, ...answer.value, ...hints, ...(lacks ? {exit: exitCodes.done} : {})};
+    return {title, node, ...answer.value, ...hintsAfter(step, answer.value)};
   }
   if (step.endsDaemon === true && answer.error.code === 'HA_DAEMON_GONE') {
     return {title, node, exit: exitCodes.done, text: `${title}: the daemon has exited`, data: null};

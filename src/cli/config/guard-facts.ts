@@ -6,7 +6,7 @@ import {caveatsOf, type GuardFacts, type Reported} from '../../operator/forecast
 import {longestStops, stopRecordKinds} from '../../operator/forecast/measured-stops.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {guardlessNodes} from '../../operator/status/guard.ts';
+import {tooOldNodes} from '../../operator/status/skew.ts';
 import {printable} from '../../operator/status/text.ts';
 import {askPart, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -51,14 +51,13 @@ function reportedIn(view: DaemonView): Reported {
     running,
     loose: new Map(loose),
     unable: unable.map(({name}) => name),
-    guardless: guardlessNodes(view).map(({name}) => name),
+    tooOld: tooOldNodes(view),
   };
 }
 
-/** For a command that simulates. The simulated nodes are all of this release. */
+/** For a command that simulates. */
 export function noteCaveats({world}: Invocation, config: ClusterConfig, facts: GuardFacts): void {
-  const older = config.guardless === undefined ? [] : ['The simulation gives every node a guard.'];
-  for (const text of [...caveatsOf(config, facts), ...older]) {
+  for (const text of caveatsOf(config, facts)) {
     world.stderr.write(`note: ${printable(text)}\n`);
   }
 }

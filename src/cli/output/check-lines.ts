@@ -21,8 +21,6 @@ const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
-const trustingWords = 'an expired lease counts as proof, although not every node has a guard';
-
 /**
  * Formats the grade (A to D) that `ha check` gives the configuration. Below the grade come a
  * warning for each watchdog that is not certain to reset its node, and the worst failure scenarios.
@@ -30,12 +28,10 @@ const trustingWords = 'an expired lease counts as proof, although not every node
 export function gradeLines(
   {grade, scenarios}: Pick<Timeline, 'grade'> & {readonly scenarios: readonly Scenario[]},
   weak: readonly WeakWatchdog[],
-  isAllGuarded: boolean,
 ): readonly Line[] {
-  const words = grade === 'C' && !isAllGuarded ? trustingWords : gradeWords[grade];
   return [
     blank,
-    [strong(`grade ${grade}`), `: ${words}`],
+    [strong(`grade ${grade}`), `: ${gradeWords[grade]}`],
     ...weak.flatMap(({node, why}) =>
       labelled(
         'P3 is P2',

@@ -16,8 +16,6 @@ import {ownNames} from '../terminal/own-names.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
-import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
-import type {Command} from '../../state/types.ts';
 import {cloneSteps} from './clone-steps.ts';
 import {misuse} from '../command-line/usage.ts';
 
@@ -105,13 +103,13 @@ function startSteps(
   // If the node that `--node` names does not start the service, no other node may do it instead.
   const duty = target.asked === null ? 'finally' : 'unless-failed';
   const scope = {kind: 'service', service: service.name} as const;
-  const unfreeze = (where: NodeName): Step => ({
-    node: where,
+  const unfreeze: Step = {
+    node,
     command: {verb: 'unfreeze', scope},
-    title: `unfreeze ${service.name} on ${where}`,
-    duty: where === node ? 'needed' : duty,
+    title: `unfreeze ${service.name} on ${node}`,
+    duty: 'needed',
     toldByStart: true,
-  });
+  };
   // An order may stand for a node that is absent, or that has not probed the service yet.
   const orders = service.orders ?? [];
   const isFrozenThere =
@@ -125,7 +123,7 @@ function startSteps(
     toldByStart: true,
   };
   return [
-    ...(isFrozenThere ? [unfreeze(node)] : []),
+    ...(isFrozenThere ? [unfreeze] : []),
     {
       node,
       command: {verb: 'start', service: service.name, ...force},
@@ -133,9 +131,6 @@ function startSteps(
       duty: 'needed',
     },
     ...(service.flex === undefined && orders.some((one) => one.node !== node) ? [everywhere] : []),
-    ...olderNodes(view, frozen)
-      .filter((where) => where !== node)
-      .map(unfreeze),
   ];
 }
 
@@ -176,49 +171,21 @@ export async function stop(invocation: Invocation): Promise<number> {
     return actOnPart(invocation, {verb: 'stop', service, node: owner, select});
   }
   const force = invocation.flags['force'] === true ? {force: true} : {};
-  const command = {verb: 'freeze-stop', service: service.name, freeze, ...force} as const;
-  return runSteps(invocation, stopSteps(target, command), (failed) => {
-    const nodes = failed.flatMap((step) => step.node ?? []);
-    if (asked !== null) return afterStopOn(asked, view, service);
-    if (nodes.length === 0)
-      return `The service stays stopped until you type: ha start ${service.name}`;
-    const later = nodes.map((node) => `ha freeze ${service.name} --node ${node}`);
-    return (
-      `The service could not be frozen on ${nodes.join(', ')}, so it might start there when ` +
-      `the daemon comes back. As soon as the daemon is back, type: ${later.join('; ')}`
-    );
-  });
-}
-
-/**
- * The node that runs the service gives the order, because it can refuse it and report the progress.
- * Passive nodes of release 0.2 freeze the service first, so that none of them takes it over.
- */
-function stopSteps(
-  {view, service, asked}: Target,
-  command: Command & {readonly verb: 'freeze-stop'},
-): readonly Step[] {
-  const owner = asked ?? service.owner ?? view.node;
-  const present = new Set(view.nodes.filter(isPresent).map((node) => node.name));
-  const stepOn = (node: NodeName): Step => ({
-    node,
-    command,
-    title: `${node === owner ? 'stop' : 'freeze'} ${service.name} on ${node}`,
-    duty: node === owner || present.has(node) ? 'needed' : 'wanted',
-    mayLack: node !== owner,
-  });
-  const others = asked === null ? service.nodes.filter((name) => name !== owner) : [];
-  const passive = olderNodes(view, others).map(stepOn);
-  const order = {...command, on: asked ?? '*'} as const;
-  if (olderNodes(view, [owner]).length === 0) {
-    const node = present.has(owner) ? owner : view.node;
-    const all = isWholeClone({view, service, asked}) && {
-      title: `stop ${service.name} on all nodes`,
-    };
-    return [...passive, {...stepOn(owner), ...all, node, command: order, orHere: true}];
-  }
-  const here = takesOrders(view) && asked === null ? [{...stepOn(view.node), command: order}] : [];
-  return [...passive, ...here, stepOn(owner)];
+  const {name} = service;
+  // The node that runs the service gives the order, because it can refuse it and report the progress.
+  const isThere = view.nodes.some((one) => one.name === owner && isPresent(one));
+  const order: Step = {
+    node: isThere ? owner : view.node,
+    command: {verb: 'freeze-stop', service: name, freeze, ...force, on: asked ?? '*'},
+    title: `stop ${name} on ${isWholeClone(target) ? 'all nodes' : owner}`,
+    duty: 'needed',
+    orHere: true,
+  };
+  return runSteps(invocation, [order], () =>
+    asked === null
+      ? `The service stays stopped until you type: ha start ${name}`
+      : afterStopOn(asked, view, service),
+  );
 }
 
 export async function restart(invocation: Invocation): Promise<number> {

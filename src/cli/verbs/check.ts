@@ -48,7 +48,6 @@ export async function check(invocation: Invocation): Promise<number> {
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
   const findings = [...loaded.findings.map(withImport), ...ofGuard];
-  const isAllGuarded = ofGuard.every(({code}) => code !== 'HA_CONF_GUARD_OLDER_NODE');
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
@@ -79,7 +78,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...poolFaultLines(hostIds),
       ...arbiterLines(config?.arbiter?.id, view),
       ...failingLines(failing),
-      ...gradeLines(line, weak, isAllGuarded),
+      ...gradeLines(line, weak),
       ...serviceLines(line.services, {all}),
       ...guardLines(line.guarded, {all}),
       ...(all ? ruleLines : ruleSummaryLines)(line.inequalities, line.absent),

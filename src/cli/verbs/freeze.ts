@@ -16,9 +16,8 @@ import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {downWhileFrozen, untilSettled} from '../ask-daemon/settled-freeze.ts';
 import {misuse} from '../command-line/usage.ts';
-import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 
-/** The service, node or cluster to freeze or unfreeze, and the nodes that get the request. */
+/** The service, node or cluster to freeze or unfreeze, and the nodes that this concerns. */
 interface Reach {
   readonly scope: Scope;
   readonly nodes: readonly NodeName[];
@@ -59,19 +58,11 @@ function carryOut(
   command: Command & {readonly verb: 'freeze' | 'unfreeze'},
   note: string,
 ): Promise<number> {
-  const {what, view, nodes, scope} = reach;
-  const older = olderNodes(view, nodes);
-  const each = older.map((node): Step => ({
-    node,
-    command,
-    title: `${command.verb} ${what} on ${node}`,
-    duty: 'each',
-  }));
+  const {what, view, scope} = reach;
   const on = nodeFlag(invocation) ?? '*';
   const where = scope.kind === 'service' && on !== '*' ? ` on ${on}` : '';
   const title = `${command.verb} ${what}${where}`;
-  const order: Step = {node: view.node, command: {...command, on}, title, duty: 'each'};
-  const steps = takesOrders(view) ? [order, ...each] : each;
+  const steps: Step[] = [{node: view.node, command: {...command, on}, title, duty: 'each'}];
   const back = wordsFor(invocation, reach);
   if (command.verb !== 'freeze') return runSteps(invocation, steps);
   const lift = `Frozen ${note}. To end the freeze, type: ha unfreeze ${back}`;

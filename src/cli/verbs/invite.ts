@@ -149,7 +149,7 @@ function untold(
 ): string {
   const who = `${others.join(' and ')} ${others.length === 1 ? 'does' : 'do'}`;
   const first = hasJoined ? '' : 'First run "ha join" again on the new machine. ';
-  const next = `When all daemons run, and none is of release 0.2, type on ${own}: ha apply`;
+  const next = `When all daemons run, type on ${own}: ha apply`;
   return `${who} not know ${guest} yet. ${first}${next}\n`;
 }
 

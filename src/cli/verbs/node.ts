@@ -12,7 +12,6 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {misuse} from '../command-line/usage.ts';
-import {olderNodes, takesOrders} from '../ask-daemon/older-nodes.ts';
 import type {Command} from '../../state/types.ts';
 
 interface NodeTarget {
@@ -61,13 +60,11 @@ function drainSteps(
   {view, node}: NodeTarget,
   command: Command & {readonly verb: 'drain' | 'undrain'},
 ): readonly Step[] {
-  const step = {node, command, title: `${command.verb} ${node}`, duty: 'needed'} as const;
-  if (!takesOrders(view)) return [step];
-  const order = {...step, command: {...command, on: node}};
+  const title = `${command.verb} ${node}`;
+  const order = {command: {...command, on: node}, title, duty: 'needed'} as const;
   const isThere = view.nodes.some((one) => one.name === node && isPresent(one));
-  const isOlder = olderNodes(view, [node]).length > 0;
-  if (command.verb === 'drain' && isThere) return [isOlder ? step : {...order, orHere: true}];
-  return [{...order, node: view.node}, ...(isOlder ? [step] : [])];
+  if (command.verb === 'drain' && isThere) return [{...order, node, orHere: true}];
+  return [{...order, node: view.node}];
 }
 
 /** The confirmation is an order of the cluster. Each node still looks for signs of life. */
@@ -84,23 +81,10 @@ export async function confirmDead(invocation: Invocation): Promise<number> {
       'disks and network. If it still runs a service, that service will run twice.',
   });
   if (refused !== null) return refused;
-  const asked = nodeFlag(invocation);
-  const witnesses = view.nodes.filter(
-    (node) => node.name !== name && (node.local || isPresent(node)),
-  );
-  const nodes = asked === null ? witnesses.map((node) => node.name) : [asked];
-  const command = {verb: 'confirm-dead', node: name} as const;
-  const first = asked ?? view.node;
-  const older = olderNodes(view, nodes);
-  const steps = nodes
-    .filter((node) => node === first || older.includes(node))
-    .map((node): Step => ({
-      node,
-      command: older.includes(node) ? command : {...command, on: '*'},
-      title: `tell ${node} that ${name} is dead`,
-      duty: node === first ? 'needed' : 'wanted',
-    }));
-  return runSteps(invocation, steps);
+  const node = nodeFlag(invocation) ?? view.node;
+  const command = {verb: 'confirm-dead', node: name, on: '*'} as const;
+  const title = `tell ${node} that ${name} is dead`;
+  return runSteps(invocation, [{node, command, title, duty: 'needed'}]);
 }
 
 /**

@@ -60,7 +60,7 @@ export const fenceKeys = {
   test_interval: key.duration(
     'Time between two [tests](readiness.md#proofs) of the device by each other node, also ' +
       'after a failure. A start of the daemon tests it at once, and so does a reload if it has ' +
-      'failed or changed. Write it only when no node runs release 0.2.',
+      'failed or changed.',
     {range: ['1s', '1d'], otherwise: '5m; after a failure 1m, then longer'},
   ),
 } as const;

@@ -21,10 +21,8 @@ import type {ClusterConfig, ServiceConfig} from '../types.ts';
  * - `measured`: as `ends` while the daemon knows processes of each resource, else `unguarded`.
  * - `unguarded`: the service may outlive its lease, so an expired lease proves nothing.
  * - `trusted`: it may outlive its lease, but is taken over anyway: the nodes share one machine.
- * - `absent`: it is also taken over anyway, although the node has no guard: it runs release 0.2.
  */
-export type Way =
-  'free' | 'addresses' | 'resets' | 'ends' | 'measured' | 'unguarded' | 'trusted' | 'absent';
+export type Way = 'free' | 'addresses' | 'resets' | 'ends' | 'measured' | 'unguarded' | 'trusted';
 
 export interface Hold {
   readonly way: Way;
@@ -57,13 +55,7 @@ export function holdOf(
   });
   const maySuspend =
     isLeased && never.length === 0 && suspendLimitMs(config, service, mayAttest) > 0;
-  const held = (way: Way): Hold => ({
-    way,
-    never,
-    measured,
-    suspends: maySuspend && way !== 'absent',
-  });
-  if (config.guardless?.includes(node) === true) return held(isLeased ? 'absent' : 'free');
+  const held = (way: Way): Hold => ({way, never, measured, suspends: maySuspend});
   if (!isLeased) return held(losesAddresses(config, service) ? 'addresses' : 'free');
   const known = config.outliving?.find((one) => one.service === service.name && one.node === node);
   if (known !== undefined) {

@@ -96,7 +96,7 @@ export async function stepOn<Step extends ApplyStep>(
   const question = {op: 'files-step', change, author, step} as const;
   const {exit, text, data} = await askPeer(ports, node, question, deadlinesMs[step]);
   if (exit === exitCodes.done) return data as StepResult<Step>;
-  if (exit === exitCodes.usage) return err(oldNode(node, ports.place.conf));
+  if (exit === exitCodes.usage) return err(oldNode(node));
   return err(silentNode(node, text));
 }
 
@@ -108,11 +108,10 @@ export function silentNode(node: string, why: string): Refusal {
   );
 }
 
-function oldNode(node: string, conf: string): Refusal {
+function oldNode(node: string): Refusal {
   return refusal(
     'HA_APPLY_OLD_NODE',
     'it runs a release of ha that can not receive the files',
-    `Update ${node}. Or copy the changed files to ${conf} on each node yourself`,
-    'and then type on each node: ha daemon reload',
+    `Upgrade ${node} to 0.3 first`,
   );
 }

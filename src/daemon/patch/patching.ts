@@ -10,7 +10,7 @@ import {LastingCommand} from '../../base/host/lasting-command.ts';
 import {run} from '../../base/host/run.ts';
 import {view, type Command, type Engine} from '../../engine/index.ts';
 import type {Job} from '../../engine/orders/patch-steps.ts';
-import {isAlive} from '../../state/peer.ts';
+import {isAlive, isTooOld} from '../../state/peer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {recordLine, type Patch, type PatchView} from '../../base/common/patch.ts';
@@ -63,7 +63,7 @@ export class Patching {
       peers: () =>
         [...ports.engine().peers.values()].map((peer) => ({
           name: peer.name,
-          life: isAlive(peer) && peer.hasRecord ? peer.incarnation : null,
+          life: isAlive(peer) && !isTooOld(peer) ? peer.incarnation : null,
         })),
       checkedMs: (name) => ports.engine().byName.get(name)?.ready.beganMs ?? -Infinity,
       save: (patch) => replaceDurably(path, `${JSON.stringify(patch)}\n`),

@@ -81,7 +81,6 @@ export class CheckExchange {
     if (engine.readyNewsCount !== readyNewsCount) await this.#round(node, 0);
   }
 
-  /** A node of release 0.2 sends no word, and so is never asked. */
   #wanted(node: NodeName, renewedCount: number): ServiceName[] {
     const unready = this.#ports.engine().services.flatMap(({config, ready}) => {
       const heard = ready.heard.get(node);

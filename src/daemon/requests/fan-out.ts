@@ -1,6 +1,6 @@
 /**
  * Handles a `stop`, `freeze` or `unfreeze` that names no node. A stop goes to each node of the
- * service. A freeze is an order of the cluster, and goes only to the nodes that take no orders.
+ * service. A freeze is an order of the cluster, which this node gives.
  */
 
 import type {Command} from '../../state/types.ts';
@@ -25,16 +25,14 @@ export function fanOutOf(command: Command, view: EngineView): FanOut | null {
   const service = serviceOf(command, view);
   const nodes = service?.nodes ?? (isClusterWide(command) ? view.nodes.map((one) => one.name) : []);
   if (nodes.every((node) => node === view.node)) return null;
-  const isOrder = command.verb !== 'stop' && view.orders !== undefined;
-  const present: NodeName[] = isOrder && !nodes.includes(view.node) ? [view.node] : [];
+  if (command.verb !== 'stop' || service === undefined) return {groups: [[view.node]], missed: []};
+  const present: NodeName[] = [];
   const missed: {node: NodeName; state: NodeState}[] = [];
   for (const node of nodes) {
-    const {state = 'joining', takesNoOrders} = view.nodes.find((one) => one.name === node) ?? {};
-    if (isOrder && node !== view.node && takesNoOrders !== true) continue;
+    const {state = 'joining'} = view.nodes.find((one) => one.name === node) ?? {};
     if (node === view.node || state === 'alive' || state === 'degraded') present.push(node);
     else missed.push({node, state});
   }
-  if (command.verb !== 'stop' || service === undefined) return {groups: [present], missed};
   // Send the command to the passive nodes first. Otherwise one of them could take over the service
   // as soon as the active node stops it.
   const running = present.filter((node) => runsOn(service, node));

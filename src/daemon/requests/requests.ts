@@ -30,6 +30,8 @@ import {OtherNodes} from './other-nodes.ts';
 import type {Lane} from './reader-turns.ts';
 import {nobody, type Answering, type Origin, type RequestPorts} from './request-ports.ts';
 import {runningNodes} from '../../operator/status/running.ts';
+import {isAlive, isTooOld} from '../../state/peer.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 /** Requests that only daemons send to each other. Clients have no reason to use them. */
 const peerOnly: readonly Request['op'][] = [
@@ -114,6 +116,10 @@ export class Requests {
     if (request.node === null || request.node === this.#ports.node) {
       const forward = request.node === null;
       return this.#serve(request, exchange, {actor: request.actor, forward, peer: null});
+    }
+    const peer = request.op === 'command' && this.#ports.engine().peers.get(request.node);
+    if (peer && isTooOld(peer) && isAlive(peer)) {
+      return exchange.reply(endOf({exit: exitCodes.unsafe, text: tooOldText(peer.name)}));
     }
     return this.#others.forward(request.node, request, exchange);
   }
@@ -343,12 +349,8 @@ export class Requests {
     exchange: Exchange,
   ): Promise<string> {
     const command = {verb: 'start', service: moved.at(-1)!} as const;
-    const {handed: _, ...start} = {...request, node: heir, command};
-    const end = await this.#others.endOf(heir, {...start, handed: moved}, exchange);
-    // A node with version 0.1 does not know the field `handed`, which lists the services that would
-    // move to it. Such a node answers with a usage error, so ask it again without the field.
-    const isOlder = end.exit === exitCodes.usage;
-    return isOlder ? (await this.#others.endOf(heir, start, exchange)).text : end.text;
+    const start = {...request, node: heir, command, handed: moved};
+    return (await this.#others.endOf(heir, start, exchange)).text;
   }
 }
 

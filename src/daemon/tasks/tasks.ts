@@ -270,13 +270,7 @@ export class Tasks {
         if (reply.kind !== 'end') return;
         resolve(reply.exit === exitCodes.done ? (reply.data as DaemonView) : null);
       };
-      this.#ports.peer(node)?.request({...whole, about}, (reply) => {
-        // A daemon of version 0.1 does not know the field `about`, and refuses the request. It is
-        // then asked for the whole status.
-        const isOlder = reply.kind === 'end' && reply.exit === exitCodes.usage;
-        if (isOlder) this.#ports.peer(node)?.request(whole, take);
-        else take(reply);
-      });
+      this.#ports.peer(node)?.request({...whole, about}, take);
     });
   }
 

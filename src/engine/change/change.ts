@@ -12,7 +12,7 @@ import {noteIncarnation} from '../../ownership/endings.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {digestOf, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {awaited, stepOf} from './agreement.ts';
 import {activeStates} from '../../state/claims.ts';
@@ -122,7 +122,7 @@ export function proposalWord({change: {proposal}}: Engine): Pick<Frame, 'proposa
 /** True if the frame says something else about the configuration than the peer has said before. */
 export function isConfigNews({configWord: word}: PeerRuntime, frame: Frame): boolean {
   return (
-    word?.digest !== frame.configDigest ||
+    word?.digest !== digestOf(frame) ||
     word.proposal?.digest !== frame.proposal?.digest ||
     word.proposal?.step !== frame.proposal?.step
   );
@@ -130,7 +130,8 @@ export function isConfigNews({configWord: word}: PeerRuntime, frame: Frame): boo
 
 /** Call this with each frame of the peer that has passed all checks. */
 export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): void {
-  const {incarnation, sequence, configDigest: digest, proposal = null} = frame;
+  const {incarnation, sequence, proposal = null} = frame;
+  const digest = digestOf(frame);
   const {nowMs: atMs, change} = engine;
   const old = peer.configWord;
   if (old?.incarnation === incarnation && old.sequence >= sequence) return;

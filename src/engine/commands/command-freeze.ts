@@ -28,6 +28,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {Answer, Asked, Command, On} from '../../state/types.ts';
 import {drainRefusal, beginDrain} from './drain.ts';
+import {isAlive, isTooOld} from '../../state/peer.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 type Of<Verb> = Command & {readonly verb: Verb};
 
@@ -85,6 +87,10 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   if (scope?.kind === 'service' && !engine.byName.has(scope.service)) {
     return answer(exitCodes.noSuch, `no service is called ${scope.service}`);
   }
+  const deaf = [...engine.peers.values()].find(
+    (peer) => isTooOld(peer) && isAlive(peer) && (on === '*' || on === peer.name),
+  );
+  if (deaf !== undefined) return answer(exitCodes.unsafe, tooOldText(deaf.name));
   if ('freeze' in command && !makeRoom(engine)) {
     return answer(exitCodes.busy, `${standingOrdersMax} orders stand already: lift some first`);
   }

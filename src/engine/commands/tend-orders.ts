@@ -5,7 +5,7 @@ import {settleAwaited} from '../orders/awaited.ts';
 import {lacking, noteAgreed, takeParcel} from '../orders/exchange.ts';
 import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';
 import {obeyOrders, thawSilentPeers} from '../orders/obey-service.ts';
-import {liftOf, releaseOlderNodes, writeRows} from '../orders/write.ts';
+import {liftOf, writeRows} from '../orders/write.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {ordersAbout, standingOrders, type OrderChange} from '../../state/order-record.ts';
 import {binds} from '../../state/order-row.ts';
@@ -23,7 +23,6 @@ export function tendOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
   if (nowMs >= standing.dueMs) {
     mergeParcels(engine);
-    releaseOlderNodes(engine);
     expire(engine);
     for (const peer of standing.peers.values()) noteAgreed(engine, peer);
   }

@@ -50,9 +50,8 @@ function outcomeOf(engine: Engine, awaited: Awaited): Answer | null {
   const ended =
     service === undefined ? awaited.answer : stopEnded(engine, service, {awaited, late});
   if (ended === null) return null;
-  const isOld = ({hasRecord, incarnation}: PeerRuntime): boolean => incarnation !== 0 && !hasRecord;
   const absent = [...engine.peers.values()].filter(
-    (peer) => !isAlive(peer) && !isOld(peer) && peer.name !== awaited.dead,
+    (peer) => !isAlive(peer) && peer.name !== awaited.dead,
   );
   const text = [
     ended.text,
@@ -80,8 +79,7 @@ function stopEnded(
   }
   if (here !== null && here.exit !== exitCodes.done) return here;
   const states = [...engine.peers.values()]
-    .filter((peer) => isAlive(peer) && peer.hasRecord)
-    .filter((peer) => nodes.includes(peer.name) && !late.includes(peer))
+    .filter((peer) => isAlive(peer) && nodes.includes(peer.name) && !late.includes(peer))
     .map((peer) => ({node: peer.name, state: claimOf(service, peer)?.state}));
   const open = [{node: engine.node, state: service.state}, ...states].find(
     ({state}) => state !== undefined && !isDown(state),

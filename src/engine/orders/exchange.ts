@@ -27,12 +27,7 @@ export function hearOrders(
   {frame, isCurrent}: {readonly frame: Frame; readonly isCurrent: boolean},
 ): void {
   const {standing, nowMs} = engine;
-  peer.hasRecord = frame.orders !== undefined;
-  if (frame.orders === undefined) {
-    standing.peers.delete(peer.name);
-    if (!isAlive(peer) && standing.record.mark > 0) standing.dueMs = nowMs;
-    return;
-  }
+  if (frame.orders === undefined) return void standing.peers.delete(peer.name);
   const {digest, piece} = frame.orders;
   const wasMerged = hasOrdersOf(standing, peer.name);
   const known = recordOf(engine, peer);

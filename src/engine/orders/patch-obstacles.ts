@@ -3,6 +3,7 @@
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {PatchStop} from '../../base/common/patch.ts';
 import type {EngineView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
 export type Surprise = Omit<PatchStop, 'lines'>;
@@ -74,9 +75,7 @@ export function surpriseIn(scene: PatchScene, members: readonly NodeName[]): Sur
     return {reason: 'node', text: 'a node was added to the cluster, or removed from it'};
   }
   const older = nodes.find(isOlder);
-  if (older !== undefined) {
-    return {reason: 'node', text: `${older.name} runs release 0.2, which can not be patched`};
-  }
+  if (older !== undefined) return {reason: 'node', text: tooOldText(older.name)};
   if (clusterFrozen !== null) return {reason: 'frozen', text: 'the cluster is frozen'};
   const frozen = nodes.find((node) => node.frozen);
   if (frozen !== undefined) return {reason: 'frozen', text: `${frozen.name} is frozen`};

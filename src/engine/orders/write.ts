@@ -16,7 +16,6 @@ import {
 import {binds} from '../../state/order-row.ts';
 import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
-import {isAlive} from '../../state/peer.ts';
 
 /** What an order is about. Without `node` it is about all nodes. */
 export type Subject = Pick<StandingOrder, 'kind' | 'service' | 'node'>;
@@ -47,23 +46,6 @@ function liftsOf(engine: Engine, {kind, service, node}: Subject): readonly Order
   return ordersAbout(record, service)
     .filter((order) => binds(order, node))
     .map((order) => (order.node === node ? lift(order) : without(engine, order, node)));
-}
-
-/**
- * A living node of release 0.2 keeps its own freezes, and can end them unseen. An order that still
- * bound it would come back, or stop a service, when it is upgraded.
- */
-export function releaseOlderNodes(engine: Engine): void {
-  for (const peer of engine.peers.values()) {
-    if (peer.hasRecord || !isAlive(peer)) continue;
-    const lifts = standingOrders(engine.standing.record).flatMap((order) => {
-      const {kind, service, node} = order;
-      if (kind === 'keep' || kind === 'confirm-dead' || !binds(order, peer.name)) return [];
-      if (node !== undefined) return [liftOf(engine, order)];
-      return service === undefined ? [] : [without(engine, order, peer.name)];
-    });
-    writeRows(engine, lifts);
-  }
 }
 
 /** Takes one node out of an order for all nodes. With the last node the order is lifted. */

@@ -64,7 +64,7 @@ export function whyUnfit(
 /** Unlike an operator's move, a failback takes no chance: the node must say that it is ready. */
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
   const claim = service.ready.heard.get(node)?.claim;
-  if (claim === undefined) return `${node} does not report whether it is ready (an older release)`;
+  if (claim === undefined) return `${node} has not reported whether it is ready`;
   if (claim.word === 'ready' && !claim.hasFailed) return null;
   return unreadyText(engine, service, {node, worst: 'ready', isLeaving: true});
 }

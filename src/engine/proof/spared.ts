@@ -7,7 +7,7 @@ import {isWritten} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {hasHeard, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {isTooOld, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isMemberWritten} from './arbiter.ts';
@@ -35,9 +35,9 @@ export function noteSpared(engine: Engine, service: ServiceRuntime): void {
   if (service.lease.isSpared !== isSpared) persistChanged(engine, service);
 }
 
-/** Release 0.2 takes services over from a frozen node. */
+/** A node that is too old takes services over from a frozen node. */
 export function allHeedFreeze({peers}: Engine): boolean {
-  return [...peers.values()].every(({hasRecord, incarnation}) => hasRecord || incarnation === 0);
+  return ![...peers.values()].some(isTooOld);
 }
 
 /** True if every other node has heard what we began to say then, or must read it to take over. */

@@ -172,10 +172,10 @@ export function awaitsItsMove({moves}: Engine, {name}: Tie['child']): boolean {
   return moves.some(({first, along, isHanded}) => !isHanded && [first, ...along].includes(name));
 }
 
-/** False for a node that stops no child: it is frozen, keeps its services, or runs release 0.2. */
+/** False for a node that stops no child: it is frozen, keeps its services, or was never heard. */
 export function keepsOrder({peers, facts, leaving}: Engine, node: NodeName): boolean {
   const peer = peers.get(node);
   if (facts.clusterFrozen !== null) return false;
   if (peer === undefined) return facts.frozen === null && leaving !== 'keeping';
-  return !peer.frozen && peer.keepingUntilMs === null && peer.hasRecord;
+  return !peer.frozen && peer.keepingUntilMs === null && peer.incarnation !== 0;
 }

@@ -7,8 +7,6 @@
  * with a probe that began after the request. Each node that learns of the end of the freeze sends
  * such a request too. A request stays open until all of the service's nodes have answered, even
  * across a restart of the daemon.
- *
- * Older versions ignore these requests: see older-probe-freshness.ts.
  */
 
 import type {Frame, LookNumber} from '../../heartbeat/types.ts';
@@ -18,7 +16,6 @@ import {announceService} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {LookRuntime, ServiceRuntime} from '../../state/service.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {hasLookedUnasked} from '../../ownership/older-probe-freshness.ts';
 import {requestProbe} from './plans.ts';
 import {markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
@@ -53,9 +50,7 @@ export function createLook(
     lifts: count,
     asks: count,
     askedMs: nowMs,
-    askedSequence: 0,
     answeredBy: new Set(),
-    saidSince: new Map(),
     asked: new Map(),
     liftsOf: new Map(),
     isOwed: unlooked,
@@ -84,9 +79,7 @@ export function ask(engine: Engine, service: ServiceRuntime): void {
   look.asks = (look.asks % countMax) + 1;
   look.question = look.lifts * liftStep + look.asks;
   look.askedMs = engine.nowMs;
-  look.askedSequence = 0;
   look.answeredBy.clear();
-  look.saidSince.clear();
   oweLook(engine, service);
   tell(engine, service);
   closeIfAnswered(engine, service);
@@ -150,12 +143,10 @@ export function hearLooks(
   },
 ): void {
   const {peer, claim, heard} = word;
-  if (claim.looks.length > 0) peer.hearsQuestions = true;
   hearQuestion(engine, service, word);
   const {look} = service;
   if (look.question === 0 || look.answeredBy.has(peer.name)) return;
-  const isAnswer = numberOf(claim.looks, engine.hash) === look.question && heard > 0;
-  if (!isAnswer && !hasLookedUnasked(engine, service, word)) return;
+  if (numberOf(claim.looks, engine.hash) !== look.question || heard === 0) return;
   look.answeredBy.add(peer.name);
   // The peer has now answered our probe request. If the restart of a failed resource was waiting
   // for that answer, probe again on this node, because only a probe result triggers a restart.
@@ -196,7 +187,6 @@ export function forgetLooks(engine: Engine, node: NodeName): void {
   for (const {look} of engine.services) {
     look.asked.delete(node);
     look.liftsOf.delete(node);
-    look.saidSince.delete(node);
   }
 }
 

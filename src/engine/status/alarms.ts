@@ -21,6 +21,8 @@ import {pingReachable} from '../../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
+import {isTooOld} from '../../state/peer.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -208,10 +210,10 @@ function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRunti
           `and ${peer.name} might have a different configuration`
         : `the configuration of ${peer.name} differs from ours`;
     const text = `${how}; nothing is started or taken over automatically`;
-    standing.set(
-      `skew/${peer.name}`,
-      alarmOf('CONFIG_SKEW', text, ['ha config print', 'ha check']),
-    );
+    const alarm = isTooOld(peer)
+      ? alarmOf('CONFIG_SKEW', tooOldText(peer.name), [])
+      : alarmOf('CONFIG_SKEW', text, ['ha config print', 'ha check']);
+    standing.set(`skew/${peer.name}`, alarm);
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
     const text = `two machines use the name ${peer.name}; no service starts until this is fixed`;

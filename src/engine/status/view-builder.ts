@@ -18,7 +18,7 @@ import {unguardedOn} from '../../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
 import {arbiterView} from './arbiter-view.ts';
 import {placementSummary} from '../placement/relations.ts';
-import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs} from '../../state/state.ts';
 import type {Engine, MediumRuntime} from '../../state/state.ts';
@@ -166,7 +166,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     addresses: Object.fromEntries(peer.addresses),
     peerPort: peer.peerPort,
     fence: fenceView(engine, peer),
-    ...(peer.incarnation !== 0 && !peer.hasRecord && {takesNoOrders: true}),
+    ...(isTooOld(peer) && {takesNoOrders: true}),
     ...(peer.guard !== null && {guard: peer.guard}),
   };
 }
@@ -174,7 +174,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
 /** What an absent node said last may have been lifted since. */
 function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | 'drained'> {
   const {standing} = engine;
-  const isKnown = peer.hasRecord && hasOrdersOf(standing, peer.name);
+  const isKnown = peer.incarnation !== 0 && hasOrdersOf(standing, peer.name);
   if (isAlive(peer) || !isKnown) return {frozen: peer.frozen, drained: peer.drained};
   const drained = nodeOrders(standing.record, 'drain', peer.name).length > 0;
   return {frozen: isNodeFrozen(standing.record, peer.name), drained};

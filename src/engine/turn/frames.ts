@@ -275,7 +275,6 @@ function noteClaimsSent(
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
     service.told.noteSent(engine.sequence);
-    if (service.look.askedSequence === 0) service.look.askedSequence = engine.sequence;
     service.replica.noteSent(engine.sequence, {lacks: copiesLack(service)});
   }
   if (engine.services.some((service) => service.announceLeft > 0) && engine.burst.length === 0) {

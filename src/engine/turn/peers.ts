@@ -18,7 +18,7 @@ import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {digestOf, type PeerRuntime} from '../../state/peer.ts';
 import {countInstances} from '../../state/instances.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {heardAgeMs, markAllDirty, markDirty} from '../../state/state.ts';
@@ -166,7 +166,6 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   forgetFence(peer);
   forgetCarried(peer);
   peer.complete = false;
-  peer.hearsQuestions = false;
   forgetClaims(peer);
   forgetLooks(engine, peer.name);
   forgetReach(engine, peer.name);
@@ -233,7 +232,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
     peer.drained === flags.drained &&
     peer.unfit === flags.unfit &&
     peer.leaving === leaving &&
-    peer.configDigest === frame.configDigest;
+    peer.configDigest === digestOf(frame);
   if (!same) markAllDirty(engine);
   const isFreezeNews = peer.frozen !== flags.frozen;
   peer.frozen = flags.frozen;
@@ -244,7 +243,7 @@ function applyFlags(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (peer.lacksClaims && !flags.wantAll && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
-  peer.configDigest = frame.configDigest;
+  peer.configDigest = digestOf(frame);
   hearConfig(engine, peer, frame);
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;

@@ -1,6 +1,6 @@
 /**
  * What the nodes tell each other about alerts, as lines of text. The daemons forward the lines
- * without parsing them. Unknown lines are ignored: release 0.2 knows only the first form.
+ * without parsing them. Unknown lines are ignored, because a later release may add some.
  *
  *     problem|clear AGE ID ALERT KEY                    a sent alert
  *     fault AGE ID BY SEVERITY NODE SERVICE SENTENCE    what an open alert is about
@@ -32,7 +32,7 @@ export interface Report {
   readonly notes: readonly Note[];
   readonly sees: readonly string[];
   readonly quiet: readonly {readonly alert: string; readonly leftMs: number}[];
-  /** Null from release 0.2, and from a node whose alert process has not spoken yet. */
+  /** Null from a node whose alert process has not spoken yet. */
   readonly stamp: number | null;
 }
 

@@ -63,7 +63,7 @@ export const operations = {
      * Limits the status to what the client needs:
      * - a service name: that service, with all details;
      * - null: all services, without details;
-     * - absent: everything. Daemons of version 0.1 accept only this form.
+     * - absent: everything.
      */
     about: optional(orNull(text(aboutCharsMax))),
     /** With the name of a service: the answer also has the alarms of the other services. */

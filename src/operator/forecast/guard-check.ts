@@ -9,8 +9,9 @@ import {mainNodes} from '../../config/service/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {asKnown, guardlessText, type GuardFacts} from './guard-known.ts';
+import {asKnown, type GuardFacts} from './guard-known.ts';
 import {lastSteps, unheldText} from './guard-words.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 export interface GuardQuestion extends GuardFacts {
   readonly config: ClusterConfig;
@@ -32,8 +33,13 @@ export interface Guarded extends Hold {
 
 /** The strongest first. */
 const ways: readonly Way[] = [
-  ...(['free', 'addresses', 'resets', 'ends'] as const),
-  ...(['measured', 'trusted', 'absent', 'unguarded'] as const),
+  'free',
+  'addresses',
+  'resets',
+  'ends',
+  'measured',
+  'trusted',
+  'unguarded',
 ];
 
 export function checkGuard(question: GuardQuestion): {
@@ -49,8 +55,8 @@ export function checkGuard(question: GuardQuestion): {
     return [{one, service}];
   });
   const leased = guarded.filter(({one}) => one.reserveMs !== null);
-  for (const node of config.guardless ?? []) {
-    report('HA_CONF_GUARD_OLDER_NODE', clusterFile, guardlessText(node));
+  for (const node of question.reported?.tooOld ?? []) {
+    report('HA_CONF_GUARD_OLDER_NODE', clusterFile, tooOldText(node));
   }
   checkMachine(question, leased, report);
   checkReach(question, leased, report);

@@ -10,6 +10,7 @@ import {
 import {mainNodes} from '../../config/service/sites.ts';
 import type {ClusterConfig, Outliving, ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 /** What this machine lacks. Each is a clause that says why, or null. */
 export interface Machine {
@@ -27,8 +28,7 @@ export interface Reported {
   readonly loose?: ReadonlyMap<string, readonly string[]>;
   /** The other nodes that can not reset themselves. */
   readonly unable: readonly NodeName[];
-  /** The nodes of an older release. */
-  readonly guardless: readonly NodeName[];
+  readonly tooOld: readonly string[];
 }
 
 export interface GuardFacts {
@@ -47,12 +47,7 @@ export function asKnown(written: ClusterConfig, facts: GuardFacts): ClusterConfi
   const outliving = config.services.flatMap((service) =>
     mainNodes(service).flatMap((on) => outlivingOn(config, facts, {service, on})),
   );
-  const guardless = reported?.guardless ?? [];
-  return {
-    ...config,
-    ...(outliving.length > 0 && {outliving}),
-    ...(guardless.length > 0 && {guardless}),
-  };
+  return {...config, ...(outliving.length > 0 && {outliving})};
 }
 
 interface Instance {
@@ -87,13 +82,6 @@ function outlivingOn(
   return loose.length === 0 ? [] : [{service: service.name, node, loose}];
 }
 
-export function guardlessText(node: NodeName): string {
-  return (
-    `${node} has no guard, because it runs an older release: if its daemon dies or hangs, or a ` +
-    'stop is slow, a service may run twice'
-  );
-}
-
 /** Sentences that say what a forecast assumes or leaves out. `config` comes from `asKnown`. */
 export function caveatsOf(config: ClusterConfig, facts: GuardFacts): readonly string[] {
   const {node, machine, reported} = facts;
@@ -114,7 +102,7 @@ export function caveatsOf(config: ClusterConfig, facts: GuardFacts): readonly st
     `No daemon answers, so this assumes that the guard can not reset ${node}, because ` +
     `${machine.noReset}. Of the other nodes only the configuration is known.`;
   return [
-    ...(config.guardless ?? []).map((one) => `${guardlessText(one)}. Upgrade ${one}.`),
+    ...(reported?.tooOld ?? []).map((one) => `This does not hold yet: ${tooOldText(one)}.`),
     ...(reported === undefined && machine.noReset !== null && isBound ? [guess] : []),
     ...[...Map.groupBy(open, ({on}) => on)].map(
       ([on, group]) =>

@@ -33,8 +33,6 @@ export function lastSteps({way, never, measured}: Hold, service: ServiceConfig):
       return `${force}; while it knows no process of ${doubtful}, ${instead}`;
     case 'unguarded':
       return `can not end ${unheld}, so ${instead}`;
-    case 'absent':
-      return 'is missing on a node of an older release, and the other node takes over all the same';
     case 'trusted':
       return `${force} that it knows, and the other node takes over even if something is left`;
   }

@@ -99,7 +99,7 @@ function forecastUnattended(ground: Ground): OwnerForecast {
   const {config, service, owner, weak} = ground;
   const alone = withoutGuard(ground, `no daemon supervises ${service.name}`);
   const hold = holdOf(config, service, owner, weak);
-  if (hold.way === 'free' || hold.way === 'absent') return {...idle, ...alone};
+  if (hold.way === 'free') return {...idle, ...alone};
   if (hold.way === 'addresses') return {...idle, ...unplugged(ground, alone.moments)};
   const ends = leaseEnds(config, service);
   if (hold.suspends) {
@@ -148,8 +148,7 @@ function stopping(ground: Ground, {way}: Hold, stop: Moment): Omit<OwnerForecast
   const {config, service} = ground;
   const reserveMs = stopReserveMs(service, leasesOf(config));
   const budgetMs = stopBudgetMs(service);
-  const isTrusted = way === 'trusted' || way === 'absent';
-  const mayOverrun = isTrusted && watchdogOf(ground) === null && budgetMs > reserveMs;
+  const mayOverrun = way === 'trusted' && watchdogOf(ground) === null && budgetMs > reserveMs;
   return {
     runsOn: false,
     stop: {fromMs: stop.fromMs, untilMs: stop.untilMs!},

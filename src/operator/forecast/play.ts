@@ -31,7 +31,7 @@ export function forecastService(
 ): ServiceForecast {
   // The fault hits a node whose guard is known to fall short, if there is one.
   const isWorse = (node: NodeName): boolean =>
-    ['unguarded', 'absent'].includes(holdOf(config, service, node, weak).way);
+    holdOf(config, service, node, weak).way === 'unguarded';
   const nodes = mainNodes(service);
   const owner = nodes.find(isWorse) ?? nodes[0];
   const contender = nodes.find((node) => node !== owner) ?? null;
@@ -221,8 +221,8 @@ function staysText({owner}: Ground, {spec}: Played): string {
 }
 
 /** Says how long both nodes run the service. */
-function splitText({config, owner, service}: Ground, played: Played): string {
-  const isGuarded = !isLax(service) && config.guardless?.includes(owner) !== true;
+function splitText({owner, service}: Ground, played: Played): string {
+  const isGuarded = !isLax(service);
   const {spec, condition} = played;
   const {overdueMs} = played.owner;
   // `condition` is set if the active node stops the service, but can not enforce that. The other

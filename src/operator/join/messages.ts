@@ -2,8 +2,8 @@
  * The messages between two machines when one of them joins the cluster. The guest is the machine
  * that joins, and the host belongs to the cluster. Each message is a line of JSON.
  * The messages in their order: `hello` from the guest, `files` from the host, `ready` from the
- * guest, `go` from the host, and `done` from the guest. If the guest `takesMore`, the host sends
- * the files of the services in any number of `more` before `files`. Release 0.2 does neither.
+ * guest, `go` from the host, and `done` from the guest. The host sends the files of the services
+ * in any number of `more` before `files`. A guest that does not say `takesMore` is too old.
  * The host changes its configuration only after `ready`. So if the guest can not write its files,
  * nothing changes on the host.
  */

@@ -4,7 +4,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {freezeSentence, nodeSentences} from './freeze.ts';
-import {guardlessNodes, unguardedInstance} from './guard.ts';
+import {unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import {peerStateNotes} from './links.ts';
 import {isPresent, isRunning, movesByItself} from './model.ts';
@@ -24,12 +24,11 @@ export function nodeItems(view: DaemonView): readonly Item[] {
       ...skewItem(view, node),
       ...modeItems(view, node),
     ]),
-    ...guardlessNodes(view).map(guardlessItem),
     ...view.media.flatMap((medium) => mediumItems(medium, view.node, living)),
   ];
 }
 
-/** A daemon of release 0.2 reports only its own freeze. */
+/** A freeze that has not entered the record of orders is known only by `own`. */
 function freezeSentences(
   view: DaemonView,
   node: string | null,
@@ -175,10 +174,14 @@ const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
 function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
   // A node that is off holds nothing back, and may get the files before it returns.
   if (!node.configSkew || node.state === 'left' || node.state === 'dead') return [];
+  const item = {...base('CONFIG_SKEW', node.name), severity: 'warning'} as const;
+  if (node.takesNoOrders === true) {
+    const title = `no service is started or taken over beside ${node.name}`;
+    return [{...item, title, sentences: skewSentences(view, node.name), commands: []}];
+  }
   return [
     {
-      ...base('CONFIG_SKEW', node.name),
-      severity: 'warning',
+      ...item,
       title: `the configuration of ${node.name} differs from that of ${view.node}`,
       sentences: [
         'Some settings must be the same on all nodes. While they differ, no service is ' +
@@ -188,18 +191,6 @@ function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
       commands: skewCommands(view, node.name),
     },
   ];
-}
-
-function guardlessItem({name}: NodeView): Item {
-  return {
-    ...base('NO_GUARD', name),
-    title: `${name} has no guard: it runs an older release`,
-    sentences: [
-      `Nothing enforces the lease of ${name}. If its daemon dies or hangs, or a stop is slow, ` +
-        `a service may run twice. Upgrade ${name}.`,
-    ],
-    commands: [],
-  };
 }
 
 function modeItems(view: DaemonView, node: NodeView): readonly Item[] {

@@ -1,12 +1,12 @@
 /** Describes the guard of a node, and how it holds a service. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {GuardView, HoldView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
+import type {GuardView, HoldView, InstanceView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Item} from './item.ts';
-import {formatWait, isPresent} from './model.ts';
+import {formatWait} from './model.ts';
 
 // For the page, which may not import the engine.
 export type {GuardView, HoldView};
@@ -81,12 +81,6 @@ export function suspensionText(
     ],
     commands: ['ha hb'],
   };
-}
-
-/** The living nodes that say nothing of a guard, although this node has one to speak of. */
-export function guardlessNodes({nodes}: DaemonView): readonly NodeView[] {
-  if (!nodes.some(({local, guard}) => local && guard !== undefined)) return [];
-  return nodes.filter((node) => isPresent(node) && !node.configSkew && node.guard === undefined);
 }
 
 /** The instance that runs the service, if the service may outlive its lease there. */

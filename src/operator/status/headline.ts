@@ -8,7 +8,6 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
-import {guardlessNodes} from './guard.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
@@ -97,9 +96,7 @@ export function headlineText(view: DaemonView, line: Headline): string {
  * `2/2 nodes, 3/3 links, takeover possible (proof: disk lease, worst case 19 s)`
  */
 function counts(view: DaemonView): string {
-  const bare = guardlessNodes(view).map(({name}) => name);
-  const warning = bare.length === 0 ? '' : `; no guard on ${someOf(bare)}`;
-  return `${presence(view)}, ${takeoverText(view)}${warning}`;
+  return `${presence(view)}, ${takeoverText(view)}`;
 }
 
 function presence(view: DaemonView): string {

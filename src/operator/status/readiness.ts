@@ -32,7 +32,7 @@ export function ableNodes({nodes}: DaemonView): ReadonlySet<string> {
   return new Set(able.map(({name}) => name));
 }
 
-/** A node of release 0.2 does not check. It counts as ready unless the service has failed there. */
+/** A node that has not told counts as ready unless the service has failed there. */
 export function isReadyThere({readiness, state}: InstanceView): boolean {
   if (state === 'START_FAILED' || state === 'STOP_FAILED') return false;
   return readiness === undefined || readiness.word === 'ready';

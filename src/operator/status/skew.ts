@@ -3,15 +3,21 @@
  * the two in sync.
  */
 import type {DaemonView} from '../control/daemon-view.ts';
+import {tooOldText} from '../../base/common/too-old.ts';
 
 /** Maximum number of configuration differences that the status shows. `ha check` lists all. */
 const shownMax = 4;
+
+export function tooOldNodes({nodes}: DaemonView): readonly string[] {
+  return nodes.filter(({takesNoOrders}) => takesNoOrders).map(({name}) => name);
+}
 
 /**
  * Describes how the configuration of `node` differs from the local one, or says that this is not
  * known yet.
  */
 export function skewSentences(view: DaemonView, node: string): readonly string[] {
+  if (tooOldNodes(view).includes(node)) return [`${tooOldText(node)}.`];
   const lines = view.differences?.[node] ?? [];
   if (lines.length === 0)
     return [`The differences are not known yet: this node is asking ${node}.`];
@@ -25,6 +31,7 @@ export function skewSentences(view: DaemonView, node: string): readonly string[]
  * sync nodes`, but the operator must compare and copy `cluster.conf` by hand.
  */
 export function skewCommands(view: DaemonView, node: string): readonly string[] {
+  if (tooOldNodes(view).includes(node)) return [];
   const services = servicesOf(view, node).map(
     (service) => `ha sync nodes ${service.name}${senderFlag(view, service.owner)}`,
   );

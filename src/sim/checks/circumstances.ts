@@ -29,11 +29,6 @@ export interface Sight {
   readonly contradicts: boolean;
   /** True if that machine was told that this node is dead, and has not heard it since. */
   readonly believesUsDead: boolean;
-  /** True if the two had different configurations in force, and one of them runs release 0.2. */
-  readonly hasOldReload: boolean;
-  /** `Ledger.isLikeOld` of that machine, and of the one that started the service. */
-  readonly isOld: boolean;
-  readonly isSeenByOld: boolean;
   /** True if one of them uses a copy of a shared disk, and there was no time to notice that. */
   readonly hasUnseenCopy: boolean;
 }
@@ -237,13 +232,8 @@ export class Circumstances implements Observer {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       heardTurn,
       isCloned,
-      isOld: ledger.isLikeOld(other.node),
-      isSeenByOld: ledger.isLikeOld(own.node),
       contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
-      hasOldReload:
-        mine.config.digest !== world.configured(other.node).config.digest &&
-        [own, other].some(({node}) => ledger.isLikeOld(node)),
       hasUnseenCopy: this.#hasCopy(own.node, other.node) && !known.isCopyEvident,
     };
   }

@@ -4,6 +4,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Contact} from './contact.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report, Violation} from './rule.ts';
+import {sharesMachine} from '../../config/check/guard.ts';
 
 export type Duty = Omit<Violation, 'atMs'>;
 
@@ -47,7 +48,7 @@ export function areInStep(ledger: Ledger, contact: Contact, nodes: readonly Node
       world.version(node) === 'same' &&
       world.machine(node).storage.mode === 'ok' &&
       world.configured(node).config === world.config &&
-      !ledger.isLikeOld(node) &&
+      !sharesMachine(world.config) &&
       !ledger.isNodeFrozen(node) &&
       contact.contactMs(node, nodes.slice(index + 1)) >= 2 * world.config.timing.deadMs,
   );

@@ -5,6 +5,7 @@
 
 import {isOutleased, isUnresolved, mayReset, returnMs, survivesKill} from './suspect.ts';
 import type {Suspect} from './suspect.ts';
+import {sharesMachine} from '../../config/check/guard.ts';
 
 interface Excuse {
   /** The words of the manual. */
@@ -42,20 +43,10 @@ export const excuses: readonly Excuse[] = [
     covers: (suspect) => isOutleased(suspect) && !mayReset(suspect) && survivesKill(suspect),
   },
   {
-    when:
-      'The stop at the end of a lease is late or fails, and the owner runs release 0.2 or shares ' +
-      'its machine with the other node. Or it may not reset itself, and the other node runs 0.2.',
-    remedy: 'Upgrade all nodes.',
+    when: 'The nodes share one machine, and the stop at the end of a lease is late or fails.',
+    remedy: 'Give each node its own machine.',
     covers: (suspect) =>
-      isOutleased(suspect) &&
-      isUnresolved(suspect) &&
-      (suspect.sight?.isOld === true ||
-        (suspect.sight?.isSeenByOld === true && !mayReset(suspect))),
-  },
-  {
-    when: 'A node of release 0.2 reloads other links, disks, times or classes, and is not heard.',
-    remedy: 'Upgrade all nodes before such a change.',
-    covers: (suspect) => suspect.sight?.hasOldReload === true && isUnresolved(suspect),
+      sharesMachine(suspect.ledger.world.config) && isOutleased(suspect) && isUnresolved(suspect),
   },
   {
     when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',

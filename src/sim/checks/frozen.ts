@@ -17,6 +17,7 @@ import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 import {binds, stands} from '../../state/order-row.ts';
 import type {OrderRow} from '../../state/saved-state.ts';
+import {sharesMachine} from '../../config/check/guard.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
 const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);
@@ -117,9 +118,7 @@ export class FrozenSilence implements Observer {
         return since <= turn && since > (this.#overruled.get(key) ?? -1);
       };
       const frozen = isHeard(`${over}/${service}`) ? 'service' : isHeard(over) ? 'node' : null;
-      // Release 0.2 heeds only the freeze of a service, and others judge it as it judges them.
-      const isOld = [node, over].some((one) => this.#ledger.isLikeOld(one));
-      if (frozen === 'node' && (isOld || this.#isLifted(node, over))) return;
+      if (frozen === 'node' && this.#isLifted(node, over)) return;
       if (frozen === null || !this.#running.has(`${over}/${service}`)) return;
       const text = `the service is taken over from ${over} although the ${frozen} is frozen`;
       this.#report({rule: 'S6', node, service, text});
@@ -142,7 +141,7 @@ export class FrozenSilence implements Observer {
     return ledger.world.nodes.every((other) => {
       const told = this.#told.get(`${node}/${other}`) ?? -1;
       const isAnswered = told >= since && ledger.heardMade(node, other).turn > told;
-      return !ledger.isLikeOld(other) && (other === node || isAnswered);
+      return !sharesMachine(ledger.world.config) && (other === node || isAnswered);
     });
   }
 

@@ -119,13 +119,6 @@ export class Idle implements Observer {
     if (isLeased && !this.#hasMajority(node)) return false;
     const daemon = world.daemon(node);
     if (daemon === null) return false;
-    // After an unfreeze, a node asks its peers to probe the service, and starts the service only
-    // when they have answered. A peer with an older version of ha never answers, so an operator may
-    // have to step in. While this node waits for such a peer, it is not expected to start the
-    // service.
-    const hasOlder = others.some((other) => world.version(other) === 'older');
-    const isAsking = daemon.engine.byName.get(service.name)?.look.question !== 0;
-    if (hasOlder && isAsking) return false;
     const seen = view(daemon.engine, daemon.nowMs());
     const barred = seen.nodes.some(({configSkew, leaving}) => configSkew || leaving);
     const self = seen.nodes.find(({local}) => local);

@@ -54,11 +54,11 @@ export class LeaseMonotony implements Observer {
     // not act during that time, so it gets about one lease duration afterwards to renew the lease.
     // Rule S1 reports it if the service runs twice meanwhile.
     if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
-    // If the two do not share their files or their disk, they do not speak of the same lease. Rule
+    // If the two do not share their disk, they do not speak of the same lease. Rule
     // S1 judges what comes of that.
     const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
     const sight = start?.sights.get(machine);
-    if (sight?.hasOldReload === true || sight?.hasUnseenCopy === true) return;
+    if (sight?.hasUnseenCopy === true) return;
     // The holder was told that this node is dead, and so needs no lease: see `excuses.ts`.
     if (sight?.believesUsDead === true && !sight.isHeard) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;

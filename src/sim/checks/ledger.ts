@@ -4,7 +4,6 @@
  * from the events of the simulation, never from an engine's internal state.
  */
 
-import {sharesMachine} from '../../config/check/guard.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {RecordEntry} from '../../state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
@@ -97,7 +96,6 @@ export class Ledger implements Observer {
   readonly #nodeFrozen = new Map<NodeName, boolean>();
   readonly #plans = new Map<string, RecordEntry>();
   readonly #liedAbout = new Set<NodeName>();
-  readonly #old = new Set<NodeName>();
   readonly #verdicts = new Map<string, KnownVerdict[]>();
   #clonedMs = -Infinity;
 
@@ -183,14 +181,6 @@ export class Ledger implements Observer {
     return this.#facts.get(`${node}/${service}`);
   }
 
-  /**
-   * True if the present or last daemon of the node promises no guard: it is of release 0.2, or the
-   * nodes share one machine.
-   */
-  isLikeOld(node: NodeName): boolean {
-    return this.#old.has(node) || sharesMachine(this.world.config);
-  }
-
   /** True if the service has instances on several nodes, which are no rivals. */
   isFlex(service: ServiceName): boolean {
     const first = this.world.firstName(service);
@@ -235,8 +225,6 @@ export class Ledger implements Observer {
 
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     if (event === 'power-off') this.#liedAbout.delete(node);
-    if (event === 'up' && this.world.isOld(node)) this.#old.add(node);
-    else if (event === 'up') this.#old.delete(node);
     const span = this.#blind.get(node);
     const lasts = span?.untilMs === Infinity;
     if (event === 'down' || event === 'paused') {

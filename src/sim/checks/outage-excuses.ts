@@ -135,11 +135,6 @@ export const outageExcuses: readonly OutageExcuse[] = [
     costs: 'restart',
     covers: (hiccup) => hiccup.service.serviceClass === 'address' && isDaemonAway(hiccup),
   },
-  {
-    when: 'The node runs release 0.2.',
-    costs: 'reset',
-    covers: ({world, owner}) => world.isOld(owner),
-  },
 ];
 
 function isNodeOff({world, service}: Hiccup): boolean {

@@ -1,7 +1,7 @@
 /**
  * Checks rule S15: after `ha stop` has succeeded, no node starts the service until an operator
  * gives another command that may start it. A node can not know of the stop if it has not saved it,
- * and hears no node that has, or if one of the two runs release 0.2.
+ * and hears no node that has.
  */
 
 import type {Command} from '../../state/types.ts';
@@ -24,8 +24,6 @@ export class StopOrder implements Observer {
   /** For each stopped service, the nodes that have saved the order and still have that state. */
   readonly #holders = new Map<ServiceName, Set<NodeName>>();
   readonly #liftedMs = new Map<ServiceName, number>();
-  /** The nodes that ran release 0.2 at the last stop of each service. */
-  readonly #old = new Map<ServiceName, readonly NodeName[]>();
 
   constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
@@ -48,8 +46,6 @@ export class StopOrder implements Observer {
       (node) => (this.#ledger.facts(node, service)?.frozen ?? null) !== null,
     );
     this.#holders.set(service, new Set(holders));
-    const old = this.#ledger.world.nodes.filter((node) => this.#ledger.isLikeOld(node));
-    this.#old.set(service, old);
   }
 
   onStateReplaced(node: NodeName): void {
@@ -66,11 +62,7 @@ export class StopOrder implements Observer {
       if (holders === undefined) continue;
       // The service is running again, so the other nodes no longer regard it as stopped.
       this.#holders.delete(service);
-      // A node of release 0.2 keeps its orders alone, and loses them with its state.
-      const old = this.#old.get(service) ?? [];
-      const tellers = new Set([...holders].filter((one) => !old.includes(one)));
-      const learns = !old.includes(node) && this.#hearsAny(node, tellers);
-      if (!holders.has(node) && !learns) continue;
+      if (!holders.has(node) && !this.#hearsAny(node, holders)) continue;
       const text = 'the service was started although an operator has stopped it';
       this.#report({rule: 'S15', node, service, text});
     }
@@ -81,10 +73,7 @@ export class StopOrder implements Observer {
     return (
       daemon !== null &&
       view(daemon.engine, daemon.nowMs()).nodes.some(
-        ({name, state, takesNoOrders}) =>
-          holders.has(name) &&
-          takesNoOrders !== true &&
-          (state === 'alive' || state === 'degraded'),
+        ({name, state}) => holders.has(name) && (state === 'alive' || state === 'degraded'),
       )
     );
   }

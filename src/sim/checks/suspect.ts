@@ -112,17 +112,6 @@ function isUnknownToDaemon(suspect: Suspect): boolean {
   return isUnknown && resources.some((one) => nowMs < one.unaskableUntilMs + noticeMs);
 }
 
-/** True if a node of release 0.2 has renamed the service alone, or has missed its rename. */
-function hasTwoNames({ledger, machine, rival, service}: Suspect): boolean {
-  const nodes = [machine.node, rival.node];
-  const names = ledger.world.namesOf(service.name);
-  const [own, other] = nodes.map((node) =>
-    ledger.world.configured(node).config.services.find(({name}) => names.includes(name)),
-  );
-  if (own === undefined || other === undefined || own.name === other.name) return false;
-  return nodes.some((node) => ledger.isLikeOld(node));
-}
-
 /**
  * True until this node must have ended its copy: the two nodes have not been in contact for long,
  * or it is at work on the stop, or it can not or may not stop the service.
@@ -142,7 +131,6 @@ export function isUnresolved(suspect: Suspect): boolean {
     stateAmong(suspect, ['STOP_FAILED', 'FROZEN_START']) !== undefined ||
     stoppingSinceMs(suspect) !== null ||
     hasLingeringScript(suspect) ||
-    hasTwoNames(suspect) ||
     isUnknownToDaemon(suspect) ||
     nowMs < ledger.storageFailedMs(machine.node) + commitMsMax + withinMs
   );

@@ -13,34 +13,37 @@ import {
   peerNode,
   service,
   starting,
+  stoppedByOrder,
 } from '../../status/views.ts';
 import {answerDone, nowMs, orders, Place, serve} from '../cli.ts';
 import type {Handler} from '../cli.ts';
 
-const stoppedEverywhere = healthy({
-  services: [service('web', {instances: [own('FROZEN_STOP'), other('FROZEN_STOP')]})],
-});
+const stoppedEverywhere = stoppedByOrder();
 const onNode2 = healthy({
   services: [service('web', {instances: [own('STOPPED'), other('STARTED')]})],
 });
 const failedOnNode2 = healthy({
   services: [service('web', {instances: [own('STARTED'), other('START_FAILED')]})],
 });
+const failedOnBoth = healthy({
+  services: [service('web', {instances: [own('START_FAILED'), other('START_FAILED')]})],
+});
 const node2Silent = healthy({nodes: [node(), peerNode({state: 'silent'})]});
 
 /** The line, the view, and the orders that follow from it, in their order. */
 const rows: readonly (readonly [string, DaemonView, readonly string[]])[] = [
   ['start web', healthy(), ['node1: start']],
-  ['start web', stoppedEverywhere, ['node1: unfreeze', 'node1: start', 'node2: unfreeze']],
+  ['start web', stoppedEverywhere, ['node1: unfreeze', 'node1: start', 'node1: unfreeze for *']],
   [
     'start web --node node2',
     stoppedEverywhere,
-    ['node2: unfreeze', 'node2: start', 'node1: unfreeze'],
+    ['node2: unfreeze', 'node2: start', 'node1: unfreeze for *'],
   ],
   ['start web', onNode2, ['node2: start']],
-  ['stop web', healthy(), ['node2: freeze-stop', 'node1: freeze-stop']],
-  ['stop web', onNode2, ['node1: freeze-stop', 'node2: freeze-stop']],
-  ['stop web --node node1', healthy(), ['node1: freeze-stop']],
+  ['stop web', healthy(), ['node1: freeze-stop for *']],
+  ['stop web', onNode2, ['node2: freeze-stop for *']],
+  ['stop web --node node1', healthy(), ['node1: freeze-stop for node1']],
+  ['stop web --node node2', node2Silent, ['node1: freeze-stop for node2']],
   ['restart web', onNode2, ['node2: restart']],
   ['switch web', healthy(), ['node1: switch']],
   ['relocate web --to node1', onNode2, ['node2: switch']],
@@ -48,18 +51,18 @@ const rows: readonly (readonly [string, DaemonView, readonly string[]])[] = [
   ['clear web', failedOnNode2, ['node2: clear']],
   ['clear web', healthy(), ['node1: clear']],
   ['clear web --confirm-stopped --yes', healthy(), ['node1: clear']],
-  ['freeze web', healthy(), ['node1: freeze', 'node2: freeze']],
-  ['freeze web --node node2', healthy(), ['node2: freeze']],
-  ['freeze --node node2', healthy(), ['node2: freeze']],
-  ['freeze --all --yes', healthy(), ['node1: freeze', 'node2: freeze']],
-  ['thaw web', healthy(), ['node1: unfreeze', 'node2: unfreeze']],
-  ['unfreeze --all', healthy(), ['node1: unfreeze', 'node2: unfreeze']],
+  ['freeze web', healthy(), ['node1: freeze for *']],
+  ['freeze web --node node2', healthy(), ['node1: freeze for node2']],
+  ['freeze --node node2', healthy(), ['node1: freeze for node2']],
+  ['freeze --all --yes', healthy(), ['node1: freeze for *']],
+  ['thaw web', healthy(), ['node1: unfreeze for *']],
+  ['unfreeze --all', healthy(), ['node1: unfreeze for *']],
   ['freeze-stop web', healthy(), ['here: freeze-stop']],
   ['freeze-start web --node node2', healthy(), ['node2: freeze-start']],
-  ['drain', healthy(), ['node1: drain']],
-  ['drain node2', healthy(), ['node2: drain']],
-  ['undrain --node node2', healthy(), ['node2: undrain']],
-  ['confirm-dead node2 --i-have-checked', node2Silent, ['node1: confirm-dead']],
+  ['drain', healthy(), ['node1: drain for node1']],
+  ['drain node2', healthy(), ['node2: drain for node2']],
+  ['undrain --node node2', healthy(), ['node1: undrain for node2']],
+  ['confirm-dead node2 --i-have-checked', node2Silent, ['node1: confirm-dead for *']],
   ['fence node2 --yes', healthy(), ['node1: fence']],
   ['node fence node2 --yes', healthy(), ['node1: fence']],
   ['fence node1 --yes --node node2', healthy(), ['node2: fence']],
@@ -74,7 +77,7 @@ function reject(exit: number, text: string, verb: string): Handler {
 }
 
 describe('an order', () => {
-  test.each(rows)('"ha %s" becomes one order per node', async (line, view, expected) => {
+  test.each(rows)('"ha %s" becomes these orders', async (line, view, expected) => {
     const place = new Place();
     const daemon = await serve(place, view);
     const {exit, stderr} = await place.ha(line.split(' '));
@@ -128,11 +131,12 @@ describe('an order', () => {
     await place.ha(['freeze', 'web', '--node', 'node2', '--for', '2h', '--why', 'new disk']);
     expect(daemon.requests.at(-1)).toEqual({
       op: 'command',
-      node: 'node2',
+      node: 'node1',
       actor: 'root@pts/1',
       wait: true,
       command: {
         verb: 'freeze',
+        on: 'node2',
         scope: {kind: 'service', service: 'web'},
         freeze: {
           by: 'root@pts/1',
@@ -174,72 +178,48 @@ describe('an order', () => {
       reject(106, 'web is not started: node2 may run it', 'start'),
     );
     expect(await place.ha(['start', 'web'])).toMatchSnapshot({exit: 106});
-    expect(orders(daemon)).toEqual(['node1: unfreeze', 'node1: start', 'node2: unfreeze']);
-  });
-
-  test('to stop is not held up by a node that no longer knows the service', async () => {
-    const place = new Place();
-    const daemon = await serve(place, healthy(), (request, exchange) => {
-      const isOther = request.node === 'node2';
-      const text = isOther ? 'no service is called web' : 'web is FROZEN_STOP';
-      exchange.reply({kind: 'end', exit: isOther ? 5 : 0, text, data: null});
-    });
-    expect((await place.ha(['stop', 'web'])).exit).toBe(0);
-    expect(orders(daemon)).toEqual(['node2: freeze-stop', 'node1: freeze-stop']);
+    expect(orders(daemon)).toEqual(['node1: unfreeze', 'node1: start', 'node1: unfreeze for *']);
   });
 
   test('stops at the first one that fails, with its exit code and sentence', async () => {
     const place = new Place();
-    const daemon = await serve(place, healthy(), reject(1, 'it runs still', 'freeze-stop'));
-    expect(await place.ha(['stop', 'web'])).toMatchSnapshot({exit: 1, stdout: ''});
-    expect(orders(daemon)).toEqual(['node2: freeze-stop']);
+    const daemon = await serve(place, stoppedEverywhere, reject(1, 'the disk is full', 'unfreeze'));
+    const line = ['start', 'web', '--node', 'node2'];
+    expect(await place.ha(line)).toMatchSnapshot({exit: 1, stdout: ''});
+    expect(orders(daemon)).toEqual(['node2: unfreeze']);
   });
 
   test('that fails on one node fails, although another node is still at it', async () => {
     const place = new Place();
     const exits = [exitCodes.running, exitCodes.unsafe];
-    await serve(place, healthy(), (_request, exchange) =>
+    await serve(place, failedOnBoth, (_request, exchange) =>
       exchange.reply({kind: 'end', exit: exits.shift() ?? 0, text: 'so it is', data: null}),
     );
-    const {exit, stderr} = await place.ha(['stop', 'web', '--no-wait']);
+    const {exit, stderr} = await place.ha(['clear', 'web', '--no-wait']);
     expect(exit).toBe(exitCodes.unsafe);
     // Only what a daemon has answered is told: no step that was left out.
     const complaints = stderr.split('\n').filter((line) => line.startsWith('ha: '));
     expect(complaints).toEqual([expect.stringContaining('so it is')]);
   });
 
-  test('to stop goes on past a dead node, and says so', async () => {
+  test('to stop is given here if TCP does not reach the active node', async () => {
     const place = new Place();
-    const daemon = await serve(place, node2Silent, (request, exchange) => {
+    const daemon = await serve(place, onNode2, (request, exchange) => {
       if (request.node !== 'node2') answerDone(request, exchange);
       else exchange.reply({kind: 'end', exit: 3, text: 'node2 is not reachable', data: null});
     });
-    expect(await place.ha(['stop', 'web'])).toMatchSnapshot({exit: 0});
-    expect(orders(daemon)).toEqual(['node2: freeze-stop', 'node1: freeze-stop']);
+    expect((await place.ha(['stop', 'web'])).exit).toBe(0);
+    expect(orders(daemon)).toEqual(['node2: freeze-stop for *', 'here: freeze-stop for *']);
   });
 
-  test('to freeze everything fails where a node cannot be told', async () => {
+  test('to clear goes on past a node that fails', async () => {
     const place = new Place();
-    await serve(place, node2Silent, (request, exchange) => {
-      if (request.node !== 'node2') answerDone(request, exchange);
-      else exchange.reply({kind: 'end', exit: 3, text: 'node2 is not reachable', data: null});
-    });
-    const {exit, stdout, stderr} = await place.ha(['freeze', '--all', '--yes']);
-    expect({exit, stdout}).toEqual({
-      exit: 3,
-      stdout: 'freeze the cluster on node1: freeze: done\n',
-    });
-    expect(stderr).toBe('ha: freeze the cluster on node2: node2 is not reachable\n');
-  });
-
-  test('to freeze goes on past a node that fails', async () => {
-    const place = new Place();
-    const daemon = await serve(place, healthy(), (request, exchange) => {
+    const daemon = await serve(place, failedOnBoth, (request, exchange) => {
       if (request.node !== 'node1') answerDone(request, exchange);
       else exchange.reply({kind: 'end', exit: 1, text: 'the disk is full', data: null});
     });
-    expect((await place.ha(['freeze', 'web'])).exit).toBe(1);
-    expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']);
+    expect((await place.ha(['clear', 'web'])).exit).toBe(1);
+    expect(orders(daemon)).toEqual(['node1: clear', 'node2: clear']);
   });
 
   test('in two owners stops exactly the one that was named', async () => {
@@ -251,13 +231,13 @@ describe('an order', () => {
 
   test('as JSON gives one object with every step', async () => {
     const place = new Place();
-    await serve(place, healthy());
-    const {stdout} = await place.ha(['freeze', 'web', '--json']);
+    await serve(place, failedOnBoth);
+    const {stdout} = await place.ha(['clear', 'web', '--json']);
     expect(JSON.parse(stdout)).toEqual({
       exit: 0,
       steps: [
-        {title: 'freeze web on node1', node: 'node1', exit: 0, text: 'freeze: done', data: null},
-        {title: 'freeze web on node2', node: 'node2', exit: 0, text: 'freeze: done', data: null},
+        {title: 'clear web on node1', node: 'node1', exit: 0, text: 'clear: done', data: null},
+        {title: 'clear web on node2', node: 'node2', exit: 0, text: 'clear: done', data: null},
       ],
     });
   });
@@ -341,7 +321,7 @@ describe('a dangerous order', () => {
     }
     expect(orders(daemon)).toEqual([]);
     expect((await place.ha(line.split(' '), {terminal: true, answer: ' Yes '})).exit).toBe(0);
-    expect(orders(daemon)).toHaveLength(line === 'freeze --all' ? 2 : 1);
+    expect(orders(daemon)).toHaveLength(1);
   });
 
   test('announces maintenance for as long as it was told', async () => {
@@ -381,7 +361,7 @@ describe('names', () => {
     const place = new Place();
     const daemon = await serve(place, view);
     await place.ha(['confirm-dead', 'node2', '--i-have-checked']);
-    expect(orders(daemon)).toEqual(['node1: confirm-dead', 'node3: confirm-dead']);
+    expect(orders(daemon)).toEqual(['node1: confirm-dead for *']);
   });
 });
 

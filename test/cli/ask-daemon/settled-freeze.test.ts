@@ -24,7 +24,7 @@ test('a freeze in the middle of a takeover says that it keeps the service down',
   expect(exit).toBe(0);
   expect(stdout).toMatchSnapshot();
   expect(stdout).toEqual(naming('ha unfreeze web;', 'ha freeze web --settled\n'));
-  expect(orders(daemon)).toEqual(['node1: freeze', 'node2: freeze']);
+  expect(orders(daemon)).toEqual(['node1: freeze for *']);
 });
 
 test('a freeze of what runs says nothing of that', async () => {
@@ -42,7 +42,7 @@ test('--settled freezes once the takeover has ended', async () => {
   expect(exit).toBe(0);
   expect(stdout).not.toContain('ha freeze web --settled');
   const operations = daemon.requests.map(({op}) => op);
-  expect(operations).toEqual(['view', 'view', 'view', 'view', 'command', 'command']);
+  expect(operations).toEqual(['view', 'view', 'view', 'view', 'command']);
 });
 
 test('--settled freezes nothing where that takes longer than one waits', async () => {

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import {commands} from '../../../src/cli/command-table/commands.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {healthy, node, other, own, peerNode, service} from '../../status/views.ts';
+import {healthy, node, peerNode, stoppedByOrder} from '../../status/views.ts';
 import {answerDone, orders, Place, serve} from '../cli.ts';
 
 const view = healthy({nodes: [node(), peerNode(), peerNode({name: nodeName('node3')})]});
@@ -87,8 +87,11 @@ describe('--node', () => {
 
   test.each(acting)('takes "%s" to that node alone', async (line) => {
     const {requests, others} = await typed(line);
-    expect(requests.map((one) => one.node)).toContain('node2');
-    expect(others.filter((one) => one.node !== 'node2')).toEqual([]);
+    // The local daemon gives an order about another node.
+    const aim = (one: (typeof requests)[number]) =>
+      'command' in one && 'on' in one.command && one.command.on !== '*' ? one.command.on : one.node;
+    expect(requests.map(aim)).toContain('node2');
+    expect(others.filter((one) => aim(one) !== 'node2')).toEqual([]);
   });
 
   test.each(refused)('makes "%s" refuse', async (line) => {
@@ -103,12 +106,10 @@ describe('--node', () => {
 
   test.each([
     [exitCodes.frozen, ['node2: unfreeze', 'node2: start']],
-    [exitCodes.running, ['node2: unfreeze', 'node2: start', 'node1: unfreeze']],
+    [exitCodes.running, ['node2: unfreeze', 'node2: start', 'node1: unfreeze for *']],
   ])('lets no other node start instead: exit code %i', async (exit, expected) => {
     const place = new Place();
-    const instances = [own('FROZEN_STOP'), other('FROZEN_STOP')];
-    const stopped = healthy({services: [service('web', {instances})]});
-    const daemon = await serve(place, stopped, (request, exchange) => {
+    const daemon = await serve(place, stoppedByOrder(), (request, exchange) => {
       const isStart = request.op === 'command' && request.command.verb === 'start';
       exchange.reply({kind: 'end', exit: isStart ? exit : 0, text: '', data: null});
     });

@@ -38,14 +38,14 @@ const scope = {kind: 'service', service: web} as const;
 describe('an order', () => {
   test.each<[string, Command, readonly string[], string]>([
     [
-      'freeze goes everywhere',
+      'freeze is an order that this node gives',
       {verb: 'freeze', scope, freeze},
       ['a=alive:STARTED', 'b=degraded:STOPPED'],
-      'a b',
+      'a',
     ],
     [
-      'unfreeze names who is not there',
-      {verb: 'unfreeze', scope},
+      'stop names who is not there',
+      {verb: 'stop', service: web},
       ['a=alive:STOPPED', 'b=silent:UNKNOWN'],
       'a, not b silent',
     ],
@@ -56,10 +56,10 @@ describe('an order', () => {
       'here',
     ],
     [
-      'freeze of the cluster goes everywhere',
+      'freeze of the cluster is such an order too',
       {verb: 'freeze', scope: {kind: 'cluster'}, freeze},
       ['a=alive:STOPPED', 'b=alive:STOPPED'],
-      'a b',
+      'a',
     ],
     [
       'stop ends where it runs',

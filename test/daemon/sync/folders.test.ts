@@ -157,17 +157,13 @@ describe.skipIf(!hasRsync)('copies that version 0.2 has made', {timeout: 60_000}
     expect(rig.files('node1')).toHaveProperty('late');
   });
 
-  test('go on to a node of that version, until the service has run there', async () => {
-    rig.older = ['node2'];
+  test('do not go on to a node of that version, which can not answer for its folder', async () => {
     await copied();
+    rig.older = ['node2'];
+    const before = rig.files('node2');
     rig.write('node1', {a: 'another'});
-    expect(await sync()).toBe(done);
-    await rig.takeOver('node2');
-    rig.write('node2', {late: 'never copied'});
-    await rig.takeOver('node1');
-    await rig.reboot('node2', 'folders.json');
     expect(await sync()).toBe(unsafe);
-    expect(rig.files('node2')).toHaveProperty('late');
+    expect(rig.files('node2')).toEqual(before);
   });
 
   test('are not taken from a node of that version while this one has data of its own', async () => {

@@ -74,7 +74,12 @@ describe('the node whose turn it is', () => {
     ['sees a frozen service', 'wait', db('FROZEN_STOP', 'FROZEN_START'), 'stop: frozen'],
     ['sees a frozen node', 'wait', {nodes: {a: {}, b: {frozen: true}}}, 'stop: frozen'],
     ['sees all frozen', 'wait', {scene: {...scene({}), clusterFrozen: frozen}}, 'stop: frozen'],
-    ['sees release 0.2', 'wait', {nodes: {a: {}, b: {takesNoOrders: true}}}, 'stop: node'],
+    [
+      'sees a node that is too old',
+      'wait',
+      {nodes: {a: {}, b: {takesNoOrders: true}}},
+      'stop: node',
+    ],
     ['sees a new node', 'wait', {nodes: {a: {}, b: {}, c: {}}}, 'stop: node'],
     ['does not hear a node at first', 'wait', silent('b'), 'wait'],
     ['does not hear a node', 'wait', {...silent('b'), ageMs: 11_000}, 'stop: node'],

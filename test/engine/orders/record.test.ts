@@ -18,7 +18,6 @@ import {
   startedHere,
   web,
 } from '../rig.ts';
-import {withoutOrders} from '../../../src/sim/other-version.ts';
 
 const config = clusterConfig({serviceClass: 'data'});
 const scope = {kind: 'service', service: web} as const;
@@ -112,17 +111,6 @@ describe('an order', () => {
     run([one, two], 500);
     expect(two.state()).toBe('FROZEN_STOP');
     expect(ordersOf(one)).toMatchObject([{node: node2}]);
-  });
-
-  it('does not bind a node of release 0.2, which may end its freeze unseen', () => {
-    const one = new Desk(config);
-    const two = new Desk(config, {node: node2});
-    one.command({verb: 'freeze-stop', service: web, freeze, on: '*'});
-    expect(ordersOf(one)).toMatchObject([{except: []}]);
-    cross(one, two, (bytes) => withoutOrders(bytes, one.engine.auth, false));
-    expect(ordersOf(one)).toMatchObject([{except: [node2]}]);
-    one.command({verb: 'unfreeze', scope});
-    expect(ordersOf(one)).toEqual([]);
   });
 
   it('is lifted by a node that was just installed', () => {

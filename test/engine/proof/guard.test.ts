@@ -17,7 +17,7 @@ import {
   takeSends,
   web,
 } from '../rig.ts';
-import {withoutOrders} from '../../../src/sim/other-version.ts';
+import {asTooOld} from '../too-old.ts';
 
 const leased = clusterConfig({serviceClass: 'exclusive', disk: true});
 const facts = new Map([[web, startedHere]]);
@@ -142,13 +142,15 @@ it('releases a service of unknown state too when --keep is known', () => {
 });
 
 describe('a frozen node', () => {
-  it('stays guarded beside release 0.2, which would take over', () => {
+  it('stays guarded beside a node that is too old, which would take over', () => {
     const [one, two] = pair(leased, []);
-    const as02 = (bytes: Uint8Array) => withoutOrders(bytes, one.engine.auth, false);
     for (let round = 0; round < 70; round += 1) {
       if (round === 20) one.command({verb: 'freeze', scope: {kind: 'node'}, freeze});
       for (const desk of [one, two]) desk.runUntil(desk.nowMs + 50);
-      const said = takeSends(two).map((frame) => ({...frame, bytes: as02(frame.bytes)}));
+      const said = takeSends(two).map((frame) => ({
+        ...frame,
+        bytes: asTooOld(frame.bytes, one.engine.auth),
+      }));
       for (const frame of takeSends(one)) two.give({...frame, type: 'packet', from: '::1'});
       for (const frame of said) one.give({...frame, type: 'packet', from: '::1'});
     }

@@ -92,12 +92,6 @@ describe('a parent does not wait', () => {
     expect(after(running(['db', far]), line, 1, 'ha node1 restart db', 2)).toBe('-db@1 +db@1');
   });
 
-  it('for a node of release 0.2', () => {
-    expect(after(running(['db', slow], 'nodes=2 old=2'), 'ha node1 restart db', 1)).toContain(
-      '-db@1',
-    );
-  });
-
   it('long for a child that does not react', () => {
     const stage = running(['db nodes=1', slow]);
     expect(after(stage, 'pause node2', 'ha node1 restart db', 4)).toBe('');

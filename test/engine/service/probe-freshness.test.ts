@@ -1,11 +1,9 @@
 /** After a freeze nobody starts what another living node has not looked at since. */
 
 import {describe, expect, it} from 'vitest';
-import {asVersion} from '../../../src/sim/other-version.ts';
-import {clusterConfig, cross, Desk, freeze, node2, run, web} from '../rig.ts';
+import {clusterConfig, Desk, freeze, node2, run, web} from '../rig.ts';
 
 const itself = {kind: 'node'} as const;
-const older = (desk: Desk) => (bytes: Uint8Array) => asVersion(bytes, 'older', desk.engine.auth);
 
 /** Both stopped and frozen, and heard by each other. */
 function frozenPair(): readonly [Desk, Desk] {
@@ -16,14 +14,6 @@ function frozenPair(): readonly [Desk, Desk] {
   run(desks, 3_000);
   for (const desk of desks) desk.take();
   return desks;
-}
-
-function talk(one: Desk, two: Desk, ms: number, change = (bytes: Uint8Array) => bytes): void {
-  for (const endMs = one.nowMs + ms; one.nowMs < endMs;) {
-    const nextMs = one.nowMs + 50;
-    for (const desk of [one, two]) desk.runUntil(nextMs);
-    cross(one, two, change);
-  }
 }
 
 const asked = (desk: Desk): number => desk.take().filter((line) => line === 'probe').length;
@@ -94,40 +84,5 @@ describe('a node that is unfrozen', () => {
     two.probe('down');
     run([next, two], 200);
     expect(next.engine.storedFacts.get(web)?.unlooked).toBeUndefined();
-  });
-
-  it('believes a node of the version before this one once it has stopped it', () => {
-    const [one, two] = frozenPair();
-    const change = older(one);
-    two.command({verb: 'unfreeze', scope: itself});
-    two.probe('down');
-    talk(one, two, 3_000, change);
-    one.command({verb: 'unfreeze', scope: itself});
-    one.probe('down');
-    talk(one, two, 100, change);
-    two.probe('up');
-    talk(one, two, 3_000, change);
-    one.probe('down');
-    two.command({verb: 'switch', service: web, to: null});
-    talk(one, two, 3_000, change);
-    expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'peer-runs-it']);
-    two.finish('done');
-    talk(one, two, 3_000, change);
-    expect(one.state()).toBe('STARTING');
-  });
-
-  it('believes a node of the version before this one after its next start', () => {
-    const [one, two] = frozenPair();
-    const change = older(one);
-    one.command({verb: 'unfreeze', scope: itself});
-    one.probe('down');
-    talk(one, two, 30_000, change);
-    expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'peer-state-unknown']);
-    const {config} = one.engine;
-    const next = new Desk(config, {node: node2, incarnation: 2, nowMs: one.nowMs});
-    talk(one, next, 3_000, change);
-    next.probe('down');
-    talk(one, next, 3_000, change);
-    expect(one.state()).toBe('STARTING');
   });
 });

@@ -33,10 +33,7 @@ export interface FolderPorts extends Pick<SyncPorts, 'node' | 'state' | 'wallMs'
   readonly recheck: (service: ServiceName) => void;
   /** Fires when the daemon ends. */
   readonly closing: AbortSignal;
-  /**
-   * Tells a step to a node, or to this one if `node` is null. Never rejects. A daemon before
-   * version 0.3 answers with the exit code `usage`.
-   */
+  /** Tells a step to a node, or to this one if `node` is null. Never rejects. */
   readonly tell: (
     copy: FolderCopy,
     node: NodeName | null,

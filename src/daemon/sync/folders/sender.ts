@@ -99,9 +99,8 @@ export class FolderSender {
     const {dst} = copy.resource;
     const step = {kind: 'look', dst, names: namesIn(copy.resource)} as const;
     const {exit, text, data} = await this.#ports.tell(copy, node, step, context.signal);
-    const isOlder = exit === exitCodes.usage;
-    if (exit !== exitCodes.done && !isOlder) return err({exit: exitCodes.unsafe, text});
-    const seen = isOlder ? await this.#guess(transfer) : readSeen(data);
+    if (exit !== exitCodes.done) return err({exit: exitCodes.unsafe, text});
+    const seen = readSeen(data);
     const doubt = this.#doubt(transfer, seen);
     if (doubt === null && seen.changed?.length === 0) return ok(null);
     const found = await replaced();
@@ -143,7 +142,7 @@ export class FolderSender {
     const about = {dst: copy.resource.dst, round: round.name};
     const fault = async (step: FolderStep): Promise<string | null> => {
       const {exit, text} = await tell(copy, node, step, context.signal);
-      return exit === exitCodes.done || exit === exitCodes.usage ? null : text;
+      return exit === exitCodes.done ? null : text;
     };
     const open = (): Promise<string | null> => fault({kind: 'open', ...about});
     let opening = open();
@@ -203,17 +202,6 @@ export class FolderSender {
       }
     }
     return changed === null ? 'too much may have changed there since the last transfer' : null;
-  }
-
-  /**
-   * A daemon before version 0.3 can not answer for its folder. The folder counts as ours if this
-   * node has sent to it, and no other node has run the service since.
-   */
-  async #guess({copy, node, round}: Transfer): Promise<FolderSeen> {
-    const {records, status, node: own} = this.#ports;
-    const last = status.lastWith(keyOf(copy), node ?? own);
-    const isOurs = last?.isSent === true && last.endedMs > (await records.of(keyOf(copy))).sinceMs;
-    return {from: isOurs ? round.name : null, changed: [], formerAgeMs: null};
   }
 }
 

@@ -45,7 +45,7 @@ interface Failure {
 export const padding = `${' '.repeat(9_216)}\n`;
 
 export const smallPing = {v: protocolVersion, id: 0, node: null, actor: '', op: 'hello'} as const;
-/** It is sent after `padding`. The peer pads its answer too, unless it is of release 0.2. */
+/** It is sent after `padding`. The peer pads its answer too. */
 export const largePing = {...smallPing, actor: 'path test'} as const;
 
 export function isLargePing({op, actor}: Request): boolean {

@@ -36,8 +36,7 @@ export interface PeerIdentity {
  * and forward secrecy (ECDHE). No handshake with it can succeed without the key.
  *
  * Node.js also has pre-shared keys with TLS 1.3, but there the cipher does not demand the key: a
- * server may ignore it and show a certificate instead, whose name our client does not check. And
- * release 0.2 speaks only TLS 1.2.
+ * server may ignore it and show a certificate instead, whose name our client does not check.
  */
 export const tlsOptions = {
   minVersion: 'TLSv1.2',

@@ -7,6 +7,7 @@ import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
 import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
 import type {StagedFiles} from './guest-files.ts';
+import {tooOldText} from '../../../base/common/too-old.ts';
 
 /** Timeout for a response that needs no input from an operator, ms. */
 const answerMs = 60_000;
@@ -51,10 +52,10 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   if (guest?.kind !== 'hello') return refuse('the other machine did not send a join request');
   const self = host.self();
   if (guest.protocol !== joinProtocol) return refuse(otherVersion(self, guest));
+  if (guest.takesMore !== true) return refuse(tooOldText(guest.node));
   const admission = await host.admit(guest);
   if (typeof admission === 'string') return refuse(admission);
-  const more = guest.takesMore === true ? (admission.more ?? []) : [];
-  for (const entries of inPortions(more)) channel.send({kind: 'more', entries});
+  for (const entries of inPortions(admission.more ?? [])) channel.send({kind: 'more', entries});
   channel.send({kind: 'files', ...host.self(), files: admission.files});
   const ready = await channel.next(answerMs);
   if (ready?.kind !== 'ready') return {why: whyEnded(ready, guest.node)};
