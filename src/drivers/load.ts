@@ -4,6 +4,7 @@ import {lazy} from '../base/common/lazy.ts';
 import type {Driver} from '../failover/types.ts';
 import type {DriverHost} from './kit/call.ts';
 import type {ResourceConfig, ResourceOf} from './types.ts';
+import type {DefinedDriver} from './kit/act.ts';
 
 type TypeName = ResourceConfig['type'];
 
@@ -52,8 +53,10 @@ const files = {
 } satisfies Record<TypeName, () => Promise<object>>;
 
 type Files = {[Type in TypeName]: Awaited<ReturnType<(typeof files)[Type]>>};
-type Fitting = {[Type in TypeName]: (host: DriverHost) => Omit<Driver<ResourceOf<Type>>, 'type'>};
-/** A row whose file has no driver for its type is a compile error here. */
+type Fitting = {
+  [Type in TypeName]: (host: DriverHost) => Omit<DefinedDriver<ResourceOf<Type>>, 'type'>;
+};
+/** A row whose file has no driver for its type, made by `defineDriver`, is a compile error here. */
 type Checked<All extends Fitting> = All;
 type FactoryIn<File, Name = keyof File & `create${string}Driver`> = [Name] extends [never]
   ? undefined

@@ -9,7 +9,7 @@ import {decideCopy} from '../../src/drivers/array/rules/decide-copy.ts';
 import type {CopyOrder, GroupSight} from '../../src/drivers/array/rules/copy-types.ts';
 import {readGroups} from '../../src/drivers/array/rules/read-groups.ts';
 import {createHp3parDriver} from '../../src/drivers/array/hp3par/driver.ts';
-import {resourceId} from '../../src/base/common/ids.ts';
+import {resourceId, nodeName} from '../../src/base/common/ids.ts';
 import {serviceOf} from '../drivers/scripts.ts';
 import {ArraysInProcess} from '../emulators/threepar/in-process.ts';
 import {row, samplesUs, spreadOf, type Row} from './measure.ts';
@@ -67,7 +67,11 @@ function judged(): Row {
 /** A start at the other site: the arrays take no time of their own. */
 async function turned(): Promise<Row> {
   const arrays = new ArraysInProcess();
-  const driver = createHp3parDriver({pool: arrays.pool(), wallMs: () => arrays.nowMs});
+  const driver = createHp3parDriver({
+    node: nodeName('node1'),
+    pool: arrays.pool(),
+    wallMs: () => arrays.nowMs,
+  });
   const resource: Hp3parResource = {
     ...baseDefaults,
     rid: resourceId('sync#1'),

@@ -9,6 +9,7 @@ import {mkdtempSync, rmSync, truncateSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {hideLuns, showLuns} from '../../src/drivers/share/iscsi/trial-luns.ts';
+import {begun} from '../../src/drivers/kit/context.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor} from '../drivers/scripts.ts';
@@ -52,10 +53,10 @@ export async function lunsBench(): Promise<readonly Row[]> {
     const context = contextFor(service!.resources[0]!, {service: service!, deadlineMs: 120_000});
     const place = {source: 'tank/web', root: 'tank/web', trial: 'tank/web.trial', folder};
     const beganMs = performance.now();
-    const lines = await showLuns({host, context, place});
+    const lines = await showLuns({host, context: begun(context), place});
     const ownMs = performance.now() - beganMs;
     if (typeof lines === 'string') throw new Error(lines);
-    const hidden = await hideLuns({host, context, place});
+    const hidden = await hideLuns({host, context: begun(context), place});
     if (hidden !== null) throw new Error(hidden);
     const shellMs = replay(calls, admin);
     const at = `${count} disks`;
@@ -85,9 +86,9 @@ export async function lunsBench(): Promise<readonly Row[]> {
 
 /** All calls up to the first that takes something away, once more. */
 function replay(calls: string, admin: string): number {
-  const begun = `${calls}.begun`;
-  const lines = `while read -r words; do ${admin} $words; done <${begun}`;
-  const script = `grep -v -- '--op delete' ${calls} >${begun}; ${lines}`;
+  const setUp = `${calls}.begun`;
+  const lines = `while read -r words; do ${admin} $words; done <${setUp}`;
+  const script = `grep -v -- '--op delete' ${calls} >${setUp}; ${lines}`;
   const beganMs = performance.now();
   spawnSync('sh', ['-c', script]);
   return performance.now() - beganMs;

@@ -12,6 +12,7 @@ import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {seize} from '../cluster/kit/seize.ts';
 import {contextFor, makeFolder} from './scripts.ts';
+import {begun} from '../../src/drivers/kit/context.ts';
 
 const registry = () => createRegistry({node: nodeName('node1')});
 
@@ -74,7 +75,7 @@ test('the kill target of a copy has its program, none of another resource or dae
   const hostOf = (run: string) => ({node: nodeName('node1'), environment: {HA_RUN: run}});
   const begin = async (resource: ResourceConfig, run = folder.path) => {
     const {promise, resolve: onSpawn} = Promise.withResolvers<number>();
-    const order = {host: hostOf(run), resource, context, onSpawn};
+    const order = {host: hostOf(run), resource, context: begun(context), onSpawn};
     const ended = call({...order, action: 'run', argv: ['sleep', '100']});
     await promise;
     return {ended};

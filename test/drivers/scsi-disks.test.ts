@@ -8,6 +8,7 @@ import {findDisks} from '../../src/drivers/disk/scsi-disks.ts';
 import {hostTree} from '../../src/drivers/disk/scsi-paths.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {contextFor, makeFolder, scriptResource, type Folder} from './scripts.ts';
+import {begun} from '../../src/drivers/kit/context.ts';
 
 let folder: Folder;
 let programs: Record<string, string>;
@@ -63,7 +64,7 @@ async function find(source: DiskSource): Promise<readonly string[] | string> {
     host,
     tree,
     rid,
-    context: contextFor(scriptResource('')),
+    context: begun(contextFor(scriptResource(''))),
   });
   return typeof found === 'string' ? found : found.map((path) => path.replace(folder.path, '/dev'));
 }

@@ -255,7 +255,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       expect(performance.now() - startedMs).toBeGreaterThanOrEqual(actionMsMax(400));
       const group = Number(await folder.read('stuck.pid'));
       signalGroup(group, 'SIGKILL');
-      const outcome = outcomeOf({program: script, result, deadlineMs: 400});
+      const outcome = outcomeOf(script, {...result, limitMs: 400});
       expect(outcome).toMatchObject({lingering: true, stuckGroup: group});
     });
   });

@@ -8,6 +8,7 @@ import {err, ok, type Result} from '../common/result.ts';
 import {system} from '../os/system.ts';
 import {lastLine} from './output.ts';
 import {run, type RunResult} from './run.ts';
+import {Deadline} from './deadline.ts';
 
 /** Timeout for looking up a group, ms. The lookup may query a directory server on the network. */
 const lookUpMs = 5_000;
@@ -18,11 +19,11 @@ const lookUpMs = 5_000;
  */
 export async function wordsBefore(
   runAs: RunAs,
-  {deadlineMs, signal}: {readonly deadlineMs: number; readonly signal: AbortSignal},
+  {deadline, signal}: {readonly deadline: Deadline; readonly signal: AbortSignal},
 ): Promise<Result<readonly string[], string>> {
   return system.runningAs.wordsBefore(runAs, async (option, user) => {
     const argv = ['id', option, '--', user];
-    const result = await run({argv, deadlineMs: Math.min(lookUpMs, deadlineMs), signal});
+    const result = await run({argv, deadlineMs: Math.min(lookUpMs, deadline.leftMs), signal});
     const ids = result.stdout.trim().split(' ');
     const isGood = result.kind === 'exited' && result.code === 0;
     if (isGood && ids.every((id) => /^\d+$/.test(id))) return ok(ids);
@@ -50,7 +51,7 @@ export async function launchRefusal(
   {runAs, program}: {readonly runAs: RunAs; readonly program: string},
   limits: {readonly deadlineMs: number; readonly signal: AbortSignal},
 ): Promise<string | null> {
-  const before = await wordsBefore(runAs, limits);
+  const before = await wordsBefore(runAs, {...limits, deadline: Deadline.in(limits.deadlineMs)});
   if (!before.ok) return before.error;
   if (before.value.length === 0) return null;
   const result = await run({argv: ['test', '-x', program], before: before.value, ...limits});

@@ -6,7 +6,6 @@
 
 import {heldAddresses, type HeldAddress} from '../../config/service/held-clients.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {withRest} from '../../drivers/kit/call.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import {filter} from '../../base/host/packet-filter.ts';
 import type {RunnerOptions} from '../../failover/io/runner.ts';
@@ -19,6 +18,7 @@ import type {Holds} from '../../base/os/parts/holds.ts';
 import {system} from '../../base/os/system.ts';
 import {startRank} from '../../drivers/types.ts';
 import {Deadline} from '../../base/host/deadline.ts';
+import {begun, restOf} from '../../drivers/kit/context.ts';
 
 interface HoldPorts {
   readonly holds: Holds | null;
@@ -47,10 +47,10 @@ export function withHolds(options: RunnerOptions, changes: Partial<HoldPorts> = 
       if (all.length === 0) return driver[action](resource, context);
       const holder = holders.get(name) ?? new Holder(name, {...ports, holds}, options.driverFor);
       holders.set(name, holder);
-      const sinceMs = performance.now();
+      const running = begun(context);
       return Deadline.in(context.deadlineMs / 4)
         .race(holder.before(resource, all, context))
-        .then(() => driver[action](resource, withRest(context, sinceMs)));
+        .then(() => driver[action](resource, restOf(running)));
     };
   return {
     ...options,

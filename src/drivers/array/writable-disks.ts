@@ -4,12 +4,14 @@ import type {DiskSource} from '../../base/common/disk-source.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import {system} from '../../base/os/system.ts';
-import {withRest, type DriverHost} from '../kit/call.ts';
+import type {DriverHost} from '../kit/call.ts';
 import {timed} from '../kit/outcome.ts';
 import {findDisks} from '../disk/scsi-disks.ts';
 import {hostTree} from '../disk/scsi-paths.ts';
 import {refreshDisks} from './refresh-disks.ts';
 import {kindOf} from '../types.ts';
+import {actOf, type Act} from '../kit/act.ts';
+import {restOf} from '../kit/context.ts';
 
 function storageOf(resource: ResourceConfig): readonly DiskSource[] {
   if (resource.disabled || resource.encap) return [];
@@ -20,19 +22,15 @@ function storageOf(resource: ResourceConfig): readonly DiskSource[] {
 const writes = (one: ResourceConfig): boolean => kindOf(one).mount?.(one).isReadOnly !== true;
 
 /** A disk that is not found is left to the resource that needs it, which says more about it. */
-async function unprotect(
-  users: readonly ResourceConfig[],
-  order: {host: DriverHost; resource: ResourceConfig; context: DriverContext},
-): Promise<string> {
+async function unprotect(users: readonly ResourceConfig[], act: Act): Promise<string> {
   if (system.arrayDisks === null) return '';
-  const sinceMs = performance.now();
-  const rest = (): typeof order => ({...order, context: withRest(order.context, sinceMs)});
+
   const devices = new Set<string>();
   for (const source of users.flatMap(storageOf)) {
-    const found = await findDisks([source], {...rest(), tree: hostTree, rid: order.resource.rid});
+    const found = await findDisks([source], {...act, tree: hostTree, rid: act.resource.rid});
     for (const device of typeof found === 'string' ? [] : found) devices.add(device);
   }
-  return (await refreshDisks([...devices], rest(), 'protected')).join('; ');
+  return (await refreshDisks([...devices], act, 'protected')).join('; ');
 }
 
 export function withWritableDisks(host: DriverHost, driver: Driver, own: ResourceConfig): Driver {
@@ -40,13 +38,13 @@ export function withWritableDisks(host: DriverHost, driver: Driver, own: Resourc
   if (!isArray && own.promoteRw !== true) return driver;
   const start = (resource: ResourceConfig, context: DriverContext): Promise<StepOutcome> =>
     timed(async () => {
-      const sinceMs = performance.now();
+      const act = actOf(host, resource, context);
       const promoted = isArray ? await driver.start(resource, context) : null;
       if (promoted !== null && promoted.kind !== 'done') return promoted;
       const users = isArray ? context.service.resources.filter(writes) : [resource];
-      const detail = await unprotect(users, {host, resource, context: withRest(context, sinceMs)});
+      const detail = await unprotect(users, act);
       if (detail !== '') return {kind: 'failed', code: 'degraded', detail};
-      return promoted ?? driver.start(resource, withRest(context, sinceMs));
+      return promoted ?? driver.start(resource, restOf(act.context));
     });
   return {...driver, start};
 }

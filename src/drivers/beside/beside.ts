@@ -44,10 +44,10 @@ export function beside<Own extends Job, Argument>(
   const side = sideOf(job);
   if (side === null) return here(job, argument);
   // The start of the worker has its own limit, and takes nothing from the run's time.
-  const spentMs = job.sinceMs === undefined ? 0 : performance.now() - job.sinceMs;
-  const what = {work, argument, spentMs};
+
+  const what = {work, argument, spentMs: job.context.deadline.spentMs};
   return timed(async () => {
-    const {signal, deadlineMs} = job.context;
+    const {signal, deadline} = job.context;
     const earlier = await endLeft(side, job, 0);
     if (earlier !== null) return earlier;
     const fault = signal.aborted ? null : await start(side, signal);
@@ -60,17 +60,17 @@ export function beside<Own extends Job, Argument>(
     if (remains.marks.length > 0) side.left.set(remains, keyOf(job));
     if (typeof end !== 'string') return end;
     const detail = `${name} has ended during the run: ${end}`;
-    const stuck = await endLeft(side, job, killGraceMs(deadlineMs));
+    const stuck = await endLeft(side, job, killGraceMs(deadline.limitMs));
     job.context.log(detail);
     return stuck ?? {kind: 'unknown', code: 'signalled', detail};
   });
 }
 
 /** A stop that has ended the current run is only done if no earlier run has left a program. */
-export async function confirmEnd(job: Job, ended: StepOutcome): Promise<StepOutcome> {
+export async function confirmEnd(job: Job, ended: Untimed): Promise<Untimed> {
   const side = sideOf(job);
   const stuck = side === null || ended.kind !== 'done' ? null : await endLeft(side, job, 0);
-  return stuck === null ? ended : {...stuck, durationMs: ended.durationMs};
+  return stuck ?? ended;
 }
 
 async function endLeft({left}: Side, job: Job, graceMs: number): Promise<Untimed | null> {

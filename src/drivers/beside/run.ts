@@ -1,7 +1,7 @@
 /** The daemon's half of one run in the worker: its action records, its cgroup and its log. */
 
 import type {ResourceConfig} from '../../config/types.ts';
-import type {DriverContext, StepOutcome} from '../../failover/types.ts';
+import type {StepOutcome} from '../../failover/types.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {ActionRecord} from '../../base/host/action-records.ts';
 import {attempt, settled} from '../../base/host/faults.ts';
@@ -9,13 +9,12 @@ import type {DriverHost} from '../kit/call.ts';
 import type {Remains} from './remains.ts';
 import type {News, Order, Question} from './wire.ts';
 import type {Listener, Worker} from './worker.ts';
+import type {ActContext} from '../kit/context.ts';
 
 export interface Job {
   readonly host: DriverHost;
   readonly resource: Pick<ResourceConfig, 'rid'>;
-  readonly context: DriverContext;
-  /** When the deadline began, if that was earlier. */
-  readonly sinceMs?: number;
+  readonly context: ActContext;
   readonly tell?: (progress: Progress) => void;
 }
 
@@ -37,7 +36,7 @@ export class WorkerRun implements Listener {
     this.#worker = worker;
     this.#job = job;
     this.signal = job.context.signal;
-    this.leftMs = job.context.deadlineMs + cleanUpMs;
+    this.leftMs = job.context.deadline.limitMs + cleanUpMs;
   }
 
   /** `end` is the outcome, or why the worker was lost. */
@@ -46,7 +45,8 @@ export class WorkerRun implements Listener {
   ): Promise<{readonly end: StepOutcome | string; readonly remains: Remains}> {
     const [worker, run] = [this.#worker, this.#run];
     const {node, environment = {}, programs = {}} = this.#job.host;
-    const {signal, log: _, ...context} = this.#job.context;
+    const {signal, log: _, deadline, ...rest} = this.#job.context;
+    const context = {...rest, deadlineMs: deadline.limitMs};
     const host = {node, environment, programs};
     worker.tell({type: 'run', run, order: {...what, host, resource: this.#job.resource, context}});
     worker.runs.set(run, this);

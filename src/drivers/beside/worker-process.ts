@@ -56,17 +56,19 @@ async function carryOut(run: number, order: Order): Promise<void> {
   const cancel = new AbortController();
   running.set(run, cancel);
   const log = (line: string): void => say({type: 'log', line});
+  const {deadlineMs, ...context} = order.context;
+  const deadline = Deadline.in(deadlineMs, order.spentMs);
   const job = {
     host: hostOf(order, say),
     resource: order.resource,
-    context: {...order.context, signal: cancel.signal, log},
-    sinceMs: performance.now() - order.spentMs,
+    context: {...context, deadline, signal: cancel.signal, log},
+
     tell: (progress: Progress) => say({type: 'progress', progress}),
   };
   const outcome = await settled<StepOutcome>(
     `a run of ${order.context.service.name}`,
     () => works[order.work](job as never, order.argument as never),
-    (detail) => ({kind: 'failed', detail, durationMs: performance.now() - job.sinceMs}),
+    (detail) => ({kind: 'failed', detail, durationMs: deadline.spentMs}),
   );
   running.delete(run);
   say({type: 'outcome', outcome});

@@ -7,21 +7,13 @@
 
 import {readdir} from 'node:fs/promises';
 import type {ImageContainer} from './image/type.ts';
-import type {DriverContext} from '../../failover/types.ts';
-import {call, type DriverHost} from '../kit/call.ts';
+import {call} from '../kit/call.ts';
 import {recentChecks} from '../../base/host/recent-checks.ts';
+import type {Act} from '../kit/act.ts';
 
 export type Engine = 'docker' | 'podman';
 
-export async function engineOf({
-  host,
-  resource,
-  context,
-}: {
-  readonly host: DriverHost;
-  readonly resource: ImageContainer;
-  readonly context: DriverContext;
-}): Promise<Engine> {
+export async function engineOf({host, resource, context}: Act<ImageContainer>): Promise<Engine> {
   const {engine, name, rid} = resource;
   if (engine !== 'oci') return engine;
   const has = async (program: Engine): Promise<boolean> =>

@@ -7,11 +7,11 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
-import {withRest} from '../kit/call.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
 import {containerOf} from './enter.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
+import {begun, restOf} from '../kit/context.ts';
 
 export function insideContainer(
   driver: Driver,
@@ -37,23 +37,23 @@ export function insideContainer(
     killTarget: async () => emptyKillTarget,
     ready: async () => unmeasured('it is inside the container of the service'),
     async probe(resource, context) {
-      const sinceMs = performance.now();
+      const running = begun(context);
       const seen = await look(resource, context);
-      return seen.state === 'up' ? driver.probe(resource, withRest(context, sinceMs)) : seen;
+      return seen.state === 'up' ? driver.probe(resource, restOf(running)) : seen;
     },
     start: (resource, context) =>
       timed(async () => {
-        const sinceMs = performance.now();
+        const running = begun(context);
         const seen = await look(resource, context);
         if (seen.state !== 'up') return refused(seen.detail);
-        return driver.start(resource, withRest(context, sinceMs));
+        return driver.start(resource, restOf(running));
       }),
     stop: (resource, context) =>
       timed(async () => {
-        const sinceMs = performance.now();
+        const running = begun(context);
         const seen = await look(resource, context);
         if (seen.state === 'down') return {kind: 'done', detail: seen.detail};
-        return driver.stop(resource, withRest(context, sinceMs));
+        return driver.stop(resource, restOf(running));
       }),
   };
 }

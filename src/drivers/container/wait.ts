@@ -1,9 +1,8 @@
 /** Polls until a check succeeds, for example until a newly started container responds. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {DriverContext} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import {withRest} from '../kit/call.ts';
+import type {ActContext} from '../kit/context.ts';
 
 /** The first and the longest pause between two attempts, ms. */
 const pauseMsMin = 50;
@@ -20,18 +19,17 @@ export interface Unanswered {
  * message after a timeout, a cancellation or a permanent failure.
  */
 export async function untilAnswered(
-  context: DriverContext,
-  ask: (context: DriverContext) => Promise<Unanswered | null>,
+  {deadline, signal}: ActContext,
+  ask: () => Promise<Unanswered | null>,
 ): Promise<string | null> {
-  const sinceMs = performance.now();
   let pauseMs = pauseMsMin;
   for (;;) {
-    const said = await ask(withRest(context, sinceMs));
+    const said = await ask();
     if (said === null) return null;
     if (said.isFinal) return `${said.fault}: the container has stopped`;
-    if (context.signal.aborted) return `${said.fault}; the wait was cancelled`;
-    const leftMs = context.deadlineMs - (performance.now() - sinceMs);
-    if (leftMs <= 0) return `${said.fault}; gave up after ${formatDuration(context.deadlineMs)}`;
+    if (signal.aborted) return `${said.fault}; the wait was cancelled`;
+    const {leftMs, limitMs} = deadline;
+    if (leftMs <= 0) return `${said.fault}; gave up after ${formatDuration(limitMs)}`;
     await sleep(Math.min(pauseMs, leftMs));
     pauseMs = Math.min(pauseMsMax, pauseMs * 2);
   }

@@ -6,7 +6,7 @@
 
 import type {CopyBase} from './config/copy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
+import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {Result} from '../../base/common/result.ts';
@@ -14,9 +14,11 @@ import type {TrialOrder} from '../../base/common/trial.ts';
 import {confirmEnd} from '../beside/beside.ts';
 import type {DriverHost} from '../kit/call.ts';
 import {callsKillTarget} from '../kit/calls-kill-target.ts';
+import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
 import {neutral} from '../kit/verdict.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
+import {defineDriver, type DefinedDriver} from '../kit/act.ts';
 
 export interface CopyOutcome extends StepOutcome {
   /**
@@ -98,7 +100,7 @@ export interface CopyWays<Config> {
    * Makes a snapshot of this node's replica available for a test (`ha dr test`). Absent if this is
    * not supported.
    */
-  tryOut?(resource: Config, order: TrialOrder, context: DriverContext): Promise<StepOutcome>;
+  tryOut?(resource: Config, act: TrialOrder, context: DriverContext): Promise<StepOutcome>;
   /** Maximum number of parallel transfers, one per node. */
   readonly nodesMax: number;
 }
@@ -106,7 +108,7 @@ export interface CopyWays<Config> {
 type CopyConfig = CopyBase & ResourceConfig;
 
 export interface Copier<Config extends CopyConfig = CopyConfig>
-  extends Driver<Config>, CopyWays<Config> {
+  extends DefinedDriver<Config>, CopyWays<Config> {
   /**
    * Runs `work`, which contains all steps of one request. Stopping the service cancels it. Only one
    * request per resource can run at a time.
@@ -124,22 +126,25 @@ export function createCopier<Config extends CopyConfig>(
   ways: CopyWays<Config>,
 ): Copier<Config> {
   const runs = new Runs();
-  const keyOf = ({rid}: Config, {service}: DriverContext): string => `${service.name}/${rid}`;
-  return {
-    ...ways,
+
+  const driver = defineDriver<Config>(host, {
     type,
+    label: (resource) => ways.label(resource),
     describe: ({rid}, action) =>
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
     probe: async () => neutral('replication has no up or down state'),
     ready: async () => unmeasured('a start does not run it'),
     // The next transfer makes up for one that was ended.
-    killTarget: async (resource, context) => ({
+    killTarget: async ({resource, context}) => ({
       ...callsKillTarget(host, resource, context),
       suspend: 'end',
     }),
-    start: async () => ({kind: 'done', detail: 'nothing to do', durationMs: 0, untouched: true}),
-    stop: async (resource, context) =>
-      confirmEnd({host, resource, context}, await runs.end(keyOf(resource, context), context)),
-    within: (resource, context, work) => runs.run(keyOf(resource, context), context, work),
+    start: async () => ({kind: 'done', detail: 'nothing to do', untouched: true}),
+    stop: async (act) => confirmEnd(act, await runs.end(keyOf(act), act.context.deadline)),
+  });
+  return {
+    ...ways,
+    ...driver,
+    within: (resource, context, work) => runs.run(keyOf({resource, context}), context, work),
   };
 }

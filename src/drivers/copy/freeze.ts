@@ -8,6 +8,7 @@ import {commandLine} from '../../base/common/shell-word.ts';
 import {call} from '../kit/call.ts';
 import {refused, sentence, type Untimed} from '../kit/outcome.ts';
 import type {PlaceJob} from './place.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 interface FreezeJob extends PlaceJob {
   readonly resource: PlaceJob['resource'] & {
@@ -48,9 +49,9 @@ async function trigger(
   key: string,
   argv: readonly string[],
 ): Promise<string | null> {
-  const within = {...context, deadlineMs: triggerMsMax};
+  const within = {...context, deadline: Deadline.in(triggerMsMax)};
   const result = await call({host, resource, context: within, action: 'run', name: 'snap', argv});
   if (result.kind === 'exited' && result.code === 0) return null;
   const program = `${key} ${commandLine(argv.slice(0, 1))}`;
-  return sentence({program, result, deadlineMs: triggerMsMax});
+  return sentence(program, result);
 }

@@ -1,8 +1,8 @@
 /** Runs a pipeline whose processes may be on different nodes, such as a sender and its receiver. */
 
 import {joint, type Joint, type JointEnd} from '../../base/host/pipeline.ts';
-import type {RunResult} from '../../base/host/run.ts';
 import {callAt, type Place, type PlaceJob} from './place.ts';
+import type {Ran} from '../kit/outcome.ts';
 
 export interface Stage {
   readonly name: string;
@@ -28,8 +28,8 @@ export async function runJoined(
   job: PlaceJob,
   stages: readonly Stage[],
   onComplaint: (text: string) => void,
-): Promise<readonly RunResult[]> {
-  const running: Promise<RunResult>[] = [];
+): Promise<readonly Ran[]> {
+  const running: Promise<Ran>[] = [];
   let to: (Joint & JointEnd) | undefined;
   for (const [index, {place, argv}] of stages.entries()) {
     const reads = index < stages.length - 1;

@@ -7,20 +7,19 @@
 
 import {mkdir} from 'node:fs/promises';
 import type {ResourceConfig} from '../../config/types.ts';
-import type {DriverContext} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {remoteOptions} from '../../base/common/remote-shell.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {call, withRest, type Call, type DriverHost} from '../kit/call.ts';
-import type {RunResult} from '../../base/host/run.ts';
+import {call, type Call, type DriverHost} from '../kit/call.ts';
 import type {TellProgress} from './copier.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import type {ActContext} from '../kit/context.ts';
+import type {Ran} from '../kit/outcome.ts';
 
 export interface PlaceJob {
   readonly host: DriverHost;
   readonly resource: Pick<ResourceConfig, 'rid' | 'type'>;
-  readonly context: DriverContext;
-  /** When the action began, on the monotonic clock. The timeout in `context` counts from then. */
-  readonly sinceMs: number;
+  readonly context: ActContext;
   /**
    * The socket of the shared ssh connection to the other node. Absent if each command opens its own
    * connection.
@@ -61,9 +60,8 @@ export function callAt(
   job: PlaceJob,
   place: Place,
   rest: Pick<Call, 'argv'> & Partial<Call>,
-): Promise<RunResult> {
-  const {host, resource, sinceMs, socket} = job;
-  const context = withRest(job.context, sinceMs);
+): Promise<Ran> {
+  const {host, resource, context, socket} = job;
   const argv = wordsAt(place, rest.argv, socket);
   const environment = environmentOf(job);
   return call({host, resource, context, action: 'run', environment, ...rest, argv});
@@ -96,7 +94,13 @@ export async function withConnection<Job extends PlaceJob, Value>(
   // Start the shared ssh connection through `call`. `call` records the process, so that the next
   // daemon can find and kill it if this daemon dies. Errors of the connection are not logged here,
   // because each command that uses the connection reports them too.
-  const quiet = {...context, signal, log: () => undefined};
+  // It must outlast the work: its end would look like a broken connection, not like a timeout.
+  const quiet = {
+    ...context,
+    deadline: Deadline.in(context.deadline.limitMs),
+    signal,
+    log: () => undefined,
+  };
   const master = call({
     host,
     resource,

@@ -2,8 +2,9 @@
 
 import type {Readiness} from '../../base/common/readiness.ts';
 import {call} from '../kit/call.ts';
-import {notReady, unknown, type Asking} from '../kit/ready/answers.ts';
+import {notReady, unknown} from '../kit/ready/answers.ts';
 import {parsePhysicals, physicalsCommand} from './volume-group.ts';
+import type {Act} from '../kit/act.ts';
 
 /** The answer if LVM has given no report. Only its own "not found" is certain. */
 export function unreported(fault: string): Readiness {
@@ -13,10 +14,10 @@ export function unreported(fault: string): Readiness {
 
 /** Empty if LVM does not name the disks. */
 export async function disksOfGroup(
-  asking: Asking,
+  act: Act,
   group: string,
 ): Promise<readonly string[] | Readiness> {
-  const {stdout} = await call({...asking, action: 'status', argv: physicalsCommand(group)});
+  const {stdout} = await call({...act, action: 'status', argv: physicalsCommand(group)});
   const disks = parsePhysicals(stdout, group);
   // A mirrored volume, or one on the other disks, may still start.
   return disks.includes('[unknown]') ? unknown(`a disk of ${group} is missing`) : disks;

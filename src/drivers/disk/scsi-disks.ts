@@ -8,7 +8,6 @@
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, dirname, join} from 'node:path';
 import type {DiskSource} from '../../base/common/disk-source.ts';
-import type {DriverContext} from '../../failover/types.ts';
 import {compareNames, type ResourceId} from '../../base/common/ids.ts';
 import {call, type DriverHost} from '../kit/call.ts';
 import {parseTagged, taggedCommand} from '../../base/host/pool-label.ts';
@@ -18,12 +17,13 @@ import {membersCommand, parseMembers} from './md/text.ts';
 import {poolDisksCommand, parsePoolDisks} from './zpool/pool-disks.ts';
 import {sentence} from '../kit/outcome.ts';
 import type {HostTree} from './scsi-paths.ts';
+import type {ActContext} from '../kit/context.ts';
 
 export interface DiskSearch {
   readonly host: DriverHost;
   readonly tree: HostTree;
   readonly rid: ResourceId;
-  readonly context: DriverContext;
+  readonly context: ActContext;
 }
 
 /** Thrown to abort the search for disks. The message says why no disk was found. */
@@ -110,8 +110,7 @@ async function ask(
 ): Promise<string> {
   const result = await call({host, resource: {rid}, context, action: 'status', argv});
   if (result.kind === 'exited' && codes.includes(result.code ?? -1)) return result.stdout;
-  const {deadlineMs} = context;
-  throw new NotFound(sentence({program: argv.join(' '), result, deadlineMs}));
+  throw new NotFound(sentence(argv.join(' '), result));
 }
 
 /** The name of the device in sysfs. */

@@ -315,7 +315,7 @@ async function callOnce(order: {
   const program = `${argv[0] ?? ''} ${action}`;
   const {secrets} = access;
   const said = {stdout: quotable(result.stdout, secrets), stderr: quotable(result.stderr, secrets)};
-  const text = sentence({program, result: {...result, ...said}, deadlineMs});
+  const text = sentence(program, {...result, ...said, limitMs: deadlineMs});
   return {result, text: scrub(text, secrets)};
 }
 

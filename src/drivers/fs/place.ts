@@ -4,11 +4,10 @@
  */
 
 import type {FsResource} from './mount/type.ts';
-import type {DriverContext} from '../../failover/types.ts';
-import type {DriverHost} from '../kit/call.ts';
 import {containerPid} from '../container/first-process.ts';
 import {mountsOf, rootOf} from '../../base/os/linux/mounts.ts';
 import {readMounts, type MountsRead} from './read-mounts.ts';
+import type {Act} from '../kit/act.ts';
 
 export interface MountPlace {
   readonly mounts: () => Promise<MountsRead>;
@@ -30,13 +29,9 @@ export const onHost: MountPlace = {mounts: readMounts, process: 'self', root: ''
  * Finds out whether the file system belongs to this host or to a container. Returns an error
  * message if the container has no running process.
  */
-export async function placeOf(order: {
-  readonly host: DriverHost;
-  readonly resource: FsResource;
-  readonly context: DriverContext;
-}): Promise<MountPlace | string> {
-  if (!order.resource.encap) return onHost;
-  const pid = await containerPid(order);
+export async function placeOf(act: Act<FsResource>): Promise<MountPlace | string> {
+  if (!act.resource.encap) return onHost;
+  const pid = await containerPid(act);
   if (typeof pid === 'string') return pid;
   const process = String(pid);
   return {mounts: () => mountsOf(process), process, root: rootOf(process)};

@@ -8,9 +8,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {ResourceConfig} from '../../config/types.ts';
-import type {DriverContext} from '../../failover/types.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {call} from '../kit/call.ts';
 import {sentence} from '../kit/outcome.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
 import type {Holder} from '../../base/os/parts/storage.ts';
@@ -18,11 +16,10 @@ import {holdersOf, holdersText} from './holders.ts';
 import {mountAt, mountsBelow} from './mount-table.ts';
 import type {MountPlace} from './place.ts';
 import {mountAnswers} from './read-mounts.ts';
+import type {Act} from '../kit/act.ts';
+import {stepOf} from '../kit/context.ts';
 
-export interface Descent {
-  readonly host: DriverHost;
-  readonly resource: ResourceConfig;
-  readonly context: DriverContext;
+export interface Descent extends Act {
   readonly mountPoint: string;
   readonly place: MountPlace;
   /**
@@ -69,10 +66,9 @@ export interface Standing {
  * Otherwise returns the reason for the failure, and the processes that use the file system.
  */
 export async function unmount(descent: Descent): Promise<Standing | null> {
-  const sinceMs = performance.now();
-  const due = descent.context.deadlineMs;
-  const within = (): Descent => ({...descent, context: withRest(descent.context, sinceMs)});
-  const below = await unmountBelow(within());
+  const {deadline} = descent.context;
+  const due = deadline.leftMs;
+  const below = await unmountBelow(descent);
   if (below !== null) return below;
   const holders = new Holders(descent);
   let silentTries = 0;
@@ -82,7 +78,7 @@ export async function unmount(descent: Descent): Promise<Standing | null> {
    * for a fair check, returns false, so that a slow server is not mistaken for a dead one.
    */
   const isSilent = async (): Promise<boolean> => {
-    const leftMs = within().context.deadlineMs;
+    const {leftMs} = deadline;
     const limitMs = answerLimitMs(hasAnswered ? due : leftMs);
     if (!descent.isRemote || leftMs <= limitMs) return false;
     const answers = await mountAnswers(`${descent.place.root}${descent.mountPoint}`, limitMs);
@@ -90,26 +86,23 @@ export async function unmount(descent: Descent): Promise<Standing | null> {
     return !answers;
   };
   const tryOnce = async (): Promise<Standing | null> => {
-    if (!(await isSilent())) return unmountOnce(within());
+    if (!(await isSilent())) return unmountOnce(descent);
     silentTries += 1;
-    const {context, ...rest} = within();
-    // The server does not respond, so `umount` may hang. Limit it to a quarter of the remaining
-    // time, to leave enough for `umount -f`.
-    return unmountOnce({...rest, context: {...context, deadlineMs: context.deadlineMs / 4}});
+    return unmountOnce(stepOf(descent, deadline.leftMs / 4));
   };
   let fault = await tryOnce();
   // Until the timeout, signal the processes that use the mount and try the unmount again. If the
   // server of a network share does not respond, the loop ends early, and `umount -f` follows.
   // `umount -f` can lose data, so it is never used while the server responds.
   for (;;) {
-    const leftMs = due - (performance.now() - sinceMs);
+    const {leftMs} = deadline;
     if (fault === null || fault.lingering || leftMs <= 0) break;
     if (silentTries >= silentTriesMax || descent.context.signal.aborted) break;
     await holders.end(leftMs);
     fault = await tryOnce();
   }
   if (fault !== null && silentTries > 0 && (await isSilent())) {
-    fault = await unmountOnce(within(), forceCommand(descent.mountPoint));
+    fault = await unmountOnce(descent, forceCommand(descent.mountPoint));
   }
   if (fault === null) return null;
   const left = await holders.now();
@@ -126,12 +119,10 @@ function answerLimitMs(forMs: number): number {
  * unmount. Returns null if none is left.
  */
 async function unmountBelow(descent: Descent): Promise<Standing | null> {
-  const sinceMs = performance.now();
   const mounts = await descent.place.mounts();
   if (typeof mounts === 'string') return {detail: mounts};
   for (const point of mountsBelow(mounts, descent.mountPoint)) {
-    const within = {...descent, context: withRest(descent.context, sinceMs)};
-    const fault = await unmountOnce(within, unmountCommand(point));
+    const fault = await unmountOnce(descent, unmountCommand(point));
     if (fault === null) continue;
     return {
       ...fault,
@@ -154,8 +145,7 @@ async function unmountOnce(
 ): Promise<Standing | null> {
   const result = await call({...descent, action: 'stop', argv});
   if (result.kind === 'exited' && result.code === 0) return null;
-  const {deadlineMs} = descent.context;
-  const detail = sentence({program: argv.join(' '), result, deadlineMs});
+  const detail = sentence(argv.join(' '), result);
   if (!result.ended) return {detail, lingering: true};
   const mounts = await descent.place.mounts();
   const point = argv.at(-1) ?? '';

@@ -5,11 +5,9 @@
  */
 
 import type {FsResource} from './mount/type.ts';
-import type {DriverContext} from '../../failover/types.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../kit/call.ts';
-import {sentence} from '../kit/outcome.ts';
 import {mountCommand} from './commands.ts';
+import {runQuery, type Act} from '../kit/act.ts';
 
 export interface Dataset {
   /**
@@ -17,12 +15,6 @@ export interface Dataset {
    * `zfs mount`.
    */
   readonly isLegacy: boolean;
-}
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: FsResource;
-  readonly context: DriverContext;
 }
 
 export function propertiesCommand(device: string): readonly string[] {
@@ -47,13 +39,11 @@ export function describeDataset(resource: FsResource): readonly string[] {
  * Finds out which command mounts the file system: `zfs mount` or mount(8). Returns an error message
  * if its properties prevent a mount, or if they can not be read.
  */
-export async function lookDataset(order: Order): Promise<Dataset | string> {
-  const argv = propertiesCommand(order.resource.device);
-  const result = await call({...order, action: 'status', argv});
-  if (result.kind === 'exited' && result.code === 0) {
-    return judgeDataset(order.resource, parseProperties(result.stdout));
-  }
-  return sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs});
+export async function lookDataset(act: Act<FsResource>): Promise<Dataset | string> {
+  const argv = propertiesCommand(act.resource.device);
+  const result = await runQuery(act, argv);
+  if (typeof result === 'string') return result;
+  return judgeDataset(act.resource, parseProperties(result.stdout));
 }
 
 /** Parses lines of the form `PROPERTY<TAB>VALUE`. */

@@ -6,7 +6,6 @@
  */
 
 import type {IpResource} from './address/type.ts';
-import type {Driver} from '../../failover/types.ts';
 import type {Hint} from '../../base/common/hint.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
@@ -18,6 +17,7 @@ import type {Held as Seat, Interface} from './interfaces.ts';
 import {announcementFrames} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {readInterfaces} from './read-interfaces.ts';
+import type {DefinedDriver} from '../kit/act.ts';
 
 interface AnnouncerPorts {
   /** False while this node must not draw the clients of the service to itself. */
@@ -197,9 +197,9 @@ function send(
 
 /** Tells the announcer of each address that a probe finds up. */
 export function withAdoption(
-  driver: Driver<IpResource>,
+  driver: DefinedDriver<IpResource>,
   announcer: Announcer | undefined,
-): Driver<IpResource> {
+): DefinedDriver<IpResource> {
   if (announcer === undefined) return driver;
   return {
     ...driver,

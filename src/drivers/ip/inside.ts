@@ -8,9 +8,9 @@ import {readFile} from 'node:fs/promises';
 import {fileURLToPath} from 'node:url';
 import type {IpResource} from './address/type.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import type {ProbeOutcome} from '../../failover/types.ts';
 import {sameAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import {call, withRest, type Call, type DriverHost} from '../kit/call.ts';
+import {call, type Call} from '../kit/call.ts';
 import {containerPid} from '../container/first-process.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
@@ -19,12 +19,7 @@ import {answer} from '../kit/verdict.ts';
 import {parseIfInet6} from './read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: IpResource;
-  readonly context: DriverContext;
-}
+import type {Act} from '../kit/act.ts';
 
 /** The environment variable that tells the helper process what to do, as JSON. */
 export const taskVariable = 'HA_TASK';
@@ -44,11 +39,11 @@ export interface InsideTask {
 export const insideCodes = {done: 0, failed: 20, untouched: 21, unknown: 22} as const;
 
 export async function probeInside(
-  order: Order,
+  act: Act<IpResource>,
   address: IpAddress | string,
 ): Promise<ProbeOutcome> {
   if (typeof address === 'string') return answer('unknown', address);
-  const pid = await containerPid(order);
+  const pid = await containerPid(act);
   if (typeof pid === 'string') return answer('unknown', pid);
   const isThere = await hasAddress(pid, address);
   if (typeof isThere === 'string') return answer('unknown', isThere);
@@ -94,16 +89,15 @@ export function localAddresses(text: string): ReadonlySet<string> {
  * is the pid of a process of the container, if the caller has already found one.
  */
 export async function actInside(
-  order: Order,
+  act: Act<IpResource>,
   action: 'start' | 'stop',
   known?: number,
 ): Promise<Untimed> {
-  const {host, resource} = order;
-  const sinceMs = performance.now();
-  const pid = known ?? (await containerPid(order));
+  const {host, resource, context} = act;
+  const pid = known ?? (await containerPid(act));
   if (typeof pid === 'string') return refused(pid);
-  const context = withRest(order.context, sinceMs);
-  const {deadlineMs, epoch} = context;
+
+  const {deadline, epoch} = context;
   // The helper process runs inside the container's network namespace. Clear `encap`, so that the
   // helper treats the resource as an ordinary address and does not enter the container again.
   const own = {...resource, encap: false};
@@ -114,7 +108,7 @@ export async function actInside(
     resource: own,
     service,
     epoch,
-    deadlineMs,
+    deadlineMs: deadline.leftMs,
   };
   const key = `${service.name}/${resource.rid}`;
   if (action === 'stop') announcing.get(key)?.abort();
@@ -134,7 +128,7 @@ export async function actInside(
   if (result.kind === 'exited' && result.code === insideCodes.failed) {
     return {kind: 'failed', detail};
   }
-  const outcome = outcomeOf({program: `ip ${action}`, result, deadlineMs});
+  const outcome = outcomeOf(`ip ${action}`, result);
   // The helper process may have added the address before it failed, so the result is unknown.
   return outcome.kind === 'failed' && result.began ? {...outcome, kind: 'unknown'} : outcome;
 }

@@ -7,6 +7,7 @@
 import {Resolver} from 'node:dns/promises';
 import {readFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import type {Deadline} from '../../base/host/deadline.ts';
 
 /**
  * `none`: the servers have answered that the name has no address. `unanswered`: it is unknown
@@ -18,7 +19,7 @@ export type Asked =
   | {readonly kind: 'unanswered'; readonly why: string};
 
 export interface Patience {
-  readonly deadlineMs: number;
+  readonly deadline: Deadline;
   readonly signal: AbortSignal;
 }
 
@@ -36,12 +37,12 @@ const noneCodes: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA']);
  */
 export async function askServers(
   name: string,
-  {deadlineMs, signal}: Patience,
+  {deadline, signal}: Patience,
   servers?: readonly string[],
 ): Promise<Asked> {
   const resolver = new Resolver({timeout: serverMsMax, tries: 2});
   if (servers !== undefined) resolver.setServers(servers);
-  const over = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.ceil(deadlineMs)))]);
+  const over = deadline.signal(signal);
   const cancel = (): void => resolver.cancel();
   over.addEventListener('abort', cancel);
   try {

@@ -44,7 +44,7 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
   const asked = {argv: listCommand, deadlineMs: listMs, outputBytesMax: listBytesMax};
   const result = await run(asked);
   if (result.kind !== 'exited' || result.code !== 0) {
-    return sentence({program, result, deadlineMs: listMs});
+    return sentence(program, {...result, limitMs: listMs});
   }
   return (
     system.network.parseList(result.stdout) ??

@@ -4,24 +4,25 @@ import {networkInterfaces} from 'node:os';
 import type {IpResource} from './address/type.ts';
 import {parseAddress, sameNetwork} from '../../base/common/ip-address.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
-import {ready, unknown, type Asking} from '../kit/ready/answers.ts';
+import {ready, unknown} from '../kit/ready/answers.ts';
 import {withTools} from '../kit/ready/programs.ts';
 import {unlessProvided} from '../kit/ready/provided.ts';
 import {recentReads} from '../kit/shared-read.ts';
 import type {Interface} from './interfaces.ts';
 import {listCommand, readInterfaces} from './read-interfaces.ts';
 import {system} from '../../base/os/system.ts';
+import type {Act} from '../kit/act.ts';
 
 const recentInterfaces = recentReads(readInterfaces);
 
 export function interfaceReady(
-  asking: Asking,
+  act: Act,
   judge: (interfaces: readonly Interface[]) => Readiness | Promise<Readiness>,
 ): Promise<Readiness> {
-  return withTools(asking, listCommand.slice(0, 1), async () => {
+  return withTools(act, listCommand.slice(0, 1), async () => {
     const interfaces = await recentInterfaces();
     if (typeof interfaces === 'string') return unknown(interfaces);
-    return unlessProvided(asking, await judge(interfaces));
+    return unlessProvided(act, await judge(interfaces));
   });
 }
 
@@ -31,9 +32,9 @@ const recentlyRunning = recentReads(async () => networkInterfaces());
  * Recognizes the usual case without a program: on Linux, Node.js lists only interfaces that are up
  * and have carrier. Null in all other cases.
  */
-export async function plainlyReady(asking: Asking<IpResource>): Promise<Readiness | null> {
+export async function plainlyReady(act: Act<IpResource>): Promise<Readiness | null> {
   if (system.network.files === null) return null;
-  const {device, address, prefix} = asking.resource;
+  const {device, address, prefix} = act.resource;
   const own = (await recentlyRunning())[device];
   if (own === undefined || address === null) return null;
   const isAround = ({cidr}: (typeof own)[number]): boolean => {
@@ -43,7 +44,7 @@ export async function plainlyReady(asking: Asking<IpResource>): Promise<Readines
     return isNetwork && sameNetwork(other, address, Number(bits));
   };
   if (prefix === null && !own.some(isAround)) return null;
-  return withTools(asking, listCommand.slice(0, 1), async () =>
+  return withTools(act, listCommand.slice(0, 1), async () =>
     ready(`${device} is up and has carrier`),
   );
 }

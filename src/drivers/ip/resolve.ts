@@ -10,6 +10,7 @@
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {askServers, type Patience} from './name-servers.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /** Maximum number of cached names. At this limit, a name whose address is not in use is evicted. */
 const namesMax = 4_096;
@@ -47,7 +48,7 @@ export class Names {
   }
 
   /** Returns the address of the name, or an error message. */
-  async resolve(name: string, {deadlineMs, signal}: Patience): Promise<IpAddress | string> {
+  async resolve(name: string, {deadline, signal}: Patience): Promise<IpAddress | string> {
     await (this.#loaded ??= this.#load());
     const known = this.#known.get(name);
     if (known?.isTaken === true) return known.address;
@@ -55,7 +56,7 @@ export class Names {
     if (written !== null) return this.#remember(name, written);
     const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
     if (known !== undefined && ageMs < freshMs) return known.address;
-    const patience = {signal, deadlineMs: Math.min(deadlineMs / 2, askMsMax)};
+    const patience = {signal, deadline: Deadline.in(Math.min(deadline.leftMs / 2, askMsMax))};
     const asked = await askServers(name, patience, this.#options.servers);
     if (asked.kind === 'found') return this.#remember(name, asked.address);
     const fault = `could not resolve ${name} to an ip address`;

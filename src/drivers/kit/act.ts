@@ -1,66 +1,95 @@
-/** What a driver gets for one action: its commands share one deadline, and are logged and timed. */
+/** How a driver is made, and what it gets for each call. */
 
-import type {RunResult} from '../../base/host/run.ts';
+import type {KillTarget} from '../../base/common/kill-target.ts';
+import type {Readiness} from '../../base/common/readiness.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {call, withRest, type Call, type DriverHost} from './call.ts';
-import {outcomeOf, sentence, timed, type Untimed} from './outcome.ts';
-import type {Asking} from './ready/answers.ts';
+import type {
+  Driver,
+  DriverContext,
+  ProbeOutcome,
+  ReadyContext,
+  StepOutcome,
+} from '../../failover/types.ts';
+import {call, type Call, type DriverHost} from './call.ts';
+import {begun, type ActContext} from './context.ts';
+import {outcomeOf, sentence, timed, type Ran, type Untimed} from './outcome.ts';
 
-type Argv = readonly string[];
-
-export interface Act<Config extends ResourceConfig> extends Asking<Config> {
-  /** The same with the time that is left, for a function that runs commands itself. */
-  readonly rest: () => Asking<Config>;
-  /** Runs a command that only reads. Returns why it failed, unless its exit code is 0. */
-  readonly ask: (argv: Argv) => Promise<RunResult | string>;
-  /** Runs a command that changes something. It is recorded first, and logged. */
-  readonly change: (argv: Argv) => Promise<StepOutcome>;
-  /** The same, where an exit code has a meaning. It is null if the command did not exit. */
-  readonly changeWithCode: (argv: Argv) => Promise<readonly [StepOutcome, number | null]>;
+/** One call of a driver. All its commands share `context.deadline`. */
+export interface Act<
+  Config extends ResourceConfig = ResourceConfig,
+  Given extends DriverContext = DriverContext,
+> {
+  readonly host: DriverHost;
+  readonly resource: Config;
+  readonly context: ActContext<Given>;
 }
 
 /** The deadline runs from now. */
-export function actOf<Config extends ResourceConfig>(
-  asking: Asking<Config>,
-  action: Call['action'] = 'status',
-): Act<Config> {
-  const sinceMs = performance.now();
-  const rest = () => ({...asking, context: withRest(asking.context, sinceMs)});
-  const run = async (argv: Argv, as: Call['action']) => {
-    const result = await call({...rest(), action: as, argv});
-    const code = result.kind === 'exited' ? result.code : null;
-    return {program: argv.join(' '), result, code, deadlineMs: asking.context.deadlineMs};
-  };
-  return {
-    ...asking,
-    rest,
-    ask: (argv) => run(argv, 'status').then((ran) => (ran.code === 0 ? ran.result : sentence(ran))),
-    change: (argv) => run(argv, action).then(outcomeOf),
-    changeWithCode: (argv) => run(argv, action).then((ran) => [outcomeOf(ran), ran.code]),
-  };
+export function actOf<Config extends ResourceConfig, Given extends DriverContext>(
+  host: DriverHost,
+  resource: Config,
+  context: Given,
+): Act<Config, Given> {
+  return {host, resource, context: begun(context)};
 }
 
-/** A driver whose actions get an `Act`. */
-interface Acting<Config extends ResourceConfig> extends Omit<
+/** An `Act`, or one with only the parts of the resource that a command needs. */
+export type Caller = Pick<Call, 'host' | 'resource' | 'context'>;
+
+/** Runs a command that only reads. Returns why it failed, unless its exit code is 0. */
+export async function runQuery(
+  act: Caller,
+  argv: readonly string[],
+  program = argv.join(' '),
+): Promise<Ran | string> {
+  const result = await call({...act, action: 'status', argv});
+  return result.kind === 'exited' && result.code === 0 ? result : sentence(program, result);
+}
+
+/** Runs a command that changes something. It is recorded first, and logged. */
+export async function runStep(
+  act: Caller,
+  action: 'start' | 'stop' | 'run',
+  argv: readonly string[],
+  program = argv.join(' '),
+): Promise<StepOutcome> {
+  return outcomeOf(program, await call({...act, action, argv}));
+}
+
+/** What a type writes. `Driver` says what each function means. */
+export interface Ways<Config extends ResourceConfig> extends Omit<
   Driver<Config>,
-  'probe' | 'start' | 'stop'
+  'probe' | 'ready' | 'start' | 'stop' | 'foresee' | 'killTarget' | 'clear'
 > {
-  probe(act: Act<Config>): Promise<ProbeOutcome>;
-  start(act: Act<Config>): Promise<Untimed>;
-  stop(act: Act<Config>): Promise<Untimed>;
+  readonly probe: (act: Act<Config>) => Promise<ProbeOutcome>;
+  readonly ready: (act: Act<Config, ReadyContext>) => Promise<Readiness>;
+  readonly start: (act: Act<Config>) => Promise<Untimed>;
+  readonly stop: (act: Act<Config>) => Promise<Untimed>;
+  readonly foresee?: (act: Act<Config>, action: 'start' | 'stop') => Promise<readonly string[]>;
+  readonly killTarget?: (act: Act<Config>) => Promise<KillTarget>;
+}
+
+const defined: unique symbol = Symbol('defined');
+
+/** Only `defineDriver` makes one, and the list of types accepts no other driver. */
+export interface DefinedDriver<Config extends ResourceConfig> extends Driver<Config> {
+  readonly [defined]: true;
 }
 
 export function defineDriver<Config extends ResourceConfig>(
   host: DriverHost,
-  own: Acting<Config>,
-): Driver<Config> {
-  const step = (action: 'start' | 'stop') => (resource: Config, context: DriverContext) =>
-    timed(() => own[action](actOf({host, resource, context}, action)));
+  {probe, ready, start, stop, foresee, killTarget, ...plain}: Ways<Config>,
+): DefinedDriver<Config> {
   return {
-    ...own,
-    probe: (resource, context) => own.probe(actOf({host, resource, context})),
-    start: step('start'),
-    stop: step('stop'),
+    ...plain,
+    [defined]: true,
+    probe: (...asked) => probe(actOf(host, ...asked)),
+    ready: (...asked) => ready(actOf(host, ...asked)),
+    start: (...asked) => timed(() => start(actOf(host, ...asked))),
+    stop: (...asked) => timed(() => stop(actOf(host, ...asked))),
+    ...(foresee && {
+      foresee: (resource, action, context) => foresee(actOf(host, resource, context), action),
+    }),
+    ...(killTarget && {killTarget: (...asked) => killTarget(actOf(host, ...asked))}),
   };
 }

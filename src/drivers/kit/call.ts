@@ -29,6 +29,8 @@ import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
 import {instanceOf, type Roles} from '../../base/common/roles.ts';
 import type {AgentNews} from '../../base/common/agent-news.ts';
+import type {ActContext} from './context.ts';
+import type {Ran} from './outcome.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -99,7 +101,7 @@ export interface Call {
   /** If the resource runs in the container of its service, the command is run there. */
   readonly resource: Pick<ResourceConfig, 'rid'> &
     Partial<Pick<ResourceConfig, 'encap' | 'inside'>>;
-  readonly context: DriverContext;
+  readonly context: ActContext;
   readonly action: 'start' | 'stop' | 'status' | 'run';
   /** The value of HA_ACTION for the command, if it differs from `action`. */
   readonly name?: string;
@@ -145,7 +147,7 @@ const entryMsMax = {start: 5_000, stop: 500, run: 5_000} as const;
  * with `spawn:`, followed by its result. For other commands, the result is logged only on failure.
  * Status checks are not logged, because they are too frequent.
  */
-export async function call(order: Call): Promise<RunResult> {
+export async function call(order: Call): Promise<Ran> {
   const {resource, context} = order;
   const container = resource.encap === true ? containerOf(context.service, resource) : null;
   const {before = [], ...rest} = order;
@@ -154,10 +156,9 @@ export async function call(order: Call): Promise<RunResult> {
   const fault =
     (container === null ? null : entryFault(result)) ??
     (before.length === 0 ? null : launchFault(result));
-  return withoutHidden(
-    order,
-    fault === null ? result : {...result, kind: 'spawn-failed', began: false, fault},
-  );
+  const told: RunResult =
+    fault === null ? result : {...result, kind: 'spawn-failed', began: false, fault};
+  return {...withoutHidden(order, told), limitMs: context.deadline.limitMs};
 }
 
 /**
@@ -199,7 +200,7 @@ async function callHere(order: Call): Promise<RunResult> {
   const result =
     record === 'refused'
       ? unwritten(program, performance.now() - sinceMs)
-      : await withGroup(order, (group) => runEntered(withRestOf(order, sinceMs), record, group));
+      : await withGroup(order, (group) => runEntered(order, record, group));
   if (isLogged) logResult(order, withoutHidden(order, result));
   return result;
 }
@@ -212,7 +213,8 @@ async function callHere(order: Call): Promise<RunResult> {
 async function enter(order: Call): Promise<ActionRecord | 'refused' | null> {
   const {host, action, resource, context} = order;
   if (host.actions === undefined || action === 'status') return null;
-  const {deadlineMs, service} = context;
+  const {service} = context;
+  const deadlineMs = context.deadline.leftMs;
   const words = order.argv.map((word) => word.slice(0, wordCharsMax));
   const facts = {service: service.name, rid: resource.rid, action, deadlineMs, words};
   const boundMs = Math.min(deadlineMs, entryMsMax[action]);
@@ -254,7 +256,7 @@ async function runEntered(
   const [program = '', ...words] = order.argv;
   const result = await run({
     argv: [order.host.programs?.[program] ?? program, ...words],
-    deadlineMs: order.context.deadlineMs,
+    deadlineMs: order.context.deadline.leftMs,
     signal: order.context.signal,
     environment: {...environmentOf(order), ...mark},
     onSpawn: (pid) => {
@@ -278,10 +280,6 @@ function pick<From extends object, Key extends keyof From>(
   return Object.fromEntries(found) as Pick<From, Key>;
 }
 
-function withRestOf(order: Call, sinceMs: number): Call {
-  return {...order, context: withRest(order.context, sinceMs)};
-}
-
 function unwritten(program: string, durationMs: number): RunResult {
   const why = 'the action can not be recorded in the state directory';
   const fault = `${program}: not run, because ${why}`;
@@ -296,15 +294,6 @@ function unwritten(program: string, durationMs: number): RunResult {
     ended: true,
     fault,
   };
-}
-
-/**
- * Returns a copy of the context whose timeout is reduced by the time elapsed since `sinceMs`. This
- * makes all commands of one action share a single timeout.
- */
-export function withRest(context: DriverContext, sinceMs: number): DriverContext {
-  const restMs = context.deadlineMs - (performance.now() - sinceMs);
-  return {...context, deadlineMs: Math.max(0, restMs)};
 }
 
 /**

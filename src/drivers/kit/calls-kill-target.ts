@@ -1,15 +1,15 @@
 /** The kill target of the programs that `call` has started for a resource. */
 
 import type {ResourceConfig} from '../../config/types.ts';
-import type {DriverContext} from '../../failover/types.ts';
 import type {KillTarget} from '../../base/common/kill-target.ts';
 import type {DriverHost} from './call.ts';
+import type {ActContext} from './context.ts';
 
 /** With `action`, only the programs of that action. */
 export function callsKillTarget(
   host: DriverHost,
   {rid}: Pick<ResourceConfig, 'rid'>,
-  {service}: DriverContext,
+  {service}: ActContext,
   action?: 'start',
 ): KillTarget {
   const marks = [`HA_SERVICE=${service.name}`, `HA_RESOURCE=${rid}`, `HA_NODE=${host.node}`];
@@ -27,7 +27,7 @@ export function callsKillTarget(
 export function originKillTarget(
   host: DriverHost,
   copy: Pick<ResourceConfig, 'rid'>,
-  context: DriverContext,
+  context: ActContext,
 ): KillTarget {
   return {...callsKillTarget(host, copy, context), suspend: 'freeze'};
 }

@@ -1,7 +1,6 @@
 /** Ends the processes of a resource: SIGTERM, later SIGKILL, until none is left. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {DriverContext} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {ProcessSet} from '../../base/common/kill-target.ts';
 import type {ProcessFacts} from '../../base/os/parts/processes.ts';
@@ -9,10 +8,12 @@ import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.
 import {printable} from '../../base/host/output.ts';
 import {killGroup} from '../../base/host/process-set.ts';
 import type {Untimed} from './outcome.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import type {ActContext} from './context.ts';
 
 export interface Ending {
   readonly sets: readonly ProcessSet[];
-  readonly context: DriverContext;
+  readonly context: ActContext;
   /** The time between SIGTERM and SIGKILL, ms. At most 3/4 of the time limit is used. */
   readonly graceMs: number;
   /** With `parent`, a process gets SIGTERM only after its parent has ended. */
@@ -30,8 +31,8 @@ const namedMax = 8;
 
 export async function endProcesses(ending: Ending): Promise<Untimed> {
   const {sets, context} = ending;
-  const sinceMs = performance.now();
-  const killMs = Math.min(ending.graceMs, context.deadlineMs * killShare);
+  const deadline = Deadline.in(context.deadline.leftMs);
+  const killMs = Math.min(ending.graceMs, deadline.limitMs * killShare);
   const told = new Map<number, ProcessFacts>();
   let left: readonly ProcessFacts[] = [];
   let isKilled = false;
@@ -41,8 +42,8 @@ export async function endProcesses(ending: Ending): Promise<Untimed> {
     if (found.value.length === 0) return ended([...told.values()], isKilled);
     if (left.length === 0) ending.onFound?.(found.value);
     left = found.value;
-    const spentMs = performance.now() - sinceMs;
-    if (context.signal.aborted || (isKilled && spentMs >= context.deadlineMs)) {
+    const {spentMs} = deadline;
+    if (context.signal.aborted || (isKilled && deadline.isOver)) {
       const detail = `${processesText(left)} did not end within ${formatDuration(spentMs)}`;
       return {kind: 'failed', code: 'timed-out', detail};
     }

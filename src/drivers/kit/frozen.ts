@@ -11,6 +11,7 @@ import {isToldToFreeze} from '../../base/host/freezer.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {kill} from '../../base/host/kill.ts';
 import {answer} from './verdict.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 type Held = Pick<KillTarget, 'commands' | 'processes'>;
 
@@ -32,11 +33,14 @@ export function frozenVerdict(held: Held): ProbeOutcome | null {
  * Call it before a start or a stop, which would hang or thaw. It kills the frozen processes and
  * thaws their empty groups. What survives is left to the action and its probe.
  */
-export async function endFrozen(held: Held, {log, signal}: DriverContext): Promise<void> {
+export async function endFrozen(
+  held: Held,
+  {log, signal}: Pick<DriverContext, 'log' | 'signal'>,
+): Promise<void> {
   const processes = frozenGroups(held).map((group) => ({group}));
   if (processes.length === 0) return;
   log('its processes are frozen: sending SIGKILL');
   const left = kill({commands: held.commands ?? [], processes, isWhole: true});
-  const untilMs = performance.now() + endMsMax;
-  while (left() !== null && performance.now() < untilMs && !signal.aborted) await sleep(pollMs);
+  const deadline = Deadline.in(endMsMax);
+  while (left() !== null && !deadline.isOver && !signal.aborted) await sleep(pollMs);
 }

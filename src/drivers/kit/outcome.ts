@@ -11,6 +11,11 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {lastLine, printable, quotedOutput} from '../../base/host/output.ts';
 import type {RunResult} from '../../base/host/run.ts';
 
+/** How a command ended. `limitMs` is the time limit that a message names. */
+export interface Ran extends RunResult {
+  readonly limitMs: number;
+}
+
 /** The result of a step without its duration. */
 export type Untimed = Omit<StepOutcome, 'durationMs'>;
 
@@ -42,13 +47,8 @@ export async function inTurn<One>(
 }
 
 /** The result of an action that consists of one call of `program`. */
-export function outcomeOf(call: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-}): StepOutcome {
-  const {result} = call;
-  const base = {detail: sentence(call), durationMs: result.durationMs};
+export function outcomeOf(program: string, result: Ran): StepOutcome {
+  const base = {detail: sentence(program, result), durationMs: result.durationMs};
   const code = codeOf(result);
   if (!result.began) return {...base, kind: 'failed', code, untouched: true};
   const {stuckGroup} = result;
@@ -67,20 +67,15 @@ export function codeOf({kind}: RunResult): OutcomeCode {
 /**
  * Describes the result in one line: exit code, signal or time limit, and the last line of output.
  */
-export function sentence(call: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-}): string {
-  const {result} = call;
+export function sentence(program: string, result: Ran): string {
   // `fault` already contains the name of the program.
   if (result.fault !== '') return printable(result.fault, 400);
   const said = lastLine(result.stderr) || lastLine(result.stdout);
   const quote = said === '' ? '' : `, last output "${said}"`;
-  return `${quotedOutput(call.program, 200)}: ${happening(result, call.deadlineMs)}${quote}`;
+  return `${quotedOutput(program, 200)}: ${happening(result)}${quote}`;
 }
 
-function happening(result: RunResult, deadlineMs: number): string {
+function happening(result: Ran): string {
   const tookMs = formatDuration(result.durationMs);
   const left = result.ended
     ? ''
@@ -92,9 +87,9 @@ function happening(result: RunResult, deadlineMs: number): string {
       return `killed by ${result.signal ?? 'an unknown signal'} after ${tookMs}`;
     case 'timed-out':
       return result.began
-        ? `not finished within ${formatDuration(deadlineMs)}, so its process group was ` +
+        ? `not finished within ${formatDuration(result.limitMs)}, so its process group was ` +
             `killed${left}`
-        : `not started within ${formatDuration(deadlineMs)}`;
+        : `not started within ${formatDuration(result.limitMs)}`;
     case 'aborted':
       return result.began ? `cancelled after ${tookMs}${left}` : 'cancelled before it began';
     case 'spawn-failed':

@@ -4,14 +4,13 @@
  */
 
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import type {Deadline} from '../../base/host/deadline.ts';
+import type {Untimed} from './outcome.ts';
 
 interface Run {
   readonly controller: AbortController;
   readonly outcome: Promise<StepOutcome>;
 }
-
-const nothing: StepOutcome = {kind: 'done', detail: 'nothing to do', durationMs: 0};
 
 /**
  * The running tasks or transfers of one driver. In the methods, `key` identifies the resource. Each
@@ -49,24 +48,18 @@ export class Runs {
    * Kills the running task or transfer. If it can not be killed because it hangs in the kernel, the
    * stop of the service fails.
    */
-  async end(key: string, context: Pick<DriverContext, 'deadlineMs'>): Promise<StepOutcome> {
+  async end(key: string, deadline: Deadline): Promise<Untimed> {
     const run = this.#runs.get(key);
-    if (run === undefined) return nothing;
-    const sinceMs = performance.now();
+    if (run === undefined) return {kind: 'done', detail: 'nothing to do'};
     run.controller.abort();
-    const ended = await Deadline.in(context.deadlineMs).race(run.outcome, null);
-    const durationMs = performance.now() - sinceMs;
+    const ended = await deadline.race(run.outcome, null);
+
     if (ended === null || ended.lingering === true) {
       const detail =
         'the running task or transfer can not be killed: ' +
         (ended?.detail ?? 'it hangs in the kernel');
-      return {kind: 'unknown', detail, durationMs, lingering: true};
+      return {kind: 'unknown', detail, lingering: true};
     }
-    return {
-      kind: 'done',
-      code: 'cancelled',
-      detail: `the current run was ended: ${ended.detail}`,
-      durationMs,
-    };
+    return {kind: 'done', code: 'cancelled', detail: `the current run was ended: ${ended.detail}`};
   }
 }

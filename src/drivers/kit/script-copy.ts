@@ -1,17 +1,18 @@
 /** What a script that keeps copies of the data is told, and how it answers: `copy: KEY=VALUE`. */
 
-import type {DriverContext, ProbeOutcome} from '../../failover/types.ts';
+import type {ProbeOutcome} from '../../failover/types.ts';
 import {copyReadiness} from '../../base/common/copy-readiness.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {weakestOf, type CopyOrigin, type Readiness} from '../../base/common/readiness.ts';
 import {printable} from '../../base/host/output.ts';
 import {kindOf} from '../types.ts';
+import type {ActContext} from './context.ts';
 
 const prefix = 'copy: ';
 const quotedCharsMax = 100;
 const originField = /^(?:writer=\w[\w.-]{0,62}|(?:whole|diverged)=(?:yes|no)|lacks=\d{1,15})$/;
 
-export function copyVariables(context: DriverContext): Readonly<Record<string, string>> {
+export function copyVariables(context: ActContext): Readonly<Record<string, string>> {
   const {service, alone = false, forced = false, gone = []} = context;
   if (!service.resources.some((one) => kindOf(one).keepsCopy?.(one) === true)) return {};
   const isAlone = alone || gone.length === service.nodes.length - 1;

@@ -4,10 +4,10 @@
  */
 
 import type {WithStored} from '../../config/resources/stored.ts';
-import type {DriverContext} from '../../failover/types.ts';
 import {storedPath} from '../../base/common/stored-values.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {readStoredFiles, type Variable} from '../../base/host/stored-files.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface StoredVariables {
   /** The variables that could be read. */
@@ -28,14 +28,14 @@ const readShare = 1 / 4;
 /** Reads the variables from their files. Never rejects. */
 export async function storedVariables(
   {stored = []}: WithStored,
-  context: Pick<DriverContext, 'deadlineMs'>,
+  {deadline}: {readonly deadline: Deadline},
 ): Promise<StoredVariables> {
-  const endMs = performance.now() + Math.min(readMsMax, context.deadlineMs * readShare);
+  const reading = Deadline.in(Math.min(readMsMax, deadline.leftMs * readShare));
   const variables: Variable[] = [];
   const hidden: string[] = [];
   let fault: string | null = null;
   for (const value of stored) {
-    const deadlineMs = Math.max(0, endMs - performance.now());
+    const deadlineMs = reading.leftMs;
     const what = {name: `value ${JSON.stringify(value)}`, deadlineMs, late: null};
     const read = await inTime(what, () => readStoredFiles(value));
     if (read === null) {

@@ -6,7 +6,7 @@
 
 import type {OutcomeCode} from '../../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../../failover/types.ts';
-import {codeOf, sentence} from './outcome.ts';
+import {codeOf, sentence, type Ran} from './outcome.ts';
 import type {RunResult} from '../../base/host/run.ts';
 
 /**
@@ -34,23 +34,18 @@ const lsbTexts: Readonly<Record<number, string>> = {
 const usagePattern = /^\s*usage\b.*\b(?:start|stop)\b/im;
 
 /** The result of a probe with one status command. */
-export function verdictOf(asked: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-  readonly table: CodeTable;
-}): ProbeOutcome {
-  const text = sentence(asked);
-  const {code} = asked.result;
-  if (asked.result.kind !== 'exited' || code === null) return unanswered(asked.result, text);
+export function verdictOf(program: string, result: Ran, table: CodeTable): ProbeOutcome {
+  const text = sentence(program, result);
+  const {code} = result;
+  if (result.kind !== 'exited' || code === null) return unanswered(result, text);
   if (code === 0) return answer('up', text);
   if (code === 126 || code === 127) {
     return answer('unknown', `${text} (the command was not found or not executable)`, 'not-run');
   }
-  if (usagePattern.test(`${asked.result.stdout}\n${asked.result.stderr}`)) {
+  if (usagePattern.test(`${result.stdout}\n${result.stderr}`)) {
     return answer('unknown', `${text}: the script does not support status`, 'unsupported');
   }
-  if (asked.table === 'launcher' || code === 1 || code === 3) return answer('down', text);
+  if (table === 'launcher' || code === 1 || code === 3) return answer('down', text);
   const means = lsbTexts[code] ?? `exit code ${code} means neither up nor down`;
   const unclear = answer('unknown', `${text}: ${means}`, 'exited');
   return code === deadCode ? {...unclear, broken: true} : unclear;
@@ -60,16 +55,15 @@ export function verdictOf(asked: {
  * Converts an exit code to a state, using the configured table `retcodes`. If a code is not in the
  * table, or is 126 or 127, the state is unknown.
  */
-export function verdictByCodes(asked: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-  readonly codes: ReadonlyMap<number, ProbeOutcome['state']>;
-}): ProbeOutcome {
-  const text = sentence(asked);
-  const {kind, code} = asked.result;
-  if (kind !== 'exited' || code === null) return unanswered(asked.result, text);
-  const state = code === 126 || code === 127 ? undefined : asked.codes.get(code);
+export function verdictByCodes(
+  program: string,
+  result: Ran,
+  codes: ReadonlyMap<number, ProbeOutcome['state']>,
+): ProbeOutcome {
+  const text = sentence(program, result);
+  const {kind, code} = result;
+  if (kind !== 'exited' || code === null) return unanswered(result, text);
+  const state = code === 126 || code === 127 ? undefined : codes.get(code);
   return state === undefined
     ? answer('unknown', `${text}: exit code ${code} is not listed in the key "retcodes"`, 'exited')
     : answer(state, text);

@@ -10,10 +10,10 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {joinKillTargets, noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
-import {withRest} from '../kit/call.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
 import {kindOf} from '../types.ts';
+import {begun, restOf} from '../kit/context.ts';
 
 type DriverOf = (resource: ResourceConfig) => Driver;
 
@@ -49,26 +49,24 @@ export class ChangedResources {
       }),
       start: (resource, context) =>
         timed(async () => {
-          const sinceMs = performance.now();
+          const running = begun(context);
           const left = await this.#leftOf(resource, context);
-          return left === null
-            ? driver.start(resource, withRest(context, sinceMs))
-            : refused(left.detail);
+          return left === null ? driver.start(resource, restOf(running)) : refused(left.detail);
         }),
       stop: (resource, context) =>
         timed(async () => {
-          const sinceMs = performance.now();
-          const rest = (): DriverContext => withRest(context, sinceMs);
+          const running = begun(context);
+
           const former = this.#formerOf(resource, context);
           if (former === null) return driver.stop(resource, context);
           const old = this.#driverOf(former);
           context.log(
             `stopping ${old.label(former)} with the settings from before the configuration change`,
           );
-          const outcome = await old.stop(former, rest());
+          const outcome = await old.stop(former, restOf(running));
           if (outcome.kind !== 'done') return outcome;
-          const seen = await driver.probe(resource, rest());
-          return seen.state === 'down' ? outcome : driver.stop(resource, rest());
+          const seen = await driver.probe(resource, restOf(running));
+          return seen.state === 'down' ? outcome : driver.stop(resource, restOf(running));
         }),
     };
   }
@@ -93,14 +91,14 @@ export class ChangedResources {
     resource: ResourceConfig,
     context: DriverContext,
   ): Promise<ProbeOutcome> {
-    const sinceMs = performance.now();
+    const running = begun(context);
     const seen = await driver.probe(resource, context);
     const key = keyOf(resource, context);
     if (seen.state === 'up') {
       this.#up.set(key, resource);
       return seen;
     }
-    const left = await this.#leftOf(resource, withRest(context, sinceMs));
+    const left = await this.#leftOf(resource, restOf(running));
     if (left === null && seen.state === 'down') this.#up.delete(key);
     return left ?? seen;
   }

@@ -10,19 +10,16 @@ import {setTimeout as pause} from 'node:timers/promises';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {isVolume, type StorageIds} from '../../base/common/disk-source.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import type {DriverHost} from '../kit/call.ts';
 import {rowsOf} from '../disk/volume-group.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {textOf} from '../../base/host/text-of.ts';
-import {refused, sentence, timed} from '../kit/outcome.ts';
+import {refused, timed} from '../kit/outcome.ts';
 import {kindOf} from '../types.ts';
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: ResourceConfig;
-  readonly context: DriverContext;
-}
+import {Deadline} from '../../base/host/deadline.ts';
+import {actOf, runQuery, type Act} from '../kit/act.ts';
+import {begun, restOf, stepOf} from '../kit/context.ts';
 
 type Verdict = {readonly kind: 'own'} | {readonly kind: 'same' | 'unknown'; readonly why: string};
 
@@ -36,7 +33,7 @@ const uuidPattern = /^[\w-]{4,64}$/;
 
 /** The answer to another node. */
 export async function storageIdsOf(host: DriverHost, service: ServiceConfig): Promise<StorageIds> {
-  const context = readingContext(service);
+  const context = begun(readingContext(service));
   const asked = service.resources.map(async (resource) => {
     if (resource.disabled) return [[resource.rid, unused] as const];
     const read = await readId({host, resource, context});
@@ -62,11 +59,11 @@ export class OwnStorage {
         this.#judgeUp(await driver.probe(resource, context), resource, context.service),
       start: (resource, context) =>
         timed(async () => {
-          const sinceMs = performance.now();
-          const verdict = await compareSoon({host: this.#host, resource, context});
+          const act = actOf(this.#host, resource, context);
+          const verdict = await compareSoon(act);
           this.#found.set(resource, verdict);
           if (verdict.kind !== 'own') return refused(verdict.why);
-          return driver.start(resource, withRest(context, sinceMs));
+          return driver.start(resource, restOf(act.context));
         }),
     };
   }
@@ -77,9 +74,9 @@ export class OwnStorage {
     if (seen.state !== 'up' || found === 'asking' || found?.kind === 'own') return seen;
     if (found?.kind !== 'same') this.#found.set(resource, 'asking');
     apart(`comparing the storage of ${resource.rid}`, async () => {
-      const order = {host: this.#host, resource, context: readingContext(service)};
+      const act = actOf(this.#host, resource, readingContext(service));
       const failed = (error: unknown): Verdict => ({kind: 'unknown', why: String(error)});
-      this.#found.set(resource, await compare(order).catch(failed));
+      this.#found.set(resource, await compare(act).catch(failed));
     });
     if (found?.kind !== 'same') return seen;
     return {...seen, impaired: true, detail: `${seen.detail}, but ${found.why}`};
@@ -91,20 +88,20 @@ function readingContext(service: ServiceConfig): DriverContext {
   return {service, epoch: 0, deadlineMs: readMs, signal, log: () => undefined};
 }
 
-async function compareSoon(order: Order): Promise<Verdict> {
-  const {deadlineMs, signal} = order.context;
-  const dueMs = performance.now() + Math.min(waitMsMax, deadlineMs / 2);
+async function compareSoon(act: Act): Promise<Verdict> {
+  const {deadline, signal} = act.context;
+  const wait = Deadline.in(Math.min(waitMsMax, deadline.leftMs / 2));
   for (;;) {
-    const verdict = await compare(order);
-    if (verdict.kind !== 'unknown' || performance.now() + againMs > dueMs) return verdict;
+    const verdict = await compare(act);
+    if (verdict.kind !== 'unknown' || wait.leftMs < againMs) return verdict;
     await pause(againMs, undefined, {signal}).catch(() => undefined);
     if (signal.aborted) return verdict;
   }
 }
 
-async function compare(order: Order): Promise<Verdict> {
-  const {host, resource, context} = order;
-  const own = await readId(order);
+async function compare(act: Act): Promise<Verdict> {
+  const {host, resource, context} = act;
+  const own = await readId(act);
   if ('fault' in own) return {kind: 'unknown', why: `its UUID can not be read: ${own.fault}`};
   const {name, nodes} = context.service;
   const state = host.environment?.['HA_STATE'];
@@ -165,8 +162,8 @@ function groupOf(resource: ResourceConfig, service: ServiceConfig): string | nul
   return service.resources.flatMap(named).find((group) => isVolume(mount.device, group)) ?? null;
 }
 
-async function readId(order: Order): Promise<{readonly id: string} | {readonly fault: string}> {
-  const {resource, context} = order;
+async function readId(act: Act): Promise<{readonly id: string} | {readonly fault: string}> {
+  const {resource, context} = act;
   const group = groupOf(resource, context.service);
   const mount = kindOf(resource).mount?.(resource);
   const device = mount?.isBind === false ? mount.device : '';
@@ -176,12 +173,9 @@ async function readId(order: Order): Promise<{readonly id: string} | {readonly f
     group === null
       ? ['blkid', '-p', '-o', 'value', '-s', 'UUID', device]
       : ['vgs', '--reportformat', 'json', '-o', 'vg_name,vg_uuid', group];
-  const deadlineMs = Math.min(readMs, context.deadlineMs);
-  const result = await call({...order, context: {...context, deadlineMs}, action: 'status', argv});
   const program = argv.join(' ');
-  if (result.kind !== 'exited' || result.code !== 0) {
-    return {fault: sentence({program, result, deadlineMs})};
-  }
+  const result = await runQuery(stepOf(act, readMs), argv);
+  if (typeof result === 'string') return {fault: result};
   const rows = rowsOf(result.stdout, 'vg');
   const uuid = group === null ? result.stdout.trim() : rows.length === 1 && rows[0]!['vg_uuid'];
   if (typeof uuid !== 'string' || !uuidPattern.test(uuid)) return {fault: `${program}: no UUID`};

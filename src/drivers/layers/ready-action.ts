@@ -4,22 +4,19 @@
  */
 
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext} from '../../failover/types.ts';
+import type {Driver} from '../../failover/types.ts';
 import {weakestOf, type Readiness} from '../../base/common/readiness.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {call, type DriverHost} from '../kit/call.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
-import type {RunResult} from '../../base/host/run.ts';
-import {sentence} from '../kit/outcome.ts';
+import {sentence, type Ran} from '../kit/outcome.ts';
 import {readCopyLine, withOrigin} from '../kit/script-copy.ts';
 import {storedVariables, withStored} from '../kit/stored.ts';
 import {pathReady} from '../kit/ready/paths.ts';
 import {programReady} from '../kit/ready/programs.ts';
+import {actOf, type Act} from '../kit/act.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: ResourceConfig;
-  readonly context: DriverContext;
+interface ReadyAct extends Act {
   readonly argv: readonly string[];
 }
 
@@ -33,39 +30,37 @@ export function withReadyAction(host: DriverHost, driver: Driver, config: Resour
   return {
     ...driver,
     async ready(resource, context) {
-      const sinceMs = performance.now();
+      const act = actOf(host, resource, context);
       const own = await driver.ready(resource, context);
       if (own.word === 'not-ready') return own;
-      const said = await ask({host, resource, context: withRest(context, sinceMs), argv});
+      const said = await ask({...act, argv});
       return weakestOf([said, own]) ?? said;
     },
   };
 }
 
-async function ask(order: Order): Promise<Readiness> {
-  const sinceMs = performance.now();
-  const {resource, argv} = order;
+async function ask(act: ReadyAct): Promise<Readiness> {
+  const {resource, argv} = act;
   const app = 'runAs' in resource ? resource : null;
-  const program = await programReady(order, argv[0] ?? '');
+  const program = await programReady(act, argv[0] ?? '');
   if (program.word === 'n/a') return program;
   // A working directory that only the start provides must not keep the command from being asked.
   const cwd = app?.runAs.cwd ?? null;
-  const isThere = cwd !== null && (await pathReady(order, cwd, 'folder')).word === 'ready';
+  const isThere = cwd !== null && (await pathReady(act, cwd, 'folder')).word === 'ready';
   const runAs = app === null ? null : {...app.runAs, cwd: isThere ? cwd : null};
-  const before = runAs === null ? null : await wordsBefore(runAs, order.context);
+  const before = runAs === null ? null : await wordsBefore(runAs, act.context);
   if (before?.ok === false) return {word: 'unknown', detail: before.error};
-  const stored = await storedVariables(app ?? {}, withRest(order.context, sinceMs));
+  const stored = await storedVariables(app ?? {}, act.context);
   if (stored.fault !== null) return {word: 'unknown', detail: stored.fault};
-  const context = withRest(order.context, sinceMs);
+
   const result = await call({
-    ...order,
+    ...act,
     ...withStored(app?.runAs.environment ?? new Map(), stored),
-    context,
     action: 'status',
     name: 'ready',
     before: before?.value ?? [],
   });
-  return judge(argv[0] ?? '', result, order.context.deadlineMs);
+  return judge(argv[0] ?? '', result);
 }
 
 /** Text in another encoding has a few bytes that are no UTF-8, but no NUL. */
@@ -73,9 +68,9 @@ function isBinary(output: string): boolean {
   return output.includes('\0') || output.split('\uFFFD').length - 1 > output.length / 4;
 }
 
-function judge(program: string, result: RunResult, deadlineMs: number): Readiness {
+function judge(program: string, result: Ran): Readiness {
   const word = result.kind === 'exited' ? wordsByCode[result.code ?? -1] : undefined;
-  if (word === undefined) return {word: 'unknown', detail: sentence({program, result, deadlineMs})};
+  if (word === undefined) return {word: 'unknown', detail: sentence(program, result)};
   const {fields, rest} = readCopyLine(result.stdout);
   const line = lastLine(rest, detailCharsMax) || lastLine(result.stderr, detailCharsMax);
   const said = isBinary(rest)

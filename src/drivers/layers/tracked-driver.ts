@@ -32,6 +32,7 @@ import {HandedUnits} from '../app/systemd/handed.ts';
 import {answer} from '../kit/verdict.ts';
 import {kindOf} from '../types.ts';
 import {instanceOf} from '../../base/common/roles.ts';
+import {begun} from '../kit/context.ts';
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -230,7 +231,7 @@ export class TrackedDrivers {
     const outcome = await timed(() =>
       endProcesses({
         sets: this.#leftovers(order),
-        context,
+        context: begun(context),
         graceMs,
         kill: 'tree',
         onFound: (found) =>

@@ -10,8 +10,10 @@ import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {call, type DriverHost} from '../kit/call.ts';
 import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
+import {begun, restOf, stepOf} from '../kit/context.ts';
+import type {Caller} from '../kit/act.ts';
 
 /**
  * An action on a resource, with everything needed to run the triggers before and after that action.
@@ -98,11 +100,10 @@ function linesOf({triggers}: ResourceConfig, action: ActionName, side: Side): re
  */
 export async function actBetween(around: Around, work: Work): Promise<StepOutcome> {
   const {context, action} = around;
-  const sinceMs = performance.now();
-  const rest = (): DriverContext => withRest(context, sinceMs);
+  const running = begun(context);
   const ended = (outcome: Untimed): StepOutcome => ({
     ...outcome,
-    durationMs: performance.now() - sinceMs,
+    durationMs: running.deadline.spentMs,
   });
   const share = action === 'stop' ? preStopShare : 1;
   const before = {...context, deadlineMs: context.deadlineMs * share};
@@ -110,9 +111,9 @@ export async function actBetween(around: Around, work: Work): Promise<StepOutcom
   if (refusal !== null && action !== 'stop') {
     return ended(isStuck(refusal) ? refusal : refused(refusal.detail));
   }
-  const outcome = await work(rest());
+  const outcome = await work(restOf(running));
   if (outcome.kind !== 'done') return ended(refusal === null ? outcome : {...outcome, ...stuck});
-  const fault = await runSide({...around, context: rest()}, 'post', isStuck);
+  const fault = await runSide({...around, context: restOf(running)}, 'post', isStuck);
   const faults = [refusal, fault].filter((one) => one !== null);
   if (faults.length === 0) return ended(outcome);
   const detail = [outcome, ...faults].map((one) => one.detail).join('; ');
@@ -138,9 +139,9 @@ export async function runSide(
   side: Side,
   heeds: (outcome: StepOutcome) => boolean = () => false,
 ): Promise<StepOutcome | null> {
-  const sinceMs = performance.now();
+  const whole = {host: around.host, resource: {rid: around.rid}, context: begun(around.context)};
   for (const trigger of triggersOf(around, side)) {
-    const outcome = await runOne({...around, context: withRest(around.context, sinceMs)}, trigger);
+    const outcome = await runOne(stepOf(whole), around.action, trigger);
     if (outcome.kind === 'done') continue;
     const isBlocking = trigger.moment.startsWith('blocking_') && around.action !== 'stop';
     if (isBlocking || heeds(outcome)) {
@@ -152,22 +153,11 @@ export async function runSide(
   return null;
 }
 
-async function runOne(
-  {host, rid, context, action}: Around,
-  trigger: Trigger,
-): Promise<StepOutcome> {
+async function runOne(step: Caller, action: ActionName, trigger: Trigger): Promise<StepOutcome> {
   const {command} = trigger;
-  context.log(`${nameOf(trigger)}: ${commandLine(command)}`);
+  step.context.log(`${nameOf(trigger)}: ${commandLine(command)}`);
   const isStart = action === 'start' || action === 'startstandby';
   const kind = isStart ? 'start' : action === 'stop' ? 'stop' : 'run';
-  const order = {
-    host,
-    resource: {rid},
-    context,
-    action: kind,
-    name: action,
-    argv: command,
-  } as const;
-  const result = await call(order);
-  return outcomeOf({program: command[0] ?? '', result, deadlineMs: context.deadlineMs});
+  const result = await call({...step, action: kind, name: action, argv: command});
+  return outcomeOf(command[0] ?? '', result);
 }

@@ -5,15 +5,16 @@
  */
 
 import type {ScriptResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
-import {call, prepareCall, withRest, type DriverHost} from '../kit/call.ts';
-import {outcomeOf} from '../kit/outcome.ts';
+import type {ProbeOutcome, StepOutcome} from '../../failover/types.ts';
+import {call, prepareCall, type DriverHost} from '../kit/call.ts';
 import {lastActionCounts, unverifiable, verdictOf} from '../kit/verdict.ts';
 import {allOf} from '../kit/ready/answers.ts';
 import {programReady} from '../kit/ready/programs.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../kit/act.ts';
+import {stepOf} from '../kit/context.ts';
 
-export function createScriptDriver(host: DriverHost): Driver<ScriptResource> {
-  return {
+export function createScriptDriver(host: DriverHost): DefinedDriver<ScriptResource> {
+  return defineDriver(host, {
     type: 'script',
     startsAgain: true,
     label: (resource) => resource.script,
@@ -24,59 +25,48 @@ export function createScriptDriver(host: DriverHost): Driver<ScriptResource> {
         : [own];
     },
     prepare: ({script, checkScript}) => prepareCall(checkScript === '' ? script : checkScript),
-    probe: (resource, context) => probe(host, {resource, context}),
-    ready(resource, context) {
+    probe,
+    ready(act) {
+      const {resource} = act;
       const paths = [resource.script, resource.checkScript].filter((path) => path !== '');
-      return allOf(...paths.map((path) => programReady({host, resource, context}, path)));
+      return allOf(...paths.map((path) => programReady(act, path)));
     },
-    start: (resource, context) => start(host, {resource, context}),
-    stop: (resource, context) => act(host, {resource, context}, 'stop'),
-  };
+    start,
+    stop: (act) => change(act, 'stop'),
+  });
 }
 
-interface Order {
-  readonly resource: ScriptResource;
-  readonly context: DriverContext;
-}
-
-async function start(host: DriverHost, order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  if (order.resource.checkScript !== '') {
-    const refusal = await guard(host, order);
+async function start(act: Act<ScriptResource>): Promise<StepOutcome> {
+  if (act.resource.checkScript !== '') {
+    const refusal = await guard(act);
     if (refusal !== null) return refusal;
   }
-  const context = withRest(order.context, sinceMs);
-  const outcome = await act(host, {...order, context}, 'start');
-  return {...outcome, durationMs: performance.now() - sinceMs};
+  return change(stepOf(act), 'start');
 }
 
 /**
  * Runs the check script, which must not change anything. Returns null if the start may continue.
  */
-async function guard(host: DriverHost, order: Order): Promise<StepOutcome | null> {
-  const {resource, context} = order;
+async function guard(act: Act<ScriptResource>): Promise<StepOutcome | null> {
+  const {resource} = act;
   const argv = [resource.checkScript, 'start'];
-  const result = await call({host, resource, context, action: 'start', argv});
-  const {deadlineMs} = context;
-  const outcome = outcomeOf({program: resource.checkScript, result, deadlineMs});
+  const outcome = await runStep(act, 'start', argv, resource.checkScript);
   if (outcome.kind === 'done') return null;
   const detail = `the check script refused the start: ${outcome.detail}`;
   if (outcome.kind !== 'failed') return {...outcome, detail};
   return {...outcome, detail, untouched: true, ...(outcome.code === 'exited' && {code: 'vetoed'})};
 }
 
-async function act(host: DriverHost, order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {
-  const {resource, context} = order;
-  const result = await call({host, ...order, action, argv: [resource.script, action]});
-  return outcomeOf({program: resource.script, result, deadlineMs: context.deadlineMs});
+async function change(act: Act<ScriptResource>, action: 'start' | 'stop'): Promise<StepOutcome> {
+  const {resource} = act;
+  return runStep(act, action, [resource.script, action], resource.script);
 }
 
-async function probe(host: DriverHost, order: Order): Promise<ProbeOutcome> {
-  const {resource, context} = order;
+async function probe(act: Act<ScriptResource>): Promise<ProbeOutcome> {
+  const {resource} = act;
   if (resource.probe === 'none') {
     return unverifiable(`it has no status command (probe = none); ${lastActionCounts}`);
   }
-  const result = await call({host, ...order, action: 'status', argv: [resource.script, 'status']});
-  const {deadlineMs} = context;
-  return verdictOf({program: `${resource.script} status`, result, deadlineMs, table: 'lsb'});
+  const result = await call({...act, action: 'status', argv: [resource.script, 'status']});
+  return verdictOf(`${resource.script} status`, result, 'lsb');
 }

@@ -2,10 +2,11 @@
 
 import type {DriverContext} from '../../failover/types.ts';
 import type {RunAs} from '../../base/common/run-as.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {call, type DriverHost} from '../kit/call.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {outcomeOf} from '../kit/outcome.ts';
 import {serviceRid} from './triggers.ts';
+import {begun} from '../kit/context.ts';
 
 export interface ServiceCommand {
   /** A check is too frequent to be logged or recorded. */
@@ -20,20 +21,20 @@ export interface ServiceCommand {
 export async function runServiceCommand(
   host: DriverHost,
   {kind, name, argv, runAs}: ServiceCommand,
-  context: DriverContext,
+  given: DriverContext,
 ): Promise<string | null> {
-  const sinceMs = performance.now();
+  const context = begun(given);
   const before = await wordsBefore(runAs, context);
   if (!before.ok) return before.error;
   const result = await call({
     host,
     resource: {rid: serviceRid},
-    context: withRest(context, sinceMs),
+    context,
     action: kind === 'check' ? 'status' : 'run',
     name,
     argv,
     before: before.value,
   });
-  const outcome = outcomeOf({program: argv[0] ?? '', result, deadlineMs: context.deadlineMs});
+  const outcome = outcomeOf(argv[0] ?? '', result);
   return outcome.kind === 'done' ? null : outcome.detail;
 }

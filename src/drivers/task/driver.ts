@@ -5,22 +5,26 @@
  */
 
 import type {AnyTask} from './type.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
+import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import {ok} from '../../base/common/result.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {beside, confirmEnd} from '../beside/beside.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
-import {call, withRest, type DriverHost} from '../kit/call.ts';
+import {call, type DriverHost} from '../kit/call.ts';
 import {outcomeOf} from '../kit/outcome.ts';
+import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
 import {aroundService} from '../service/triggers.ts';
 import {storedVariables, withStored} from '../kit/stored.ts';
 import {actBetween} from '../layers/triggers.ts';
 import {neutral} from '../kit/verdict.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {defineDriver, actOf, type Act, type DefinedDriver} from '../kit/act.ts';
+import {stepOf} from '../kit/context.ts';
 
-export interface TaskDriver extends Driver<AnyTask> {
+export interface TaskDriver extends DefinedDriver<AnyTask> {
   /**
    * Runs the task once, and waits for it to finish. Configured commands run before and after the
    * task. The same task never runs twice at the same time.
@@ -33,27 +37,29 @@ export interface TaskDriver extends Driver<AnyTask> {
   ): Promise<StepOutcome>;
 }
 
-const neverStarted: StepOutcome = {kind: 'done', detail: 'nothing to do', durationMs: 0};
-
 export function createTaskDriver(host: DriverHost): TaskDriver {
   const runs = new Runs();
-  return {
+  const driver = defineDriver<AnyTask>(host, {
     type: 'task',
     label: taskLabel,
     describe: ({rid}, action) => (action === 'start' ? [] : [`cancel ${rid} if it is running`]),
     probe: async () => neutral('a task has no up or down state'),
     ready: async () => unmeasured('a start does not run it'),
-    start: async () => ({...neverStarted, untouched: true}),
-    async stop(resource, context) {
-      const current = await runs.end(keyOf(resource, context), context);
-      const ended = await confirmEnd({host, resource, context}, current);
+    start: async () => ({kind: 'done', detail: 'nothing to do', untouched: true}),
+    async stop(act) {
+      const {resource, context} = act;
+      const current = await runs.end(keyOf(act), context.deadline);
+      const ended = await confirmEnd(act, current);
       if (resource.type === 'task' || ended.kind !== 'done') return ended;
       // A task that an earlier daemon started may still run in its container.
-      const fault = await removeContainer({host, resource, context});
+      const fault = await removeContainer({...act, resource});
       return fault === null ? ended : {...ended, kind: 'unknown', detail: fault, lingering: true};
     },
+  });
+  return {
+    ...driver,
     run: (resource, context, unmet) =>
-      runs.run(keyOf(resource, context), context, async (within) => {
+      runs.run(keyOf({resource, context}), context, async (within) => {
         const refusal = (await unmet?.()) ?? null;
         if (refusal !== null) {
           return {kind: 'failed', detail: refusal, durationMs: 0, untouched: true};
@@ -62,7 +68,7 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
         const order = {host, action: 'run', context: within} as const;
         return actBetween(aroundService(order), (whole) =>
           actBetween({...order, rid, triggers, context: whole}, (rest) =>
-            runOnce(host, resource, rest),
+            runOnce(actOf(host, resource, rest)),
           ),
         );
       }),
@@ -75,27 +81,17 @@ export function taskLabel(resource: AnyTask): string {
   return commandLine([engine, image, ...command]);
 }
 
-function keyOf({rid}: AnyTask, {service}: DriverContext): string {
-  return `${service.name}/${rid}`;
-}
-
-async function runOnce(
-  host: DriverHost,
-  resource: AnyTask,
-  context: DriverContext,
-): Promise<StepOutcome> {
-  const sinceMs = performance.now();
+async function runOnce({host, resource, context}: Act<AnyTask>): Promise<StepOutcome> {
   const {onError} = resource;
   const ran =
     resource.type === 'task'
       ? await beside('command', callOnce, {host, resource, context}, {argv: resource.command})
       : await containerBeside({host, resource, context});
   if (ran.kind === 'done' || onError === null || context.signal.aborted) return ran;
-  const rest = withRest(context, sinceMs);
-  const told = await callOnce({host, resource, context: rest}, {argv: onError, isReport: true});
+  const told = await callOnce(stepOf({host, resource, context}), {argv: onError, isReport: true});
   const detail = `${ran.detail}; on_error: ${told.detail}`;
   const lingering = ran.lingering === true || told.lingering === true;
-  const durationMs = performance.now() - sinceMs;
+  const durationMs = context.deadline.spentMs;
   return {...ran, detail, durationMs, ...(lingering ? {lingering} : {})};
 }
 
@@ -104,20 +100,20 @@ async function containerBeside(job: Parameters<typeof runContainer>[0]): Promise
   if (ran.code !== 'signalled') return ran;
   // If it was the worker that was killed, nobody has removed the container.
   const {signal} = new AbortController();
-  const fault = await removeContainer({...job, context: {...job.context, signal}});
+  const deadline = Deadline.in(job.context.deadline.limitMs);
+  const fault = await removeContainer({...job, context: {...job.context, deadline, signal}});
   return fault === null ? ran : {...ran, detail: `${ran.detail}; ${fault}`, lingering: true};
 }
 
 export async function callOnce(
-  job: {readonly host: DriverHost; readonly resource: AnyTask; readonly context: DriverContext},
+  job: Act<AnyTask>,
   order: {readonly argv: readonly string[]; readonly isReport?: true},
 ): Promise<StepOutcome> {
   const {host, resource} = job;
-  const sinceMs = performance.now();
   const runAs = resource.type === 'task' ? resource.runAs : null;
   const before = runAs === null ? ok([]) : await wordsBefore(runAs, job.context);
   const stored = await storedVariables(resource.type === 'task' ? resource : {}, job.context);
-  const durationMs = performance.now() - sinceMs;
+  const durationMs = job.context.deadline.spentMs;
   if (!before.ok) return {kind: 'failed', detail: before.error, durationMs, untouched: true};
   // Some environment variables are read from files. If such a file can not be read, fail without
   // running the command. The exception is an `on_error` command (`isReport`): its job is to report
@@ -126,9 +122,7 @@ export async function callOnce(
     return {kind: 'failed', detail: stored.fault, durationMs, untouched: true};
   }
   const variables = withStored(runAs?.environment ?? new Map(), stored);
-  const context = withRest(job.context, sinceMs);
-  const own = {context, before: before.value, ...variables};
+  const own = {context: job.context, before: before.value, ...variables};
   const result = await call({host, resource, argv: order.argv, ...own, action: 'run'});
-  const {deadlineMs} = context;
-  return outcomeOf({program: order.argv[0] ?? '', result, deadlineMs});
+  return outcomeOf(order.argv[0] ?? '', result);
 }

@@ -23,6 +23,7 @@ import {look as lookAtClones} from '../../drivers/array/symclone/driver.ts';
 import {look as lookAtPairs} from '../../drivers/array/symsrdfs/driver.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {contextOf, verdict, type Called, type Verdict} from './trial.ts';
+import {begun} from '../../drivers/kit/context.ts';
 
 export interface Subject<Resource = ResourceConfig> {
   readonly config: ClusterConfig;
@@ -43,7 +44,7 @@ export function askReplica(subject: Subject, calls: Called[]): Promise<Verdict> 
 }
 
 function orderOf<Resource>({node, root, service, resource}: Subject<Resource>) {
-  return {host: {node, root}, resource, context: contextOf(service)};
+  return {host: {node, root}, resource, context: begun(contextOf(service))};
 }
 
 /** The array's own client is a program of this host, so its calls are noted already. */
@@ -136,7 +137,7 @@ const diskStates = [
 
 async function askDrbd(subject: Subject<ResourceOf<'disk.drbd'>>): Promise<Verdict> {
   const {name} = subject.resource;
-  const reading = await lookAt({...orderOf(subject), sinceMs: performance.now()});
+  const reading = await lookAt(orderOf(subject));
   if (typeof reading === 'string') return verdict(false, reading);
   if (reading === null) return ['not-tried', `${name} is not set up here`];
   const {role, volumes, peers} = reading;

@@ -4,7 +4,7 @@ import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/base/common/ids.ts';
+import {resourceId, nodeName} from '../../../src/base/common/ids.ts';
 import {serviceOf} from '../../drivers/scripts.ts';
 import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {setLinks, stopSide, type Group, type State} from '../../emulators/threepar/state.ts';
@@ -90,6 +90,7 @@ export class Run {
     const at = node ?? this.#from.node;
     const {arrays} = this;
     const driver = createHp3parDriver({
+      node: nodeName('node1'),
       pool: arrays.pool(),
       wallMs: () => arrays.nowMs,
       pauseMs: 1,

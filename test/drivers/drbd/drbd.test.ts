@@ -4,7 +4,7 @@ import {mkdir, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
-import {createDrbdDriver, partOf} from '../../../src/drivers/disk/drbd/driver.ts';
+import {createDrbdDriver} from '../../../src/drivers/disk/drbd/driver.ts';
 import {outdate} from '../../../src/drivers/disk/drbd/outdate.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
@@ -12,6 +12,7 @@ import {DrbdPair, type DrbdNode} from '../../emulators/drbd/pair.ts';
 import {eventually} from '../../eventually.ts';
 import {asking, contextFor, makeFolder, runOn, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';
+import {actOf} from '../../../src/drivers/kit/act.ts';
 
 const canEmulate = process.getuid?.() === 0;
 
@@ -127,7 +128,9 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
       programs: pair.programs.get('node2')!,
       root: folder.path,
     };
-    const parts = ['tie', 'node3', 'node1'].map((one) => partOf(host, disk, name(one)));
+    const parts = ['tie', 'node3', 'node1'].map((one) =>
+      createDrbdDriver(host).copyPart(disk, name(one)),
+    );
     expect(await Promise.all(parts)).toEqual(['client', 'replica', 'node']);
     // The primary dies: they are no reason to wait, and no copy that follows.
     pair.kernels.off.add('node2');
@@ -211,7 +214,7 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
   it('is marked as old for another node that writes on, but not where it is written', async () => {
     const mark = async (node: DrbdNode): Promise<unknown> => {
       const host = {node: nodeName(node), programs: pair.programs.get(node)!, root: folder.path};
-      return (await outdate(host, disk, contextFor(disk, {deadlineMs: 30_000}))).fate;
+      return (await outdate(actOf(host, disk, contextFor(disk, {deadlineMs: 30_000})))).fate;
     };
     await settle('node1', 'node2');
     await act('node1', 'start', agreed);

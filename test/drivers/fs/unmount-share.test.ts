@@ -6,6 +6,7 @@ import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
+import {begun} from '../../../src/drivers/kit/context.ts';
 
 /** How long the server takes for an answer, ms. */
 const server = vi.hoisted(() => ({answerMs: 0}));
@@ -44,7 +45,7 @@ async function stop(mountPoint: string, script: string, deadlineMs: number) {
   const fault = await unmount({
     host: {node: nodeName('node1'), programs: {umount}},
     resource,
-    context: contextFor(resource, {deadlineMs}),
+    context: begun(contextFor(resource, {deadlineMs})),
     mountPoint,
     place: {root: '', process: 'self', mounts: async () => [{...mount, isReadOnly: false}]},
     isRemote: true,

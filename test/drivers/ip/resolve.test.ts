@@ -6,8 +6,9 @@ import {searched} from '../../../src/drivers/ip/name-servers.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
 import {NameServer, type NameRow} from '../../emulators/name-server.ts';
+import {Deadline} from '../../../src/base/host/deadline.ts';
 
-const patience = {deadlineMs: 60_000, signal: new AbortController().signal};
+const patience = {deadline: Deadline.in(3_600_000), signal: new AbortController().signal};
 const text = (found: IpAddress | string): string =>
   typeof found === 'string' ? found : found.text;
 const none = 'could not resolve www.example.org to an ip address';
@@ -60,7 +61,7 @@ describe('the address of a name', () => {
   test('a server that keeps silent is given up at the deadline, and at a cancel', async () => {
     server.table.set('www.example.org', {a: 'silence', aaaa: 'silence'});
     // What is left of a deadline is no whole number.
-    const short = {...patience, deadlineMs: 300.5};
+    const short = {...patience, deadline: Deadline.in(300.5)};
     const late = `${none}: the name servers did not answer in time`;
     expect(await forgetful().resolve('www.example.org', short)).toBe(late);
     const ending = new AbortController();

@@ -7,6 +7,7 @@ import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/iscs
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
 import {naming} from '../../naming.ts';
+import {actOf} from '../../../src/drivers/kit/act.ts';
 
 let folder: Folder;
 beforeEach(async () => {
@@ -37,7 +38,7 @@ async function read(script: string, deadlineMs = 15_000): Promise<Kept | null> {
   const zfs = await folder.script('zfs', script);
   const host = {node: nodeName('node1'), programs: {zfs}};
   const context = contextFor(share, {deadlineMs});
-  return readKept({host, resource: share, context, sinceMs: performance.now()});
+  return readKept(actOf(host, share, context));
 }
 
 test('none, the same and another one are told apart', async () => {
@@ -69,7 +70,7 @@ test('the log says if the identity could not be stored', async () => {
   const lastLine = async (script: string): Promise<string | undefined> => {
     const host = {node: nodeName('node1'), programs: {zfs: await folder.script('zfs', script)}};
     const context = contextFor(share);
-    const order = {host, resource: share, context, sinceMs: performance.now()};
+    const order = actOf(host, share, context);
     await keepIdentity(order, {dataset: 'tank/lun0', value: '-', fault: null});
     return context.lines.at(-1);
   };

@@ -19,6 +19,7 @@ import {must} from '../../cluster/harness/command.ts';
 import {askReady, contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {inShort} from '../in-short.ts';
 import {naming} from '../../naming.ts';
+import {begun} from '../../../src/drivers/kit/context.ts';
 
 const name = 'iqn.1998-01.com.vmware:vh0';
 const hasTgt = existsSync('/usr/sbin/tgtd') && process.getuid?.() === 0;
@@ -194,7 +195,7 @@ describe.skipIf(!hasTgt)('a disk over the network', {timeout: 60_000}, () => {
     const host = {node: nodeName('dr1'), programs: {tgtadm: admin, zfs}};
     const at = (one: IscsiShare) => {
       const service = serviceOf([mount, one]);
-      return {host, place, context: contextFor(one, {service, deadlineMs: 20_000})};
+      return {host, place, context: begun(contextFor(one, {service, deadlineMs: 20_000}))};
     };
     const own = {...share, clients: [name]};
     const lines = await showLuns(at(own));

@@ -6,7 +6,7 @@ import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import {baseDefaults} from '../../../src/config/resources/base.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/base/common/ids.ts';
+import {resourceId, nodeName} from '../../../src/base/common/ids.ts';
 import type {ProofClass} from '../../../src/base/common/proof.ts';
 import {ArraysInProcess} from '../../emulators/threepar/in-process.ts';
 import {answerOf} from '../../emulators/threepar/commands.ts';
@@ -28,6 +28,7 @@ class Desk {
   constructor(arrays = new ArraysInProcess(), pool = arrays.pool()) {
     this.arrays = arrays;
     this.driver = createHp3parDriver({
+      node: nodeName('node1'),
       pool,
       wallMs: () => arrays.nowMs,
       pauseMs: 1,

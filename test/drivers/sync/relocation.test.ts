@@ -7,7 +7,7 @@ import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {resourceId} from '../../../src/base/common/ids.ts';
+import {resourceId, nodeName} from '../../../src/base/common/ids.ts';
 import {Bench, type Door} from '../../emulators/threepar/bench.ts';
 import {setLinks} from '../../emulators/threepar/state.ts';
 import {serviceOf} from '../scripts.ts';
@@ -29,7 +29,7 @@ class Sites {
     const find = (name: string): ArrayConfig | null =>
       configs.find((one) => one.name === name) ?? null;
     const driver = (): ReturnType<typeof createHp3parDriver> =>
-      createHp3parDriver({pool: createArrayPool({find}), pauseMs: 20});
+      createHp3parDriver({node: nodeName('node1'), pool: createArrayPool({find}), pauseMs: 20});
     this.#drivers = {node1: driver(), node2: driver()};
   }
 

@@ -215,6 +215,23 @@ describe('a copy that', {timeout: 60_000}, () => {
     }
   });
 
+  test('takes an hour is done, though a look at the datasets may take only minutes', async () => {
+    const rig = await makeRig();
+    const now = performance.now.bind(performance);
+    let skippedMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+    try {
+      const log = (line: string): void => {
+        if (line.startsWith('zfs send')) skippedMs = 3_600_000;
+      };
+      expect(await rig.copy(zfsCopy, {deadlineMs: day, log})).toMatchObject({kind: 'done'});
+      expect(skippedMs).toBe(3_600_000);
+    } finally {
+      clock.mockRestore();
+      await rig.end();
+    }
+  });
+
   test.each(faults)('$title', async ({arrange, says, mend}) => {
     const rig = await makeRig();
     try {

@@ -12,6 +12,7 @@ import {faultOfTransfer} from '../../../src/drivers/copy/zfs/rules/transfer-faul
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {zfsCopy} from '../sync/zfs-rig.ts';
+import {Deadline} from '../../../src/base/host/deadline.ts';
 
 /** The device of a volume is there from the look with the number `comesAt` on. */
 const device = vi.hoisted(() => ({looks: 0, comesAt: 1}));
@@ -104,9 +105,15 @@ test.each<Partial<FsResource>>([
 
 test('the wait for a volume that never comes ends, at once if it is aborted', async () => {
   device.comesAt = Infinity;
-  await untilDevice('/dev/zvol/tank/v', {signal: AbortSignal.abort(), deadlineMs: 60_000});
+  await untilDevice('/dev/zvol/tank/v', {
+    signal: AbortSignal.abort(),
+    deadline: Deadline.in(60_000),
+  });
   expect(device.looks).toBe(0);
-  await untilDevice('/dev/zvol/tank/v', {signal: new AbortController().signal, deadlineMs: 300});
+  await untilDevice('/dev/zvol/tank/v', {
+    signal: new AbortController().signal,
+    deadline: Deadline.in(300),
+  });
   expect(device.looks).toBeLessThan(4);
 });
 

@@ -9,6 +9,7 @@ import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
+import {Deadline} from '../../../src/base/host/deadline.ts';
 
 let folder: Folder;
 let rig: Rig | null = null;
@@ -57,7 +58,7 @@ describe('the deadline of an action', () => {
       context: {
         service: web,
         epoch: 1,
-        deadlineMs: 2_000,
+        deadline: Deadline.in(2_000),
         signal: new AbortController().signal,
         log: () => undefined,
       },

@@ -97,9 +97,9 @@ export const processes: readonly Defect[] = [
   },
   {
     name: 'the time of the check script does not count in the deadline of the start',
-    file: 'drivers/script/driver.ts',
-    find: 'const context = withRest(order.context, sinceMs);',
-    replace: 'const {context} = order;',
+    file: 'base/host/deadline.ts',
+    find: 'Math.min(limitMs, this.leftMs)',
+    replace: 'Math.min(limitMs, this.limitMs)',
     by: {test: 'test/drivers/script.test.ts'},
   },
   {
@@ -112,8 +112,8 @@ export const processes: readonly Defect[] = [
   {
     name: 'each command around an action has the whole deadline of it',
     file: 'drivers/layers/triggers.ts',
-    find: 'await runOne({...around, context: withRest(around.context, sinceMs)}, trigger);',
-    replace: 'await runOne(around, trigger);',
+    find: 'runOne(stepOf(whole), ',
+    replace: 'runOne({...whole, context: begun(around.context)}, ',
     by: {test: 'test/drivers/triggers.test.ts'},
   },
   {
@@ -126,8 +126,8 @@ export const processes: readonly Defect[] = [
   {
     name: 'the time in which a record waits for the disk does not count in the deadline',
     file: 'drivers/kit/call.ts',
-    find: 'runEntered(withRestOf(order, sinceMs), record, group)',
-    replace: 'runEntered(order, record, group)',
+    find: 'deadlineMs: order.context.deadline.leftMs,',
+    replace: 'deadlineMs: order.context.deadline.limitMs,',
     by: {test: 'test/failover/io/deadline.test.ts'},
   },
 ];

@@ -6,7 +6,7 @@ export const programs: readonly Defect[] = [
   {
     name: 'a container that podman has given up is down while a process of it is left',
     file: 'drivers/container/image/driver.ts',
-    find: 'code === unseenEnd ? await lookBehind(order, id) : null',
+    find: 'code === unseenEnd ? await lookBehind(act, id) : null',
     replace: 'null',
     by: {test: 'test/conformance/podman.test.ts', title: 'did not see end'},
   },

@@ -6,14 +6,15 @@
  */
 
 import type {AppResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
+import {keyOf} from '../../kit/resource-groups.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {missingMount} from './unmounted-program.ts';
-import {call, prepareCall, withRest, type Call, type DriverHost} from '../../kit/call.ts';
+import {call, prepareCall, type Call, type DriverHost} from '../../kit/call.ts';
 import {CalledLaunchers} from '../../../base/host/called-launchers.ts';
 import {readLaunchers, type LaunchersRead} from '../../../base/host/launchers.ts';
-import {outcomeOf} from '../../kit/outcome.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {withOthers} from '../../kit/script-copy.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
@@ -28,39 +29,36 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, refusal, unmeasured} from '../../kit/ready/answers.ts';
 import {commandReady, programReady} from '../../kit/ready/programs.ts';
 import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
-export function createAppDriver(host: DriverHost): Driver<AppResource> {
+export function createAppDriver(host: DriverHost): DefinedDriver<AppResource> {
   /** The resources that this daemon has stopped successfully and has not started since. */
   const stopped = new Set<string>();
   const called = new CalledLaunchers(host.environment?.['HA_STATE']);
-  const keyOf = ({rid}: AppResource, {service}: DriverContext): string => `${service.name}/${rid}`;
-  const actAndNote = async (order: Order, action: 'start' | 'stop'): Promise<StepOutcome> => {
-    const key = keyOf(order.resource, order.context);
-    const outcome = await act(order, action);
+
+  const actAndNote = async (act: AppAct, action: 'start' | 'stop'): Promise<Untimed> => {
+    const key = keyOf(act);
+    const outcome = await change(act, action);
     if (action === 'stop' && outcome.kind === 'done') stopped.add(key);
     else if (outcome.untouched !== true) stopped.delete(key);
     return outcome;
   };
-  return {
+  return defineDriver(host, {
     type: 'app',
     startsAgain: true,
     label,
-    describe: (resource, action) => describe(resource, action),
-    foresee: (resource, action, context) => foresee({host, resource, context}, action),
+    describe,
+    foresee,
     prepare: ({start}) => prepareCall(start?.[0]),
-    probe: (resource, context) =>
-      probe({host, resource, context, called, wasStopped: stopped.has(keyOf(resource, context))}),
-    ready: (resource, context) => ready({host, resource, context}),
-    start: (resource, context) => actAndNote({host, resource, context, called}, 'start'),
-    stop: (resource, context) => actAndNote({host, resource, context, called}, 'stop'),
-  };
+    probe: (act) => probe({...act, called, wasStopped: stopped.has(keyOf(act))}),
+    ready,
+    start: (act) => actAndNote({...act, called}, 'start'),
+    stop: (act) => actAndNote({...act, called}, 'stop'),
+  });
 }
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: AppResource;
-  readonly context: DriverContext;
+interface AppAct extends Act<AppResource> {
   readonly wasStopped?: boolean;
   readonly called?: CalledLaunchers;
 }
@@ -80,11 +78,11 @@ function describe(resource: AppResource, action: 'start' | 'stop'): readonly str
 }
 
 /** Lists the existing launchers in the order in which they are called. */
-async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly string[]> {
-  const {resource, context} = order;
+async function foresee(act: AppAct, action: 'start' | 'stop'): Promise<readonly string[]> {
+  const {resource, context} = act;
   const {launchers} = resource;
   if (launchers === null || resource[action] !== null) return describe(resource, action);
-  const read = await readWithin(order);
+  const read = await readWithin(act);
   if (read.ok) return read.launchers[action].map((name) => `${launchers}/${name} ${action}`);
   const point = await missingMount(launchers, context);
   if (point === null) return [`# ${read.fault}`];
@@ -94,158 +92,134 @@ async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly
   ];
 }
 
-async function ready(order: Order): Promise<Readiness> {
-  const {start, launchers} = order.resource;
-  if (start !== null) return commandReady(order, start[0] ?? '', order.resource);
+async function ready(act: AppAct): Promise<Readiness> {
+  const {start, launchers} = act.resource;
+  if (start !== null) return commandReady(act, start[0] ?? '', act.resource);
   if (launchers === null) return unmeasured('it has no start command');
-  const covered = onOwnStorage(order, launchers);
+  const covered = onOwnStorage(act, launchers);
   if (covered !== null) return covered;
-  const read = await readWithin(order);
-  if (!read.ok) return unlessProvided(order, refusal(read.fault), {path: launchers});
+  const read = await readWithin(act);
+  if (!read.ok) return unlessProvided(act, refusal(read.fault), {path: launchers});
   const paths = read.launchers.start.map((name) => `${launchers}/${name}`);
   if (paths.length === 0) return unmeasured(`${launchers} has no start script`);
-  return allOf(...paths.map((path) => programReady(order, path)));
+  return allOf(...paths.map((path) => programReady(act, path)));
 }
 
-async function act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {
-  const command = order.resource[action];
-  if (command !== null) return callOnce(order, action, command);
-  if (order.resource.launchers !== null) return callLaunchers(order, action);
-  return {
-    kind: 'done',
-    code: 'nothing-to-do',
-    detail: `no ${action} command: nothing to do`,
-    durationMs: 0,
-  };
+async function change(act: AppAct, action: 'start' | 'stop'): Promise<Untimed> {
+  const command = act.resource[action];
+  if (command !== null) return callOnce(act, action, command);
+  if (act.resource.launchers !== null) return callLaunchers(act, action);
+  return {kind: 'done', code: 'nothing-to-do', detail: `no ${action} command: nothing to do`};
 }
 
 async function callOnce(
-  order: Order,
+  act: AppAct,
   action: 'start' | 'stop',
   argv: readonly string[],
-): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const before = await wordsBefore(order.resource.runAs, order.context);
-  if (!before.ok) return {kind: 'failed', detail: before.error, durationMs: 0, untouched: true};
-  const stored = await storedVariables(order.resource, withRest(order.context, sinceMs));
+): Promise<Untimed> {
+  const before = await wordsBefore(act.resource.runAs, act.context);
+  if (!before.ok) return refused(before.error);
+  const stored = await storedVariables(act.resource, act.context);
   if (stored.fault !== null) {
-    if (action === 'start') {
-      return {kind: 'failed', detail: stored.fault, durationMs: 0, untouched: true};
-    }
-    order.context.log(
+    if (action === 'start') return refused(stored.fault);
+    act.context.log(
       `running the stop command, although some of its variables can not be read: ${stored.fault}`,
     );
   }
-  const context = withRest(order.context, sinceMs);
-  const result = await call({
-    ...order,
-    context,
-    action,
-    argv,
-    ...ownPart(order, before.value, stored),
-  });
-  return outcomeOf({program: argv[0] ?? '', result, deadlineMs: order.context.deadlineMs});
+  const result = await call({...act, action, argv, ...ownPart(act, before.value, stored)});
+  return outcomeOf(argv[0] ?? '', result);
 }
 
 /**
  * Calls the launchers in order until one fails. The time limit of the action applies to all of them
  * together.
  */
-async function callLaunchers(order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const folder = order.resource.launchers ?? '';
-  const read = await readWithin(order);
-  const finished = (outcome: Omit<StepOutcome, 'durationMs'>): StepOutcome => ({
-    ...outcome,
-    durationMs: performance.now() - sinceMs,
-  });
-  if (!read.ok)
-    return finished({kind: 'failed', code: 'unreadable', detail: read.fault, untouched: true});
-  for (const finding of read.launchers.findings) order.context.log(`${folder}: ${finding}`);
-  const {onlyNew = false} = order.context;
-  const done = onlyNew ? [...((await calledOf(order)) ?? [])] : [];
+async function callLaunchers(act: AppAct, action: 'start' | 'stop'): Promise<Untimed> {
+  const folder = act.resource.launchers ?? '';
+  const read = await readWithin(act);
+
+  if (!read.ok) return refused(read.fault, 'unreadable');
+  for (const finding of read.launchers.findings) act.context.log(`${folder}: ${finding}`);
+  const {onlyNew = false} = act.context;
+  const done = onlyNew ? [...((await calledOf(act)) ?? [])] : [];
   const names = read.launchers[action].filter((name) => !done.includes(name));
-  if (!onlyNew) await noteCalled(order, null);
+  if (!onlyNew) await noteCalled(act, null);
   for (const [index, name] of names.entries()) {
-    const context = withRest(order.context, sinceMs);
-    const outcome = await callOnce({...order, context}, action, [`${folder}/${name}`, action]);
+    const outcome = await callOnce(stepOf(act), action, [`${folder}/${name}`, action]);
     if (outcome.kind === 'done') {
       done.push(name);
-      if (onlyNew) await noteCalled(order, done);
+      if (onlyNew) await noteCalled(act, done);
       continue;
     }
-    const {untouched, ...begun} = outcome;
-    return finished(index === 0 && untouched === true ? outcome : begun);
+    const {untouched, ...touched} = outcome;
+    return index === 0 && untouched === true ? outcome : touched;
   }
-  if (action === 'start' && !onlyNew) await noteCalled(order, done);
+  if (action === 'start' && !onlyNew) await noteCalled(act, done);
   const letter = action === 'start' ? 'S' : 'K';
   if (names.length === 0) {
     const detail = `${folder} has no ${action} script (${letter}*): nothing to do`;
-    return finished({kind: 'done', code: 'nothing-to-do', detail});
+    return {kind: 'done', code: 'nothing-to-do', detail};
   }
-  const took = formatDuration(performance.now() - sinceMs);
-  return finished({kind: 'done', detail: `${names.join(', ')}: exit code 0 after ${took}`});
+  const took = formatDuration(act.context.deadline.spentMs);
+  return {kind: 'done', detail: `${names.join(', ')}: exit code 0 after ${took}`};
 }
 
 /** The start launchers that were called since the last stop. Null if that is not known. */
-async function calledOf({called, resource, context}: Order): Promise<readonly string[] | null> {
+async function calledOf({called, resource, context}: AppAct): Promise<readonly string[] | null> {
   const found = await called?.read(context.service.name, resource.rid);
   return found?.folder === resource.launchers ? found.names : null;
 }
 
-async function noteCalled(order: Order, names: readonly string[] | null): Promise<void> {
-  const {rid, launchers: folder} = order.resource;
+async function noteCalled(act: AppAct, names: readonly string[] | null): Promise<void> {
+  const {rid, launchers: folder} = act.resource;
   const called = names === null || folder === null ? null : {folder, names};
-  await order.called?.write(order.context.service.name, rid, called);
+  await act.called?.write(act.context.service.name, rid, called);
 }
 
 /** If the resource is down, a start calls all launchers anyway. */
-async function withAdded(order: Order, seen: ProbeOutcome): Promise<ProbeOutcome> {
-  const {start, launchers} = order.resource;
+async function withAdded(act: AppAct, seen: ProbeOutcome): Promise<ProbeOutcome> {
+  const {start, launchers} = act.resource;
   if (start !== null || launchers === null || seen.state === 'down') return seen;
-  const called = await calledOf(order);
-  const read = called === null || seen.code === 'unreadable' ? null : await readWithin(order);
+  const called = await calledOf(act);
+  const read = called === null || seen.code === 'unreadable' ? null : await readWithin(act);
   const added = read?.ok ? read.launchers.start.filter((name) => !called?.includes(name)) : [];
   if (added.length === 0) return seen;
-  const how = `ha start ${order.context.service.name}`;
+  const how = `ha start ${act.context.service.name}`;
   const detail = `${seen.detail}; not called yet: ${added.join(', ')} (type: ${how})`;
   return {...seen, unfinished: true, detail};
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const seen = await withAdded(order, await ask(order));
-  const {check, launchers, encap} = order.resource;
+async function probe(act: AppAct): Promise<ProbeOutcome> {
+  const seen = await withAdded(act, await ask(act));
+  const {check, launchers, encap} = act.resource;
   const path = check?.[0] ?? launchers;
   // Paths in a container can not be checked from the host.
   if (seen.state !== 'unknown' || !seen.verifiable || path === null || encap) return seen;
-  const point = await missingMount(path, order.context);
+  const point = await missingMount(path, act.context);
   if (point === null) return seen;
   return answer('down', `${path} is on ${point}, which is not mounted here`, 'absent');
 }
 
-async function ask(order: Order): Promise<ProbeOutcome> {
-  const {check, launchers} = order.resource;
-  if (check !== null) return probeCommand(order, check);
-  if (launchers !== null) return probeLaunchers(order, launchers);
+async function ask(act: AppAct): Promise<ProbeOutcome> {
+  const {check, launchers} = act.resource;
+  if (check !== null) return probeCommand(act, check);
+  if (launchers !== null) return probeLaunchers(act, launchers);
   return unverifiable(`it has no check command; ${lastActionCounts}`);
 }
 
-async function probeCommand(order: Order, check: readonly string[]): Promise<ProbeOutcome> {
-  const sinceMs = performance.now();
-  const {resource} = order;
-  const before = await wordsBefore(resource.runAs, order.context);
+async function probeCommand(act: AppAct, check: readonly string[]): Promise<ProbeOutcome> {
+  const {resource} = act;
+  const before = await wordsBefore(resource.runAs, act.context);
   if (!before.ok) return answer('unknown', before.error);
-  const stored = await storedVariables(resource, withRest(order.context, sinceMs));
-  const own = ownPart(order, before.value, stored);
-  const context = withRest(order.context, sinceMs);
-  const result = await call({...order, context, action: 'status', argv: check, ...own});
-  const {deadlineMs} = context;
-  const asked = {program: check[0] ?? '', result, deadlineMs};
+  const stored = await storedVariables(resource, act.context);
+  const own = ownPart(act, before.value, stored);
+  const result = await call({...act, action: 'status', argv: check, ...own});
+  const program = check[0] ?? '';
   const {retcodes} = resource;
   const verdict =
     retcodes === null
-      ? verdictOf({...asked, table: 'lsb'})
-      : verdictByCodes({...asked, codes: retcodes});
+      ? verdictOf(program, result, 'lsb')
+      : verdictByCodes(program, result, retcodes);
   const seen = resource.keepsCopy === true ? withOthers(verdict, result.stdout) : verdict;
   if (stored.fault === null) return seen;
   const detail = `${seen.detail}, but ${stored.fault}`;
@@ -256,7 +230,7 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
   // There is one exception, without which no stop could be confirmed: after a successful stop,
   // "down" is reported as "can not be probed". With that result, the successful stop is enough for
   // the resource to count as stopped.
-  return seen.state === 'down' && order.wasStopped === true
+  return seen.state === 'down' && act.wasStopped === true
     ? unverifiable(`${detail}; ${lastActionCounts}`)
     : answer('unknown', detail);
 }
@@ -266,7 +240,7 @@ async function probeCommand(order: Order, check: readonly string[]): Promise<Pro
  * and limits.
  */
 function ownPart(
-  {resource}: Order,
+  {resource}: AppAct,
   before: readonly string[],
   stored: StoredVariables,
 ): Pick<Call, 'environment' | 'hidden' | 'before'> {
@@ -277,9 +251,8 @@ function ownPart(
  * Probes all launchers. The state is up if all of them report up, and down if all report down.
  * Otherwise it is unknown. The detail has the answer of each launcher.
  */
-async function probeLaunchers(order: Order, folder: string): Promise<ProbeOutcome> {
-  const sinceMs = performance.now();
-  const read = await readWithin(order);
+async function probeLaunchers(act: AppAct, folder: string): Promise<ProbeOutcome> {
+  const read = await readWithin(act);
   if (!read.ok) return answer('unknown', read.fault, 'unreadable');
   const {check, findings} = read.launchers;
   if (check.length === 0) {
@@ -288,11 +261,9 @@ async function probeLaunchers(order: Order, folder: string): Promise<ProbeOutcom
   }
   const answers: ProbeOutcome[] = [];
   for (const name of check) {
-    const context = withRest(order.context, sinceMs);
     const argv = [`${folder}/${name}`, 'status'];
-    const result = await call({...order, context, action: 'status', argv});
-    const {deadlineMs} = context;
-    answers.push(verdictOf({program: name, result, deadlineMs, table: 'launcher'}));
+    const result = await call({...act, action: 'status', argv});
+    answers.push(verdictOf(name, result, 'launcher'));
   }
   return answer(commonState(answers), [...answers.map(said), ...findings].join('; '));
 }
@@ -307,8 +278,8 @@ function commonState(answers: readonly ProbeOutcome[]): ProbeOutcome['state'] {
 }
 
 /** Reads the launcher folder with a timeout, because its file system may hang. */
-async function readWithin(order: Order): Promise<LaunchersRead> {
-  const folder = order.resource.launchers ?? '';
+async function readWithin(act: AppAct): Promise<LaunchersRead> {
+  const folder = act.resource.launchers ?? '';
   const fault = `${folder}: its file system does not answer`;
-  return Deadline.in(order.context.deadlineMs).race(readLaunchers(folder), {ok: false, fault});
+  return act.context.deadline.race(readLaunchers(folder), {ok: false, fault});
 }

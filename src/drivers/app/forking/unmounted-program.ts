@@ -6,10 +6,10 @@
 
 import {lstat, readlink} from 'node:fs/promises';
 import {dirname, resolve} from 'node:path';
-import type {ServiceConfig} from '../../../config/types.ts';
 import {mountAt} from '../../fs/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {inTime} from '../../../base/host/in-time.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** Maximum number of links that are followed. */
 const linksMax = 8;
@@ -21,13 +21,14 @@ const linksMax = 8;
  */
 export function missingMount(
   path: string,
-  {service, deadlineMs}: {readonly service: ServiceConfig; readonly deadlineMs: number},
+  {service, deadline}: ActContext,
 ): Promise<string | null> {
   const points = service.resources.flatMap((one) =>
     one.type === 'fs' && !one.encap ? [one.mountPoint] : [],
   );
   if (points.length === 0) return Promise.resolve(null);
-  const what = {name: `away ${path}`, deadlineMs, late: null};
+  // It is also asked after a check that has used up the time.
+  const what = {name: `away ${path}`, deadlineMs: deadline.limitMs, late: null};
   return inTime(what, () => missingBelow(path, points));
 }
 

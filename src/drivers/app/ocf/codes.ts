@@ -7,8 +7,7 @@
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {quotedOutput} from '../../../base/host/output.ts';
-import type {RunResult} from '../../../base/host/run.ts';
-import {codeOf, sentence} from '../../kit/outcome.ts';
+import {codeOf, sentence, type Ran} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 
 interface OcfCode {
@@ -44,17 +43,13 @@ export const ocfNotInstalled = 5;
 export const ocfUnimplemented = 3;
 
 /** Describes the result of one agent call in one line, for the log and the status. */
-export function ocfSentence(call: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-}): string {
-  const {result, program} = call;
-  if (result.kind !== 'exited' || result.code === null || result.code === 0) return sentence(call);
+export function ocfSentence(program: string, result: Ran): string {
+  if (result.kind !== 'exited' || result.code === null || result.code === 0)
+    return sentence(program, result);
   const means = ocfCodes[result.code]?.means ?? 'not an exit code of the OCF standard';
   const reason = exitReason(result.stderr);
   // If the agent gives no reason, `sentence` quotes its last line of output.
-  if (reason === '') return `${sentence(call)} (${means})`;
+  if (reason === '') return `${sentence(program, result)} (${means})`;
   const took = formatDuration(result.durationMs);
   const name = quotedOutput(program, 200);
   return `${name}: exit code ${result.code} after ${took} (${means}): ${reason}`;
@@ -76,18 +71,17 @@ export function exitReason(stderr: string): string {
  * here and has not been stopped since (`wasUp`), it could still be running, so the state is
  * unknown.
  */
-export function ocfVerdict(asked: {
-  readonly program: string;
-  readonly result: RunResult;
-  readonly deadlineMs: number;
-  readonly wasUp: boolean;
-}): ProbeOutcome {
-  const text = ocfSentence(asked);
-  const {kind, code} = asked.result;
-  if (kind !== 'exited' || code === null) return answer('unknown', text, codeOf(asked.result));
-  if (code === ocfNotInstalled && !asked.wasUp) return answer('down', text);
+export function ocfVerdict(
+  program: string,
+  result: Ran,
+  {wasUp}: {readonly wasUp: boolean},
+): ProbeOutcome {
+  const text = ocfSentence(program, result);
+  const {kind, code} = result;
+  if (kind !== 'exited' || code === null) return answer('unknown', text, codeOf(result));
+  if (code === ocfNotInstalled && !wasUp) return answer('down', text);
   const known = ocfCodes[code];
   if (known === undefined) return answer('unknown', text);
-  const outcome = answer(known.monitor, code === 0 ? sentence(asked) : text);
+  const outcome = answer(known.monitor, code === 0 ? sentence(program, result) : text);
   return known.broken === true ? {...outcome, broken: true} : outcome;
 }

@@ -6,13 +6,12 @@
 
 import {mkdir} from 'node:fs/promises';
 import type {OcfResource} from './type.ts';
-import type {Driver, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {shellWord} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import type {RunResult} from '../../../base/host/run.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {ocfSentence, ocfUnimplemented, ocfVerdict} from './codes.ts';
-import {outcomeOf} from '../../kit/outcome.ts';
+import {outcomeOf, type Ran, type Untimed} from '../../kit/outcome.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady} from '../../kit/ready/answers.ts';
 import {programReady} from '../../kit/ready/programs.ts';
@@ -20,11 +19,13 @@ import {system} from '../../../base/os/system.ts';
 import type {AgentNews, AgentNotice} from '../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Action, AgentPorts, Order} from './promotable/agent.ts';
+import type {Action, AgentPorts} from './promotable/agent.ts';
 import {Instance} from './promotable/instance.ts';
 import {cloneVariables, instanceName, meta, type Variables} from './variables.ts';
+import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
-interface OcfDriver extends Driver<OcfResource> {
+interface OcfDriver extends DefinedDriver<OcfResource> {
   /** Answers the instance of a promotable resource on another node. */
   hear(resource: OcfResource, service: ServiceConfig, news: AgentNews): Promise<readonly string[]>;
   close(): void;
@@ -38,27 +39,28 @@ export function createOcfDriver(host: DriverHost): OcfDriver {
     if (!instances.has(name)) instances.set(name, new Instance(agents, name));
     return instances.get(name)!;
   };
-  const act =
-    (action: 'start' | 'stop'): OcfDriver['start'] =>
-    (resource, context) =>
-      resource.part === undefined
-        ? agents[action]({resource, context})
-        : instanceFor(resource, context.service).act({resource, context}, verbOf(resource, action));
-  return {
+  const change = (action: 'start' | 'stop') => (act: Act<OcfResource>) =>
+    act.resource.part === undefined
+      ? agents[action](act)
+      : instanceFor(act.resource, act.context.service).act(act, verbOf(act.resource, action));
+  const driver = defineDriver<OcfResource>(host, {
     type: 'app.ocf',
     label: ({provider, agent}) => `ocf:${provider}:${agent}`,
     describe: (resource, action) => [
       commandLine(agents.pathOf(resource), resource, verbOf(resource, action)),
     ],
-    probe: (resource, context) =>
-      (resource.part ? instanceFor(resource, context.service) : agents).probe({resource, context}),
-    async ready(resource, context) {
-      const found = await agents.ready({resource, context});
-      if (resource.part !== 'instance' || found.word === 'not-ready') return found;
-      return instanceFor(resource, context.service).ready({resource, context});
+    probe: (act) =>
+      (act.resource.part ? instanceFor(act.resource, act.context.service) : agents).probe(act),
+    async ready(act) {
+      const found = await agents.ready(act);
+      if (act.resource.part !== 'instance' || found.word === 'not-ready') return found;
+      return instanceFor(act.resource, act.context.service).ready(act);
     },
-    start: act('start'),
-    stop: act('stop'),
+    start: change('start'),
+    stop: change('stop'),
+  });
+  return {
+    ...driver,
     hear(resource, service, news) {
       const instance = instanceFor(resource, service);
       return instance.hear(instance.unasked({resource, context: {service}}), news);
@@ -113,42 +115,37 @@ class OcfAgents implements AgentPorts {
     return `${this.#root()}/resource.d/${provider}/${agent}`;
   }
 
-  async probe(order: Order): Promise<ProbeOutcome> {
-    const key = keyOf(order);
-    const sinceMs = performance.now();
+  async probe(act: Act<OcfResource>): Promise<ProbeOutcome> {
+    const key = keyOf(act);
     // Cache the agent's metadata during the first probe, so that a later start need not wait for
     // it.
-    if (!order.resource.unpromoted) await this.hasAction(order, 'promote');
+    if (!act.resource.unpromoted) await this.hasAction(act, 'promote');
     const wasUp = this.#up.has(key);
-    const rest = {...order, context: withRest(order.context, sinceMs)};
-    const result = await this.call(rest, 'monitor', meta({interval: wasUp ? monitorMs(order) : 0}));
-    const seen = ocfVerdict({...this.#called(order, 'monitor', result), wasUp});
+    const result = await this.call(act, 'monitor', meta({interval: wasUp ? monitorMs(act) : 0}));
+    const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
     if (seen.state === 'up') this.#up.add(key);
     if (seen.state === 'down') this.#up.delete(key);
     return seen;
   }
 
-  async ready(order: Order): Promise<Readiness> {
-    const agent = await programReady({...order, host: this.host}, this.pathOf(order.resource));
-    const refusal = agent.word === 'ready' ? await this.#refuseRoles(order) : null;
+  async ready(act: Act<OcfResource>): Promise<Readiness> {
+    const agent = await programReady(act, this.pathOf(act.resource));
+    const refusal = agent.word === 'ready' ? await this.#refuseRoles(act) : null;
     return refusal === null ? agent : notReady(refusal.detail);
   }
 
-  async start(order: Order): Promise<StepOutcome> {
-    const sinceMs = performance.now();
-    const refusal = await this.#refuseRoles(order);
+  async start(act: Act<OcfResource>): Promise<Untimed> {
+    const refusal = await this.#refuseRoles(act);
     if (refusal !== null) return refusal;
-    const rest = {...order, context: withRest(order.context, sinceMs)};
-    const outcome = await this.#act(rest, 'start');
-    return {...outcome, durationMs: performance.now() - sinceMs};
+    return this.#act(act, 'start');
   }
 
-  async stop(order: Order): Promise<StepOutcome> {
-    const outcome = await this.#act(order, 'stop');
+  async stop(act: Act<OcfResource>): Promise<Untimed> {
+    const outcome = await this.#act(act, 'stop');
     // Remove the resource from `#up` only after a successful stop, because after a failed stop it
     // may still be running. As long as it is in `#up`, a probe does not take the exit code "not
     // installed" to mean down.
-    if (outcome.kind === 'done') this.#up.delete(keyOf(order));
+    if (outcome.kind === 'done') this.#up.delete(keyOf(act));
     return outcome;
   }
 
@@ -156,30 +153,29 @@ class OcfAgents implements AgentPorts {
    * Refuses to start an agent with roles unless its section says whether it is to be promoted. It
    * might not work without that.
    */
-  async #refuseRoles(order: Order): Promise<StepOutcome | null> {
-    const {unpromoted, promotable} = order.resource;
-    if (unpromoted || promotable || !(await this.hasAction(order, 'promote'))) return null;
+  async #refuseRoles(act: Act<OcfResource>): Promise<Untimed | null> {
+    const {unpromoted, promotable} = act.resource;
+    if (unpromoted || promotable || !(await this.hasAction(act, 'promote'))) return null;
     const detail =
-      `${this.pathOf(order.resource)}: this agent is promotable (master/slave). For a primary ` +
+      `${this.pathOf(act.resource)}: this agent is promotable (master/slave). For a primary ` +
       'and standbys set promotable = yes. If it works without a promotion, set unpromoted = yes';
-    return {kind: 'failed', code: 'unsupported', detail, durationMs: 0, untouched: true};
+    return {kind: 'failed', code: 'unsupported', detail, untouched: true};
   }
 
   /**
    * Returns whether the agent has the action, according to its metadata. If the metadata can
    * not be read, returns false, and the next call tries again.
    */
-  async hasAction(order: Order, action: Action): Promise<boolean> {
-    const {resource, context: around} = order;
+  async hasAction(act: Act<OcfResource>, action: Action): Promise<boolean> {
+    const {resource, context: around} = act;
     // Build the cache key. For an agent inside a container (`encap`), it includes the service and
     // the resource id, because the same path can be a different agent in each container.
     const place = resource.encap ? `${around.service.name}/${resource.rid}:` : '';
     const path = `${place}${this.pathOf(resource)}`;
     const known = this.#actions.get(path);
     if (known !== undefined) return known.includes(action);
-    const deadlineMs = Math.min(metadataMsMax, order.context.deadlineMs / 2);
-    const context = {...order.context, deadlineMs};
-    const result = await this.call({...order, context}, 'meta-data');
+    const limitMs = Math.min(metadataMsMax, around.deadline.limitMs / 2);
+    const result = await this.call(stepOf(act, limitMs), 'meta-data');
     const found = result.stdout.matchAll(/<action\s[^>]*\bname\s*=\s*["']([\w-]+)["']/g);
     const actions = [...found].map(([, name]) => name!);
     // Cache the result only if it is definite: the agent has printed its metadata, or has reported
@@ -189,33 +185,26 @@ class OcfAgents implements AgentPorts {
     return actions.includes(action);
   }
 
-  async #act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {
-    const result = await this.call(order, action);
-    const called = this.#called(order, action, result);
-    return {...outcomeOf(called), detail: ocfSentence(called)};
+  async #act(act: Act<OcfResource>, action: 'start' | 'stop'): Promise<Untimed> {
+    const result = await this.call(act, action);
+    const program = this.#program(act, action);
+    return {...outcomeOf(program, result), detail: ocfSentence(program, result)};
   }
 
-  #called(
-    {resource, context}: Order,
-    action: Action,
-    result: RunResult,
-  ): {readonly program: string; readonly result: RunResult; readonly deadlineMs: number} {
-    const program = `${this.pathOf(resource)} ${action}`;
-    return {program, result, deadlineMs: context.deadlineMs};
+  #program({resource}: Act<OcfResource>, action: Action): string {
+    return `${this.pathOf(resource)} ${action}`;
   }
 
-  async call(order: Order, action: Action, variables: Variables = {}): Promise<RunResult> {
-    const {resource, context} = order;
+  async call(act: Act<OcfResource>, action: Action, variables: Variables = {}): Promise<Ran> {
+    const {resource} = act;
+    const own = environmentOf({...act, action, root: this.#root(), node: this.host.node});
     if (!resource.encap) await makeStateFolder();
-    else if (action === 'start') await this.#makeStateFolderInside(order);
-    const root = this.#root();
+    else if (action === 'start') await this.#makeStateFolderInside(act);
     return call({
-      host: this.host,
-      resource,
-      context,
+      ...act,
       action: callKinds[action],
       argv: [this.pathOf(resource), action],
-      environment: {...environmentOf({...order, action, root, node: this.host.node}), ...variables},
+      environment: {...own, ...variables},
     });
   }
 
@@ -224,9 +213,9 @@ class OcfAgents implements AgentPorts {
    * the container, nothing else would create it. A failure is ignored here, because the agent will
    * report what is missing.
    */
-  async #makeStateFolderInside({resource, context}: Order): Promise<void> {
+  async #makeStateFolderInside(act: Act<OcfResource>): Promise<void> {
     const argv = ['mkdir', '-p', '-m', '1755', stateFolder];
-    await call({host: this.host, resource, context, action: 'status', argv});
+    await call({...act, action: 'status', argv});
   }
 
   #root(): string {
@@ -234,17 +223,17 @@ class OcfAgents implements AgentPorts {
   }
 }
 
-function keyOf({resource, context}: Order): string {
+function keyOf({resource, context}: Act<OcfResource>): string {
   return `${context.service.name}/${resource.rid}`;
 }
 
 /** The interval of a recurring monitor action. It is never 0, which would mean a one-time probe. */
-function monitorMs({context}: Order): number {
+function monitorMs({context}: Act<OcfResource>): number {
   return Math.max(1, context.service.monitorMs);
 }
 
 function environmentOf(
-  asked: Order & {
+  asked: Act<OcfResource> & {
     readonly action: Action;
     readonly root: string;
     readonly node: NodeName;
@@ -260,7 +249,7 @@ function environmentOf(
     OCF_RESOURCE_PROVIDER: resource.provider,
     OCF_RESOURCE_INSTANCE: instanceName(context.service, resource),
     OCF_RESKEY_CRM_meta_name: action,
-    OCF_RESKEY_CRM_meta_timeout: String(Math.round(context.deadlineMs)),
+    OCF_RESKEY_CRM_meta_timeout: String(Math.round(context.deadline.leftMs)),
     OCF_RESKEY_CRM_meta_interval: '0',
     OCF_RESKEY_CRM_meta_on_node: node,
     ...cloneVariables(context.service, resource, node),

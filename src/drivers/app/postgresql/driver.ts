@@ -3,9 +3,8 @@
  * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
  */
 
-import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {refused, timed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
 import {probeInstance} from './instance.ts';
@@ -16,6 +15,7 @@ import {asTrouble, Server, Trouble} from './server.ts';
 import {readiness} from './standby.ts';
 import {startInstance} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -26,16 +26,17 @@ const partOf = ({part = 'instance'}: PostgresqlResource) => parts[part];
 
 export function createPostgresqlDriver(
   host: DriverHost,
-): Driver<PostgresqlResource> & {close(): void} {
+): DefinedDriver<PostgresqlResource> & {close(): void} {
   const memories = new Map<string, Memory>();
-  const serverOf = (resource: PostgresqlResource, context: DriverContext): Server => {
+  const serverOf = (act: Act<PostgresqlResource>): Server => {
+    const {resource, context} = act;
     const key = `${resource.user} ${resource.data}`;
     if (!memories.has(key)) memories.set(key, new Memory());
-    const server = new Server({host, resource, context}, memories.get(key)!);
+    const server = new Server(act, memories.get(key)!);
     if (context.roles !== undefined) server.memory.noteLeader(server.leader);
     return server;
   };
-  return {
+  const driver = defineDriver<PostgresqlResource>(host, {
     type: 'app.postgresql',
     startsAgain: true,
     label: ({part, data}) => (part === 'primary' ? 'postgresql primary' : `postgresql ${data}`),
@@ -44,48 +45,48 @@ export function createPostgresqlDriver(
         ? `${programs}/psql -c 'select pg_promote()'`
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
-    async probe(resource, context) {
-      const seen = await partOf(resource).probe(serverOf(resource, context)).catch(asTrouble);
+    async probe(act) {
+      const seen = await partOf(act.resource).probe(serverOf(act)).catch(asTrouble);
       return seen instanceof Trouble ? answer('unknown', seen.message, seen.code) : seen;
     },
-    async ready(resource, context) {
-      if (resource.part === 'primary') return unmeasured('its instance answers for it');
-      const found = await readiness(serverOf(resource, context)).catch(asTrouble);
+    async ready(act) {
+      if (act.resource.part === 'primary') return unmeasured('its instance answers for it');
+      const found = await readiness(serverOf(act)).catch(asTrouble);
       if (!(found instanceof Trouble)) return found;
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
-    async start(resource, context) {
-      const server = serverOf(resource, context);
-      const outcome = await act(server, partOf(resource).start);
+    async start(act) {
+      const server = serverOf(act);
+      const outcome = await change(server, partOf(act.resource).start);
       const failure = outcome.kind === 'done' ? null : outcome.detail;
-      if (resource.part === 'instance') server.memory.failure = failure;
+      if (act.resource.part === 'instance') server.memory.failure = failure;
       return outcome;
     },
-    stop: (resource, context) => act(serverOf(resource, context), partOf(resource).stop),
-    close() {
-      for (const memory of memories.values()) memory.interrupt();
-    },
+    stop: (act) => change(serverOf(act), partOf(act.resource).stop),
+  });
+  const close = (): void => {
+    for (const memory of memories.values()) memory.interrupt();
   };
+  return {...driver, close};
 }
 
-function act(server: Server, work: (server: Server) => Promise<string>): Promise<StepOutcome> {
+async function change(server: Server, work: (server: Server) => Promise<string>): Promise<Untimed> {
   const {memory} = server;
-  return timed(async () => {
-    memory.interrupt();
-    memory.actions += 1;
-    const end = await work(server)
-      .catch(asTrouble)
-      .finally(() => {
-        memory.actions -= 1;
-        memory.interrupt();
-      });
-    if (!(end instanceof Trouble)) return {kind: 'done', detail: end};
-    const {code, message: detail} = end;
-    if (!server.isTouched) return refused(detail, code);
-    return {
-      kind: ['timed-out', 'cancelled', 'signalled'].includes(code) ? 'unknown' : 'failed',
-      code,
-      detail,
-    };
-  });
+
+  memory.interrupt();
+  memory.actions += 1;
+  const end = await work(server)
+    .catch(asTrouble)
+    .finally(() => {
+      memory.actions -= 1;
+      memory.interrupt();
+    });
+  if (!(end instanceof Trouble)) return {kind: 'done', detail: end};
+  const {code, message: detail} = end;
+  if (!server.isTouched) return refused(detail, code);
+  return {
+    kind: ['timed-out', 'cancelled', 'signalled'].includes(code) ? 'unknown' : 'failed',
+    code,
+    detail,
+  };
 }

@@ -8,14 +8,15 @@ import type {LastRun} from '../../../base/common/copy-readiness.ts';
 import {printable} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {call, withRest, type Call, type DriverHost} from '../../kit/call.ts';
+import {call, type Call, type DriverHost} from '../../kit/call.ts';
 import {codeOf, sentence} from '../../kit/outcome.ts';
-import type {Asking} from '../../kit/ready/answers.ts';
 import type {Memory} from './memory.ts';
 import {lookCommands, readLook, type Look} from './rules/look.ts';
 import {connectionTo, type Site} from './rules/settings.ts';
 import type {PostgresqlResource} from './type.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import type {Act} from '../../kit/act.ts';
+import {stepOf, type ActContext} from '../../kit/context.ts';
 
 /** Ends an action. driver.ts turns it into an outcome. */
 export class Trouble extends Error {
@@ -55,7 +56,7 @@ const environment = {
 export class Server implements Site {
   readonly host: DriverHost;
   readonly resource: PostgresqlResource;
-  readonly context: DriverContext;
+  readonly context: ActContext;
   readonly memory: Memory;
   readonly node: string;
   readonly others: readonly string[];
@@ -64,9 +65,8 @@ export class Server implements Site {
   readonly lastRun: LastRun | null;
   /** True once the action may have changed the data or the server. */
   isTouched = false;
-  readonly #sinceMs = performance.now();
 
-  constructor({host, resource, context}: Asking<PostgresqlResource>, memory: Memory) {
+  constructor({host, resource, context}: Act<PostgresqlResource>, memory: Memory) {
     this.host = host;
     this.resource = resource;
     this.context = context;
@@ -79,7 +79,7 @@ export class Server implements Site {
   }
 
   get restMs(): number {
-    return withRest(this.context, this.#sinceMs).deadlineMs;
+    return this.context.deadline.leftMs;
   }
 
   /** The other node that is the primary, or is becoming it. */
@@ -91,7 +91,7 @@ export class Server implements Site {
   /** For work that goes on after this call. The next start or stop cancels it. */
   apart(deadlineMs: number): Server {
     const {host, resource, memory} = this;
-    const context = {...this.context, deadlineMs, signal: memory.signal};
+    const context = {...this.context, deadline: Deadline.in(deadlineMs), signal: memory.signal};
     return new Server({host, resource, context}, memory);
   }
 
@@ -119,18 +119,14 @@ export class Server implements Site {
   async run(argv: readonly string[], {withinMs = Infinity, ...how}: How = {}): Promise<string> {
     const {host, resource} = this;
     const before = await this.#asUser();
-    const deadlineMs = Math.min(withinMs, this.restMs);
-    const context = {...this.context, deadlineMs};
+    const step = stepOf({host, resource, context: this.context}, withinMs);
     const program = argv[0]!.split('/').at(-1)!;
     const own = {argv, before, outputBytesMax, ...(program === 'psql' && {environment})};
-    const result = await call({host, resource, context, action: 'status', ...own, ...how});
+    const result = await call({...step, action: 'status', ...own, ...how});
     if (result.kind === 'exited' && result.code === 0) return result.stdout;
     // These programs name the cause first, and end with a hint.
     const [cause] = /^.*\b(?:error|fatal):.*/im.exec(result.stderr) ?? [];
-    throw new Trouble(
-      codeOf(result),
-      printable(cause ?? sentence({program, result, deadlineMs}), 400),
-    );
+    throw new Trouble(codeOf(result), printable(cause ?? sentence(program, result), 400));
   }
 
   /** A replication connection takes SQL too, and does not count for `max_connections`. */

@@ -5,54 +5,47 @@
  */
 
 import type {RcResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, sentence} from '../../kit/outcome.ts';
+import {sentence} from '../../kit/outcome.ts';
 import {answer, lastActionCounts, unverifiable, verdictOf} from '../../kit/verdict.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: RcResource;
-  readonly context: DriverContext;
-}
-
-export function createRcDriver(host: DriverHost): Driver<RcResource> {
-  return {
+export function createRcDriver(host: DriverHost): DefinedDriver<RcResource> {
+  return defineDriver(host, {
     type: 'app.rc',
     label: ({service}) => service,
     describe: ({service}, action) => [`service ${service} one${action}`],
-    probe: (resource, context) => probe({host, resource, context}),
-    ready: (resource, context) => scriptReady({host, resource, context}),
-    start: (resource, context) => act({host, resource, context}, 'start'),
-    stop: (resource, context) => act({host, resource, context}, 'stop'),
-  };
+    probe,
+    ready: scriptReady,
+    start: (act) => change(act, 'start'),
+    stop: (act) => change(act, 'stop'),
+  });
 }
 
-async function act(order: Order, action: 'start' | 'stop'): Promise<StepOutcome> {
-  const {service} = order.resource;
-  const result = await call({...order, action, argv: [program(order), service, `one${action}`]});
-  const {deadlineMs} = order.context;
-  return outcomeOf({program: `service ${service} one${action}`, result, deadlineMs});
+async function change(act: Act<RcResource>, action: 'start' | 'stop'): Promise<StepOutcome> {
+  const {service} = act.resource;
+  const argv = [program(act), service, `one${action}`];
+  return runStep(act, action, argv, `service ${service} one${action}`);
 }
 
 /**
  * Runs `onestatus`. Exit code 1 means down. But if the script does not exist or has no status
  * command, the state is unknown.
  */
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {service} = order.resource;
-  const argv = [program(order), service, 'onestatus'];
-  const result = await call({...order, action: 'status', argv});
-  const {deadlineMs} = order.context;
+async function probe(act: Act<RcResource>): Promise<ProbeOutcome> {
+  const {service} = act.resource;
+  const argv = [program(act), service, 'onestatus'];
+  const result = await call({...act, action: 'status', argv});
   const said = `${result.stdout}\n${result.stderr}`;
   if (/unknown directive/.test(said)) {
     return unverifiable(`${service} has no status command; ${lastActionCounts}`);
   }
-  const verdict = verdictOf({program: `service ${service}`, result, deadlineMs, table: 'lsb'});
+  const verdict = verdictOf(`service ${service}`, result, 'lsb');
   if (!absentPattern.test(said)) return verdict;
   return answer('unknown', verdict.detail);
 }
@@ -60,20 +53,18 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 const absentPattern = /does not exist in \S*rc\.d/;
 
 /** Only service(8) knows all folders in which the script may be. */
-function scriptReady(order: Order): Promise<Readiness> {
-  const {service} = order.resource;
-  return withTools(order, [program(order)], async () => {
-    const argv = [program(order), service, 'onestatus'];
-    const result = await call({...order, action: 'status', argv});
-    const {deadlineMs} = order.context;
-    if (result.kind !== 'exited')
-      return unknown(sentence({program: 'service', result, deadlineMs}));
+function scriptReady(act: Act<RcResource>): Promise<Readiness> {
+  const {service} = act.resource;
+  return withTools(act, [program(act)], async () => {
+    const argv = [program(act), service, 'onestatus'];
+    const result = await call({...act, action: 'status', argv});
+    if (result.kind !== 'exited') return unknown(sentence('service', result));
     const isAbsent = absentPattern.test(`${result.stdout}\n${result.stderr}`);
-    if (isAbsent) return unlessProvided(order, notReady(`there is no rc.d script ${service}`));
+    if (isAbsent) return unlessProvided(act, notReady(`there is no rc.d script ${service}`));
     return ready(`the rc.d script ${service} is there`);
   });
 }
 
-function program({host}: Order): string {
+function program({host}: Act<RcResource>): string {
   return host.service ?? 'service';
 }

@@ -11,13 +11,13 @@
 
 import {writeFile} from 'node:fs/promises';
 import type {SimpleAppResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {leftoverGraceMs} from '../../../base/common/ending.ts';
 import type {KillTarget, Leader, ProcessSet} from '../../../base/common/kill-target.ts';
 import {ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, environmentOf, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, environmentOf, type DriverHost} from '../../kit/call.ts';
 import {endProcesses, processesText} from '../../kit/end-processes.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
 import {familyOf, findProcesses, firstOf, leaderOf} from '../../../base/host/find-processes.ts';
@@ -28,18 +28,17 @@ import {LeaderRecords} from '../../../base/host/leader-records.ts';
 import {isSame} from '../../../base/host/process-facts.ts';
 import {recentChecks} from '../../../base/host/recent-checks.ts';
 import {startProgram} from '../../../base/host/start-program.ts';
-import {outcomeOf} from '../../kit/outcome.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {keyOf, marksOf} from '../../kit/resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
 import {answer, verdictByCodes, verdictOf} from '../../kit/verdict.ts';
 import {commandReady} from '../../kit/ready/programs.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: SimpleAppResource;
-  readonly context: DriverContext;
+interface ProgramAct extends Act<SimpleAppResource> {
   readonly leaders: LeaderRecords;
 }
 
@@ -48,37 +47,36 @@ const earlyMs = 200;
 /** Timeout for saving the program's pid to disk, ms. */
 const entryMsMax = 5_000;
 
-export function createSimpleAppDriver(host: DriverHost): Driver<SimpleAppResource> {
+export function createSimpleAppDriver(host: DriverHost): DefinedDriver<SimpleAppResource> {
   const {HA_STATE: state, HA_RUN: run = '/run/ha'} = host.environment ?? {};
   const leaders = new LeaderRecords(new BootFolder(state, 'apps'), `${run}/apps`);
-  return {
+  return defineDriver(host, {
     type: 'app.simple',
     label: ({start}) => start[0] ?? '',
     describe({start, stop, kill}, action) {
       if (action === 'start') return [commandLine(start)];
       return [stop === null ? `signal TERM (${kill})` : commandLine(stop)];
     },
-    probe: (resource, context) => probe({host, resource, context, leaders}),
-    ready: (resource, context) =>
-      commandReady({host, resource, context}, resource.start[0] ?? '', resource),
-    killTarget: (resource, context) => killTarget({host, resource, context, leaders}),
-    start: (resource, context) => begin({host, resource, context, leaders}),
-    stop: (resource, context) => finish({host, resource, context, leaders}),
-  };
+    probe: (act) => probe({...act, leaders}),
+    ready: (act) => commandReady(act, act.resource.start[0] ?? '', act.resource),
+    killTarget: (act) => killTarget({...act, leaders}),
+    start: (act) => begin({...act, leaders}),
+    stop: (act) => finish({...act, leaders}),
+  });
 }
 
 /**
  * Where the program's processes are. The cgroup is enough if the main process and its children are
  * in it. They are not if release 0.2 has started them, or if su(1) has moved one to a session.
  */
-async function setsOf(order: Order, leader: Leader | null): Promise<readonly ProcessSet[]> {
-  const {groups} = order.host;
-  const marked = {marks: marksOf(order.host, order, 'start'), leader};
+async function setsOf(act: ProgramAct, leader: Leader | null): Promise<readonly ProcessSet[]> {
+  const {groups} = act.host;
+  const marked = {marks: marksOf(act.host, act, 'start'), leader};
   if (groups === undefined) return [marked];
   const family = leader === null ? [] : await familyOf(leader.pid);
-  const members = new Set(groups.pidsOf(order));
+  const members = new Set(groups.pidsOf(act));
   const isInside = family.length > 0 && family.every((pid) => members.has(pid));
-  return [...groups.setsOf(order, ['main']), ...(isInside ? [] : [marked])];
+  return [...groups.setsOf(act, ['main']), ...(isInside ? [] : [marked])];
 }
 
 async function stillRunning(leader: Leader): Promise<Leader | null> {
@@ -86,10 +84,10 @@ async function stillRunning(leader: Leader): Promise<Leader | null> {
   return now !== null && isSame(now, leader) ? now : null;
 }
 
-async function killTarget(order: Order): Promise<KillTarget> {
-  const known = await order.leaders.read(keyOf(order));
-  const own = await setsOf(order, known.ok ? known.value : null);
-  const commands = order.host.groups?.setsOf(order, ['trigger', 'stop']) ?? [];
+async function killTarget(act: ProgramAct): Promise<KillTarget> {
+  const known = await act.leaders.read(keyOf(act));
+  const own = await setsOf(act, known.ok ? known.value : null);
+  const commands = act.host.groups?.setsOf(act, ['trigger', 'stop']) ?? [];
   const isContained = known.ok && own.every((set) => 'group' in set);
   return {
     processes: [...own, ...commands],
@@ -99,23 +97,23 @@ async function killTarget(order: Order): Promise<KillTarget> {
 }
 
 /** Returns the pid of the main process, or without one the state of the resource. */
-async function findMain(order: Order): Promise<Result<number | ProbeOutcome, string>> {
-  const {leaders, resource} = order;
-  const known = await leaders.read(keyOf(order));
+async function findMain(act: ProgramAct): Promise<Result<number | ProbeOutcome, string>> {
+  const {leaders, resource} = act;
+  const known = await leaders.read(keyOf(act));
   if (!known.ok) return known;
   const leader = known.value;
   const now = leader === null ? null : await stillRunning(leader);
   if (now !== null) {
     // The process may have started as a wrapper such as `sh` or `setpriv`, and then called exec.
     // Update the record with the executable that it runs now.
-    if (now.exe !== leader?.exe) await leaders.keep(keyOf(order), now);
+    if (now.exe !== leader?.exe) await leaders.keep(keyOf(act), now);
     return ok(now.pid);
   }
-  const found = await findProcesses(await setsOf(order, leader));
+  const found = await findProcesses(await setsOf(act, leader));
   if (!found.ok) return found;
   if (found.value.length === 0) {
     // The record is removed, because another process may soon get the same pid.
-    if (leader !== null) await leaders.forget(keyOf(order), leader);
+    if (leader !== null) await leaders.forget(keyOf(act), leader);
     return ok(answer('down', `${resource.start[0]}: not running`));
   }
   // If the record is lost, the main process is the oldest, provided that it leads its session.
@@ -127,80 +125,71 @@ async function findMain(order: Order): Promise<Result<number | ProbeOutcome, str
   return ok({...answer('unknown', detail, 'degraded'), broken: true});
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const sinceMs = performance.now();
-  const main = await findMain(order);
+async function probe(act: ProgramAct): Promise<ProbeOutcome> {
+  const main = await findMain(act);
   if (!main.ok) return answer('unknown', main.error, 'unreadable');
   const pid = main.value;
   if (typeof pid !== 'number') return pid;
-  const {check} = order.resource;
+  const {check} = act.resource;
   if (check === null) return answer('up', `process ${pid}`);
-  const {retcodes, runAs} = order.resource;
-  const stored = await storedVariables(order.resource, withRest(order.context, sinceMs));
+  const {retcodes, runAs} = act.resource;
+  const stored = await storedVariables(act.resource, act.context);
   if (stored.fault !== null) {
     const detail = `process ${pid} runs, but the check command was skipped: ${stored.fault}`;
     return {...answer('up', detail), impaired: true};
   }
-  const before = await wordsBefore(runAs, withRest(order.context, sinceMs));
+  const before = await wordsBefore(runAs, act.context);
   if (!before.ok) return answer('unknown', before.error);
-  const context = withRest(order.context, sinceMs);
   const own = {...withStored(runAs.environment, stored), before: before.value};
-  const result = await call({...order, context, action: 'status', argv: check, ...own});
-  const asked = {program: check[0] ?? '', result, deadlineMs: context.deadlineMs};
+  const result = await call({...act, action: 'status', argv: check, ...own});
+  const program = check[0] ?? '';
   const said =
     retcodes === null
-      ? verdictOf({...asked, table: 'lsb'})
-      : verdictByCodes({...asked, codes: retcodes});
+      ? verdictOf(program, result, 'lsb')
+      : verdictByCodes(program, result, retcodes);
   if (said.state !== 'down') return said;
   // A process is still running, so report `unknown`, never `down`, whatever the check command says.
   return {...answer('unknown', `process ${pid} runs, but ${said.detail}`), broken: true};
 }
 
-async function begin(order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const done = (outcome: Omit<StepOutcome, 'durationMs'>): StepOutcome => ({
-    ...outcome,
-    durationMs: performance.now() - sinceMs,
-  });
-  const {resource, context} = order;
-  const refuse = (detail: string): StepOutcome => done({kind: 'failed', detail, untouched: true});
+async function begin(act: ProgramAct): Promise<Untimed> {
+  const {resource, context} = act;
+
   // The probe says "unknown" of a program that runs but does not answer its check yet.
-  const known = await order.leaders.read(keyOf(order));
-  if (!known.ok) return refuse(known.error);
+  const known = await act.leaders.read(keyOf(act));
+  if (!known.ok) return refused(known.error);
   const main = known.value && (await stillRunning(known.value));
   if (main !== null) {
     context.log(`${resource.start[0]} already runs as process ${main.pid}`);
-    return done({kind: 'done', detail: `process ${main.pid}`});
+    return {kind: 'done', detail: `process ${main.pid}`};
   }
   const before = await wordsBefore(resource.runAs, context);
-  if (!before.ok) return refuse(before.error);
+  if (!before.ok) return refused(before.error);
   const stored = await storedVariables(resource, context);
-  if (stored.fault !== null) return refuse(stored.fault);
+  if (stored.fault !== null) return refused(stored.fault);
   const [program = '', ...rest] = resource.start;
   const checked = await recentChecks.check(program);
-  if (!checked.ok) return refuse(checked.fault);
+  if (!checked.ok) return refused(checked.fault);
   const line = commandLine(resource.start);
   const as = resource.runAs.user === null ? '' : ` as user ${resource.runAs.user}`;
   context.log(`exec ${line}${as}`);
   const launch = (group: string | null): ReturnType<typeof startProgram> =>
     startProgram({
       argv: [...before.value, checked.path, ...rest],
-      environment: environmentFor(order, stored),
+      environment: environmentFor(act, stored),
       outputFile: '/dev/null',
-      admit: async (pid) =>
-        (await Promise.all([enter(order, pid), moveInto(group, pid, order)]))[0],
+      admit: async (pid) => (await Promise.all([enter(act, pid), moveInto(group, pid, act)]))[0],
     });
-  const started = await (order.host.groups?.within({...order, role: 'main'}, launch) ??
-    launch(null));
-  if (!started.ok) return refuse(started.error.message);
+  const started = await (act.host.groups?.within({...act, role: 'main'}, launch) ?? launch(null));
+  if (!started.ok) return refused(started.error.message);
   const ended = await Deadline.in(earlyMs).race(started.value.ended, null);
   if (ended !== null) {
     const detail =
       `${program} exited right after it was started (${ended}). ha does not keep its output: ` +
       "see the program's own log";
-    return done({kind: 'failed', code: 'exited', detail});
+    return {kind: 'failed', code: 'exited', detail};
   }
-  return done({kind: 'done', detail: `process ${started.value.pid}`});
+  return {kind: 'done', detail: `process ${started.value.pid}`};
 }
 
 /**
@@ -208,69 +197,72 @@ async function begin(order: Order): Promise<StepOutcome> {
  * record, a restarted daemon could miss the program and start it a second time. Returns an error
  * message, or null on success.
  */
-async function enter(order: Order, pid: number): Promise<string | null> {
+async function enter(act: ProgramAct, pid: number): Promise<string | null> {
   const leader = await leaderOf(pid);
   if (leader === null) {
-    const found = await findProcesses([{marks: marksOf(order.host, order, 'start'), leader}]);
+    const found = await findProcesses([{marks: marksOf(act.host, act, 'start'), leader}]);
     return found.ok ? 'the new process exited before it could run the program' : found.error;
   }
-  const name = keyOf(order);
+  const name = keyOf(act);
   const late = `the write timed out after ${formatDuration(entryMsMax)}`;
   // `inTime` merges concurrent calls that have the same `name`, so the name includes the pid.
   // Without it, this start could end up waiting on a hung write from an earlier start.
   const what = {name: `leader of ${name} ${pid}`, deadlineMs: entryMsMax, late};
-  const fault = await inTime(what, () => order.leaders.keep(name, leader));
+  const fault = await inTime(what, () => act.leaders.keep(name, leader));
   return fault === null
     ? null
     : `the program was not started, because its pid can not be recorded: ${fault}`;
 }
 
-async function moveInto(group: string | null, pid: number, {context}: Order): Promise<void> {
+async function moveInto(group: string | null, pid: number, {context}: ProgramAct): Promise<void> {
   if (group === null) return;
   await writeFile(`${group}/cgroup.procs`, `${pid}`).catch((error: unknown) =>
     context.log(`the program runs without a cgroup: ${faultOf(group, error)}`),
   );
 }
 
-function environmentFor(order: Order, stored: StoredVariables): Readonly<Record<string, string>> {
-  const {environment} = withStored(order.resource.runAs.environment, stored);
+function environmentFor(
+  act: ProgramAct,
+  stored: StoredVariables,
+): Readonly<Record<string, string>> {
+  const {environment} = withStored(act.resource.runAs.environment, stored);
   return {
     PATH: fixedPath,
     LANG: 'C',
     LC_ALL: 'C',
-    ...environmentOf({...order, action: 'start', environment}),
+    ...environmentOf({...act, action: 'start', environment}),
   };
 }
 
-async function finish(order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const {resource, context} = order;
+async function finish(act: ProgramAct): Promise<Untimed> {
+  const {resource, context} = act;
   const command = resource.stop;
-  const endAll = await prepareEnd(order, sinceMs);
+  const endAll = await prepareEnd(act);
   if (command === null) return endAll();
-  const {deadlineMs} = context;
   // Fall back to signals if the stop command can not be run. For example, the lookup of its user
   // account may fail while the network is down.
-  const endWithout = (fault: string): Promise<StepOutcome> => {
+  const endWithout = (fault: string): Promise<Untimed> => {
     context.log(
       `the stop command ${command[0]} can not be run, so ha sends SIGTERM instead: ${fault}`,
     );
     return endAll();
   };
-  const before = await wordsBefore(resource.runAs, {...context, deadlineMs: deadlineMs / 2});
+  const before = await wordsBefore(
+    resource.runAs,
+    stepOf(act, context.deadline.limitMs / 2).context,
+  );
   if (!before.ok) return endWithout(before.error);
-  const stored = await storedVariables(resource, withRest(context, sinceMs));
+  const stored = await storedVariables(resource, context);
   if (stored.fault !== null) return endWithout(stored.fault);
   const own = {...withStored(resource.runAs.environment, stored), before: before.value};
-  const within = withRest(context, sinceMs);
-  const result = await call({...order, context: within, action: 'stop', argv: command, ...own});
+  const result = await call({...act, action: 'stop', argv: command, ...own});
   // An exit code from a stop command that never started must come from a wrapper such as env(1) or
   // setpriv(1). The wrapper failed before it could run the command, so fall back to SIGTERM.
   if (!result.began && result.code !== null) return endWithout(result.fault);
-  const outcome = outcomeOf({program: command[0] ?? '', result, deadlineMs});
+  const outcome = outcomeOf(command[0] ?? '', result);
   if (outcome.kind === 'done') return endAll();
   // A stop command usually fails if the main process has died. What that has left must still end.
-  const main = outcome.lingering === true ? null : await findMain(order);
+  const main = outcome.lingering === true ? null : await findMain(act);
   return main?.ok === true && typeof main.value !== 'number' ? endAll() : outcome;
 }
 
@@ -279,20 +271,20 @@ async function finish(order: Order): Promise<StepOutcome> {
  * A program that runs may take most of the time limit after SIGTERM. What a dead one has left may
  * not hold up its restart so long.
  */
-async function prepareEnd(order: Order, sinceMs: number): Promise<() => Promise<StepOutcome>> {
-  const {resource, context, leaders} = order;
-  const known = await leaders.read(keyOf(order));
+async function prepareEnd(act: ProgramAct): Promise<() => Promise<Untimed>> {
+  const {resource, context, leaders} = act;
+  const known = await leaders.read(keyOf(act));
   const leader = known.ok ? known.value : null;
   const hasDied = leader !== null && (await stillRunning(leader)) === null;
-  const sets = await setsOf(order, leader);
+  const sets = await setsOf(act, leader);
   return async () => {
     const how = hasDied
       ? ({graceMs: leftoverGraceMs, kill: 'tree'} as const)
       : {graceMs: Infinity, kill: resource.kill};
     const outcome = known.ok
-      ? await endProcesses({sets, context: withRest(context, sinceMs), ...how})
+      ? await endProcesses({sets, context, ...how})
       : ({kind: 'unknown', code: 'unreadable', detail: known.error} as const);
-    if (outcome.kind === 'done' && leader !== null) await leaders.forget(keyOf(order), leader);
-    return {...outcome, durationMs: performance.now() - sinceMs};
+    if (outcome.kind === 'done' && leader !== null) await leaders.forget(keyOf(act), leader);
+    return outcome;
   };
 }

@@ -7,14 +7,13 @@
 
 import type {SystemdResource} from './type.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {unitKillTarget} from './kill-target.ts';
 import {holdUnit, letGoOfUnit} from './order.ts';
-import type {RunResult} from '../../../base/host/run.ts';
-import {codeOf, outcomeOf, sentence} from '../../kit/outcome.ts';
+import {codeOf, outcomeOf, sentence, refused, type Ran, type Untimed} from '../../kit/outcome.ts';
 import {loadFault, readUnit, shownProperties, unitText, unitVerdict, type Unit} from './unit.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
 import {answer} from '../../kit/verdict.ts';
@@ -22,11 +21,9 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: SystemdResource;
-  readonly context: DriverContext;
+interface UnitAct extends Act<SystemdResource> {
   /**
    * For each unit, what systemd has last said of it, and the kill target that follows from that.
    */
@@ -37,71 +34,63 @@ type Verb = 'start' | 'stop' | 'reset-failed';
 /** The name of this daemon's own unit. The unit file sets this variable. */
 const ownUnit = process.env['HA_UNIT'];
 
-export function createSystemdDriver(host: DriverHost): Driver<SystemdResource> {
+export function createSystemdDriver(host: DriverHost): DefinedDriver<SystemdResource> {
   const loops = new RestartLoops();
-  const known: Order['known'] = new Map();
-  return {
+  const known: UnitAct['known'] = new Map();
+  return defineDriver(host, {
     type: 'app.systemd',
     label: ({unit}) => unit,
     describe: ({unit}, action) => [`systemctl ${action} ${unit}`],
-    probe: (resource, context) => probe({host, resource, context, known}, loops),
-    ready: (resource, context) => unitReady({host, resource, context, known}),
-    killTarget: (resource, context) => killTarget({host, resource, context, known}),
-    start: (resource, context) => start({host, resource, context, known}),
-    stop: (resource, context) => stop({host, resource, context, known}),
-  };
+    probe: (act) => probe({...act, known}, loops),
+    ready: (act) => unitReady({...act, known}),
+    killTarget: (act) => killTarget({...act, known}),
+    start: (act) => start({...act, known}),
+    stop: (act) => stop({...act, known}),
+  });
 }
 
-async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
-  const shown = await show(order);
+async function probe(act: UnitAct, loops: RestartLoops): Promise<ProbeOutcome> {
+  const shown = await show(act);
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
-  const frozen = frozenVerdict(await killTarget(order));
+  const frozen = frozenVerdict(await killTarget(act));
   if (frozen !== null) return frozen;
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
 }
 
-function unitReady(order: Order): Promise<Readiness> {
-  return withTools(order, [program(order)], async () => {
-    const shown = await show(order);
+function unitReady(act: UnitAct): Promise<Readiness> {
+  return withTools(act, [program(act)], async () => {
+    const shown = await show(act);
     if (shown.unit === null) return unknown(shown.fault);
     const fault = loadFault(shown.unit);
-    if (fault === null) return ready(`${order.resource.unit} is loaded`);
-    return shown.unit.load === 'not-found'
-      ? unlessProvided(order, notReady(fault))
-      : notReady(fault);
+    if (fault === null) return ready(`${act.resource.unit} is loaded`);
+    return shown.unit.load === 'not-found' ? unlessProvided(act, notReady(fault)) : notReady(fault);
   });
 }
 
-async function killTarget(order: Order): Promise<KillTarget> {
-  const {known, resource} = order;
-  if (!known.has(resource.unit)) await show(order);
+async function killTarget(act: UnitAct): Promise<KillTarget> {
+  const {known, resource} = act;
+  if (!known.has(resource.unit)) await show(act);
   const last = known.get(resource.unit);
   return last === undefined
     ? noKillTarget
-    : (last.killTarget ??= unitKillTarget(program(order), last.unit));
+    : (last.killTarget ??= unitKillTarget(program(act), last.unit));
 }
 
-async function start(order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  const ended = (outcome: StepOutcome): StepOutcome => ({
-    ...outcome,
-    durationMs: performance.now() - sinceMs,
-  });
-  const shown = await show(order);
+async function start(act: UnitAct): Promise<Untimed> {
+  const shown = await show(act);
   const fault = shown.unit === null ? shown.fault : loadFault(shown.unit);
   if (shown.unit === null || fault !== null) {
-    return ended({kind: 'failed', detail: fault ?? '', durationMs: 0, untouched: true});
+    return refused(fault ?? '');
   }
-  await endFrozen(await killTarget(order), order.context);
-  await makeReady(rest(), shown.unit);
-  if (!isHeld(shown.unit)) await hold(rest());
-  const outcome = await act(rest(), 'start');
-  if (outcome.kind === 'done') return ended(outcome);
-  const after = await show(rest());
+  await endFrozen(await killTarget(act), act.context);
+  await makeReady(act, shown.unit);
+  if (!isHeld(shown.unit)) await hold(act);
+  const outcome = await change(act, 'start');
+  if (outcome.kind === 'done') return outcome;
+  const after = await show(act);
   const state = after.unit === null ? '' : `; ${unitText(after.unit)}`;
-  return ended({...outcome, detail: `${outcome.detail}${state}`});
+  return {...outcome, detail: `${outcome.detail}${state}`};
 }
 
 const heedless = ['--job-mode=ignore-dependencies'];
@@ -121,25 +110,22 @@ const earlierTargets: ReadonlySet<string> = new Set(
 const isHeld = (unit: Unit | null): boolean =>
   ownUnit !== undefined && unit?.before.includes(ownUnit) === true;
 
-async function hold(order: Order): Promise<void> {
+async function hold(act: UnitAct): Promise<void> {
   if (ownUnit === undefined) return;
-  const fault = await holdUnit(order.resource.unit, ownUnit);
-  if (fault === null) await reloadUnits(order, 'start');
+  const fault = await holdUnit(act.resource.unit, ownUnit);
+  if (fault === null) await reloadUnits(act, 'start');
   else
-    order.context.log(
-      `the systemd drop-in file for ${order.resource.unit} can not be written: ${fault}. ` +
+    act.context.log(
+      `the systemd drop-in file for ${act.resource.unit} can not be written: ${fault}. ` +
         'Without that file, systemd might stop the unit during a shutdown of this node, ' +
         'while the service still needs it',
     );
 }
 
-async function stop(order: Order): Promise<StepOutcome> {
-  const sinceMs = performance.now();
-  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  await endFrozen(await killTarget(order), order.context);
-  const options = ownUnit === undefined ? [] : await letGo(rest);
-  const outcome = await act(rest(), 'stop', options);
-  return {...outcome, durationMs: performance.now() - sinceMs};
+async function stop(act: UnitAct): Promise<Untimed> {
+  await endFrozen(await killTarget(act), act.context);
+  const options = ownUnit === undefined ? [] : await letGo(act);
+  return change(act, 'stop', options);
 }
 
 /**
@@ -149,13 +135,13 @@ async function stop(order: Order): Promise<StepOutcome> {
  * the daemon to exit. So the file is removed first. If another unit file or a target imposes the
  * same order, the returned options tell systemd to ignore the order.
  */
-async function letGo(order: () => Order): Promise<readonly string[]> {
-  const {unit} = await show(order());
-  await letGoOfUnit(order().resource.unit);
+async function letGo(act: UnitAct): Promise<readonly string[]> {
+  const {unit} = await show(act);
+  await letGoOfUnit(act.resource.unit);
   const isPast = unit?.hasJob === true && unit.before.some((name) => earlierTargets.has(name));
   if (!isHeld(unit)) return isPast ? heedless : [];
-  await reloadUnits(order(), 'stop');
-  const after = await show(order());
+  await reloadUnits(act, 'stop');
+  const after = await show(act);
   return isPast || isHeld(after.unit) ? heedless : [];
 }
 
@@ -164,25 +150,24 @@ async function letGo(order: () => Order): Promise<readonly string[]> {
  * has failed too often (StartLimitBurst=). Also cancels a pending automatic restart. Errors of both
  * commands are ignored: if the unit is still not ready, the start itself will fail.
  */
-async function makeReady(order: Order, unit: Unit): Promise<void> {
-  if (unit.active === 'failed') await systemctl(order, 'reset-failed');
-  if (unit.sub.startsWith('auto-restart')) await systemctl(order, 'stop');
+async function makeReady(act: UnitAct, unit: Unit): Promise<void> {
+  if (unit.active === 'failed') await systemctl(act, 'reset-failed');
+  if (unit.sub.startsWith('auto-restart')) await systemctl(act, 'stop');
 }
 
-async function act(
-  order: Order,
+async function change(
+  act: UnitAct,
   verb: 'start' | 'stop',
   options: readonly string[] = [],
-): Promise<StepOutcome> {
-  const result = await systemctl(order, verb, options);
-  order.known.delete(order.resource.unit);
-  const {deadlineMs} = order.context;
-  return outcomeOf({program: `systemctl ${verb} ${order.resource.unit}`, result, deadlineMs});
+): Promise<Untimed> {
+  const result = await systemctl(act, verb, options);
+  act.known.delete(act.resource.unit);
+  return outcomeOf(`systemctl ${verb} ${act.resource.unit}`, result);
 }
 
-function systemctl(order: Order, verb: Verb, options: readonly string[] = []): Promise<RunResult> {
-  const argv = [program(order), '--no-ask-password', ...options, verb, '--', order.resource.unit];
-  return call({...order, action: verb === 'stop' ? 'stop' : 'start', argv, environment});
+function systemctl(act: UnitAct, verb: Verb, options: readonly string[] = []): Promise<Ran> {
+  const argv = [program(act), '--no-ask-password', ...options, verb, '--', act.resource.unit];
+  return call({...act, action: verb === 'stop' ? 'stop' : 'start', argv, environment});
 }
 
 /**
@@ -190,33 +175,32 @@ function systemctl(order: Order, verb: Verb, options: readonly string[] = []): P
  * stop. The difference matters if the disk with the state directory is full: the daemon then
  * refuses to run the commands of a start, but still runs those of a stop.
  */
-function reloadUnits(order: Order, action: 'start' | 'stop'): Promise<RunResult> {
-  const argv = [program(order), '--no-ask-password', 'daemon-reload'];
-  return call({...order, action, argv, environment});
+function reloadUnits(act: UnitAct, action: 'start' | 'stop'): Promise<Ran> {
+  const argv = [program(act), '--no-ask-password', 'daemon-reload'];
+  return call({...act, action, argv, environment});
 }
 
 type Shown =
   {readonly unit: Unit} | {readonly unit: null; readonly code: OutcomeCode; readonly fault: string};
 
-async function show(order: Order): Promise<Shown> {
-  const {resource, context} = order;
+async function show(act: UnitAct): Promise<Shown> {
+  const {resource} = act;
   const properties = `--property=${shownProperties.join(',')}`;
-  const argv = [program(order), 'show', '--no-pager', properties, '--', resource.unit];
-  const result = await call({...order, action: 'status', argv, environment});
-  const {deadlineMs} = context;
+  const argv = [program(act), 'show', '--no-pager', properties, '--', resource.unit];
+  const result = await call({...act, action: 'status', argv, environment});
   const isGood = result.kind === 'exited' && result.code === 0;
   const unit = isGood ? readUnit(resource.unit, result.stdout) : null;
   if (unit !== null) {
-    order.known.set(resource.unit, {unit});
+    act.known.set(resource.unit, {unit});
     return {unit};
   }
-  const said = sentence({program: `systemctl show ${resource.unit}`, result, deadlineMs});
+  const said = sentence(`systemctl show ${resource.unit}`, result);
   return isGood
     ? {unit: null, code: 'unreadable', fault: `${said}: the output can not be parsed`}
     : {unit: null, code: codeOf(result), fault: said};
 }
 
-function program({host}: Order): string {
+function program({host}: UnitAct): string {
   return host.systemctl ?? 'systemctl';
 }
 

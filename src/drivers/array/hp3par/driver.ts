@@ -5,7 +5,7 @@
  */
 
 import {groupIn} from '../rules/find-group.ts';
-import {reconcile, type Reconciled} from '../io/reconcile.ts';
+import {reconcile} from '../io/reconcile.ts';
 import {roundMs} from '../io/array-questions.ts';
 import {createArrayPool, type ArrayPool} from '../io/array-pool.ts';
 import {copyCommand} from '../rules/copy-commands.ts';
@@ -14,7 +14,6 @@ import {judgeCopy} from '../rules/judge-copy.ts';
 import {groupReadiness} from '../rules/ready-copy.ts';
 import type {Hp3parResource} from './type.ts';
 import type {
-  Driver,
   DriverContext,
   ReadyContext,
   ProbeOutcome,
@@ -26,6 +25,8 @@ import type {DriverHost} from '../../kit/call.ts';
 import {lastRunOf} from '../../copy/origin.ts';
 import {timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
+import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** A request from `ha sync`. */
 export interface CopyRun {
@@ -38,7 +39,7 @@ export interface CopyRun {
   readonly dryRun: boolean;
 }
 
-export interface CopyDriver extends Driver<Hp3parResource> {
+export interface CopyDriver extends DefinedDriver<Hp3parResource> {
   run(resource: Hp3parResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
   close(): void;
 }
@@ -49,21 +50,25 @@ export interface CopyHost extends Pick<DriverHost, 'lastRun'> {
   readonly pauseMs?: number;
 }
 
-export function createHp3parDriver(given: Partial<CopyHost & DriverHost>): CopyDriver {
+export function createHp3parDriver(given: DriverHost & Partial<CopyHost>): CopyDriver {
   const pool = given.pool ?? createArrayPool({find: given.findArray ?? (() => null)});
   const host = {...given, pool};
-  return {
+  const driver = defineDriver<Hp3parResource>(host, {
     type: 'sync.hp3par',
     label: ({mode, here}) => `hp3par ${mode} ${here.group}`,
     describe,
+
+    probe: ({resource, context}) => probe(host, resource, context),
+    ready: ({resource, context}) => ready(host, resource, context),
+    start: (act) => bring(host, act, {intent: 'start', scheduled: false, dryRun: false}),
+    stop: async () => ({kind: 'done', detail: 'replication continues'}),
+  });
+  return {
+    ...driver,
     close: () => pool.close(),
-    probe: (resource, context) => probe(host, resource, context),
-    ready: (resource, context) => ready(host, resource, context),
-    start: (resource, context) => timed(() => start(host, resource, context)),
-    stop: async () => ({kind: 'done', detail: 'replication continues', durationMs: 0}),
     run: (resource, context, how) => {
       const dryRun = how.dryRun || how.intent === 'start';
-      return timed(async () => outcome(await bring(host, {resource, context, ...how, dryRun})));
+      return timed(() => bring(host, actOf(host, resource, context), {...how, dryRun}));
     },
   };
 }
@@ -89,11 +94,11 @@ function describe({here, others}: Hp3parResource, action: 'start' | 'stop'): rea
 async function look(
   {pool}: CopyHost,
   {here, others}: Hp3parResource,
-  {signal, deadlineMs, service}: DriverContext,
+  {signal, deadline, service}: ActContext,
   maxAgeMs: number,
 ): Promise<GroupSight> {
   const array = pool.get(here.array, {service: service.name, group: here.group});
-  const late = AbortSignal.any([signal, AbortSignal.timeout(Math.max(1, Math.round(deadlineMs)))]);
+  const late = deadline.signal(signal);
   const read =
     array === null
       ? ({ok: false, error: `cluster.conf has no section [array#${here.array}]`} as const)
@@ -104,7 +109,7 @@ async function look(
 async function probe(
   host: CopyHost,
   resource: Hp3parResource,
-  context: DriverContext,
+  context: ActContext,
 ): Promise<ProbeOutcome> {
   const {here, mode, delayMs} = resource;
   const {state, lines} = judgeCopy(
@@ -119,7 +124,7 @@ async function probe(
 async function ready(
   host: CopyHost,
   resource: Hp3parResource,
-  context: ReadyContext,
+  context: ActContext<ReadyContext>,
 ): Promise<Readiness> {
   const {name, readyMs = roundMs} = context.service;
   const sight = await look(host, resource, context, context.isForMove ? 0 : readyMs);
@@ -127,28 +132,14 @@ async function ready(
   return groupReadiness(sight, {...resource, service: name, run: lastRunOf(host, context), nowMs});
 }
 
-async function start(
+async function bring(
   host: CopyHost,
-  resource: Hp3parResource,
-  context: DriverContext,
+  {resource, context}: Act<Hp3parResource>,
+  {intent, scheduled, dryRun}: CopyRun,
 ): Promise<Untimed> {
-  const how = {intent: 'start', scheduled: false, dryRun: false} as const;
-  return outcome(await bring(host, {resource, context, ...how}));
-}
-
-interface Order {
-  readonly resource: Hp3parResource;
-  readonly context: DriverContext;
-  readonly intent: CopyIntent;
-  readonly scheduled: boolean;
-  readonly dryRun: boolean;
-}
-
-function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Reconciled> {
   const {here, others, autoTakeover, forceSync: finalSync} = resource;
-  const {deadlineMs, signal, log, service} = context;
-  const {intent, scheduled, dryRun} = order;
-  return reconcile({
+  const {deadline, signal, log, service} = context;
+  const {kind, detail, untouched} = await reconcile({
     order: {
       intent,
       service: service.name,
@@ -161,7 +152,7 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
     },
     arrays: ({array, group}) => host.pool.get(array, {service: service.name, group}),
     wallMs: host.wallMs ?? Date.now,
-    deadlineMs,
+    deadlineMs: deadline.leftMs,
     signal,
     log,
     dryRun,
@@ -170,6 +161,7 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
       ? {forbids: ({words}) => lacksProof(context, words.join(' '))}
       : {}),
   });
+  return {kind, detail, ...(untouched && kind !== 'done' ? {untouched} : {})};
 }
 
 /**
@@ -177,13 +169,9 @@ function bring(host: CopyHost, {resource, context, ...order}: Order): Promise<Re
  * from another node. This needs proof that the other node is off or was reset (P3), regardless of
  * the service's class. Returns an error message if that proof is missing, otherwise null.
  */
-export function lacksProof({proof}: DriverContext, line: string): string | null {
+export function lacksProof({proof}: ActContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   const has = proof === undefined ? 'no proof' : `only proof ${proof}, which is weaker`;
   const lacks = `that the other node is off or was reset, but there is ${has}`;
   return `"${line}" was not run: this command needs proof ${proofNeeded.data} ${lacks}`;
-}
-
-function outcome({kind, detail, untouched}: Reconciled): Untimed {
-  return {kind, detail, ...(untouched && kind !== 'done' ? {untouched} : {})};
 }

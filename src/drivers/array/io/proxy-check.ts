@@ -7,6 +7,7 @@ import {run} from '../../../base/host/run.ts';
 import {datesFault, identityOf} from '../../../base/host/tls-identity.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {groupsFor} from './proxy-process.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 export interface ProxyCheck {
   /** Why this process could not start the proxy, or why no client would accept it. */
@@ -65,7 +66,10 @@ function lacking(user: string | null, what: string, path: string): string {
 /** Whether `test OPTION PATH` holds for that user. Throws if this can not be tried. */
 async function holds(user: string | null, option: string, path: string): Promise<boolean> {
   const limits = {deadlineMs, signal: AbortSignal.timeout(deadlineMs)};
-  const before = await wordsBefore({...plain, user}, limits);
+  const before = await wordsBefore(
+    {...plain, user},
+    {...limits, deadline: Deadline.in(deadlineMs)},
+  );
   if (!before.ok) throw new Error(before.error);
   const result = await run({argv: ['test', option, path], before: before.value, ...limits});
   const fault = result.kind === 'exited' ? launchFault(result) : result.fault || result.kind;

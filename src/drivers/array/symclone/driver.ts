@@ -19,25 +19,21 @@ import {
   type CloneSession,
 } from '../rules/clone-sessions.ts';
 import type {SymcloneResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {refreshDisks} from '../refresh-disks.ts';
 import type {CopyRun} from '../hp3par/driver.ts';
 import {unmeasured} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, actOf, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export interface CloneDriver extends Driver<SymcloneResource> {
+export interface CloneDriver extends DefinedDriver<SymcloneResource> {
   run(resource: SymcloneResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
-}
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: SymcloneResource;
-  readonly context: DriverContext;
 }
 
 /** The folder in which Solutions Enabler is always installed. */
@@ -50,7 +46,7 @@ const activeMsMax = 300_000;
 const patience = ['-i', '20', '-c', '30'];
 
 export function createSymcloneDriver(host: DriverHost): CloneDriver {
-  return {
+  const driver = defineDriver<SymcloneResource>(host, {
     type: 'sync.symclone',
     label: ({symid, pairs, group}) =>
       group === null
@@ -58,18 +54,19 @@ export function createSymcloneDriver(host: DriverHost): CloneDriver {
         : cut(`symclone symdg ${group.name} ${group.clones.join(' ')}`),
     describe: (resource, action) =>
       action === 'stop' ? [] : [commandOf(resource, 'activate', 'PAIRS').join(' ')],
-    probe: (resource, context) => probe({host, resource, context}),
-    ready: (resource, context) =>
-      withTools({host, resource, context}, [`${programs}/symclone`], async () =>
-        unmeasured('the array is not asked'),
-      ),
-    start: (resource, context) => timed(() => activate({host, resource, context}, false)),
-    stop: async () => ({kind: 'done', detail: 'the clones stay as they are', durationMs: 0}),
+    probe,
+    ready: (act) =>
+      withTools(act, [`${programs}/symclone`], async () => unmeasured('the array is not asked')),
+    start: (act) => activate(act, false),
+    stop: async () => ({kind: 'done', detail: 'the clones stay as they are'}),
+  });
+  return {
+    ...driver,
     run: (resource, context, {intent, scheduled, dryRun}) => {
-      const order = {host, resource, context};
-      if (intent === 'update') return timed(() => recreate(order, {scheduled, dryRun}));
-      if (intent === 'revert') return timed(() => restore(order, dryRun));
-      return timed(() => activate(order, dryRun || intent === 'start'));
+      const act = actOf(host, resource, context);
+      if (intent === 'update') return timed(() => recreate(act, {scheduled, dryRun}));
+      if (intent === 'revert') return timed(() => restore(act, dryRun));
+      return timed(() => activate(act, dryRun || intent === 'start'));
     },
   };
 }
@@ -111,12 +108,8 @@ function commandOf(
 }
 
 /** Reads the state of all pairs. Returns an error message if the array does not report them all. */
-export async function look({
-  host,
-  resource,
-  context,
-}: Order): Promise<readonly CloneSession[] | string> {
-  const {symid, pairs, group} = resource;
+export async function look(act: Act<SymcloneResource>): Promise<readonly CloneSession[] | string> {
+  const {symid, pairs, group} = act.resource;
   const devices = pairs.map(({target}) => target).join(',');
   const words =
     group === null
@@ -125,9 +118,9 @@ export async function look({
   const [program = '', ...rest] = words;
   const argv = [`${programs}/${program}`, ...rest];
   const asked = {argv, action: 'status', outputBytesMax: listBytesMax} as const;
-  const result = await call({host, resource, context, ...asked});
+  const result = await call({...act, ...asked});
   if (result.kind !== 'exited' || result.code !== 0) {
-    return sentence({program: `${program} list`, result, deadlineMs: context.deadlineMs});
+    return sentence(`${program} list`, result);
   }
   const read =
     group === null
@@ -142,10 +135,10 @@ function readWallMs(text: string): number | null {
   return Number.isNaN(wallMs) ? null : wallMs;
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const sessions = await look(order);
+async function probe(act: Act<SymcloneResource>): Promise<ProbeOutcome> {
+  const sessions = await look(act);
   if (typeof sessions === 'string') return answer('unknown', sessions);
-  const {delayMs} = order.resource;
+  const {delayMs} = act.resource;
   const about = {nowMs: Date.now(), delayMs, ageText: formatDuration};
   const {state, lines} = judgeSessions(sessions, about);
   return answer(state === 'warn' ? 'unknown' : state, lines.join('; '));
@@ -155,12 +148,10 @@ async function probe(order: Order): Promise<ProbeOutcome> {
  * Activates the clones. Those that are already active are not changed, so that the service
  * continues with its data.
  */
-async function activate(order: Order, dryRun: boolean): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  const {resource} = order;
+async function activate(act: Act<SymcloneResource>, dryRun: boolean): Promise<Untimed> {
+  const {resource} = act;
   const isSettled = (one: CloneSession): boolean => stageOf(one) !== 'passing';
-  const first = await until(rest(), {isSettled, what: 'ready', limitMs: resource.recreateMs});
+  const first = await until(act, {isSettled, what: 'ready', limitMs: resource.recreateMs});
   if (typeof first === 'string') return refused(first);
   const idle = first.filter((one) => stageOf(one) !== 'active');
   const lost = idle.filter((one) => stageOf(one) !== 'ready');
@@ -169,16 +160,16 @@ async function activate(order: Order, dryRun: boolean): Promise<Untimed> {
   if (idle.length === 0) {
     return {
       code: 'nothing-to-do',
-      ...(await usable(first, 'the clones are already active', rest())),
+      ...(await usable(first, 'the clones are already active', act)),
     };
   }
   if (dryRun) return wouldSend(commandOf(resource, 'activate', 'PAIRS'), idle);
-  const sent = await send(rest(), 'activate', idle);
+  const sent = await send(act, 'activate', idle);
   if (sent.kind !== 'done') return sent;
   const isActive = (one: CloneSession): boolean => stageOf(one) === 'active';
-  const last = await until(rest(), {isSettled: isActive, what: 'copied', limitMs: activeMsMax});
+  const last = await until(act, {isSettled: isActive, what: 'copied', limitMs: activeMsMax});
   if (typeof last === 'string') return {kind: 'failed', detail: last};
-  return usable(last, `activated ${idle.map(textOf).join(' ')}`, rest());
+  return usable(last, `activated ${idle.map(textOf).join(' ')}`, act);
 }
 
 /**
@@ -186,10 +177,10 @@ async function activate(order: Order, dryRun: boolean): Promise<Untimed> {
  * checked that no program uses them.
  */
 async function recreate(
-  order: Order,
+  act: Act<SymcloneResource>,
   {scheduled, dryRun}: {readonly scheduled: boolean; readonly dryRun: boolean},
 ): Promise<Untimed> {
-  const sessions = await look(order);
+  const sessions = await look(act);
   if (typeof sessions === 'string') return refused(sessions);
   const old = sessions.filter((one) => stageOf(one) !== 'ready');
   if (old.length === 0) return {kind: 'done', detail: 'the clones are already up to date'};
@@ -200,8 +191,8 @@ async function recreate(
       ? {kind: 'done', detail: `${detail}; this scheduled update was skipped`}
       : refused(detail);
   }
-  if (dryRun) return wouldSend(commandOf(order.resource, 'recreate', 'PAIRS'), old);
-  const sent = await send(order, 'recreate', old);
+  if (dryRun) return wouldSend(commandOf(act.resource, 'recreate', 'PAIRS'), old);
+  const sent = await send(act, 'recreate', old);
   return sent.kind === 'done' ? {...sent, detail: `recreated ${old.map(textOf).join(' ')}`} : sent;
 }
 
@@ -210,11 +201,9 @@ async function recreate(
  * to the sources since the clones were activated is lost. The caller has checked that no program
  * uses the sources.
  */
-async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  const {resource} = order;
-  const first = await look(rest());
+async function restore(act: Act<SymcloneResource>, dryRun: boolean): Promise<Untimed> {
+  const {resource} = act;
+  const first = await look(act);
   if (typeof first === 'string') return refused(first);
   const left = first.filter((one) => !isRestoring(one) && !isRestored(one));
   const partial = left.filter((one) => !isWhole(one));
@@ -225,13 +214,13 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
     );
   if (dryRun) return wouldSend(commandOf(resource, 'restore', 'PAIRS'), left);
   if (left.length > 0) {
-    const sent = await send(rest(), 'restore', left);
+    const sent = await send(act, 'restore', left);
     if (sent.kind !== 'done') return sent;
   }
   const goal = {isSettled: isRestored, what: 'restored', limitMs: resource.restoreMs};
-  const written = await until(rest(), goal);
+  const written = await until(act, goal);
   if (typeof written === 'string') {
-    const command = `ha sync restore ${order.context.service.name} --force`;
+    const command = `ha sync restore ${act.context.service.name} --force`;
     const next = `to finish the restore, repeat: ${command}`;
     return {
       kind: 'failed',
@@ -239,7 +228,7 @@ async function restore(order: Order, dryRun: boolean): Promise<Untimed> {
       detail: `${written}; the array is still copying; ${next}`,
     };
   }
-  const ended = await send(rest(), 'terminate', written);
+  const ended = await send(act, 'terminate', written);
   return ended.kind === 'done'
     ? {...ended, detail: `wrote back ${written.map(textOf).join(' ')}`}
     : ended;
@@ -257,21 +246,19 @@ function statesOf(sessions: readonly CloneSession[]): string {
 }
 
 async function send(
-  order: Order,
+  act: Act<SymcloneResource>,
   verb: CloneVerb,
   pairs: readonly CloneSession[],
 ): Promise<Untimed> {
-  const {host, resource, context} = order;
+  const {resource} = act;
   const which =
     resource.group === null
-      ? await pairFile(order, pairs)
+      ? await pairFile(act, pairs)
       : pairs.flatMap(({source, target}) => [source, 'sym', 'ld', target]);
   if (typeof which === 'string') return refused(which);
   const argv = commandOf(resource, verb, ...which);
   const action = verb === 'activate' ? 'start' : 'run';
-  const result = await call({host, resource, context, action, argv});
-  const program = `symclone ${verb}`;
-  return outcomeOf({program, result, deadlineMs: context.deadlineMs});
+  return runStep(act, action, argv, `symclone ${verb}`);
 }
 
 /**
@@ -279,7 +266,7 @@ async function send(
  * written. Each resource has its own file.
  */
 async function pairFile(
-  {host, resource, context}: Order,
+  {host, resource, context}: Act<SymcloneResource>,
   pairs: readonly CloneSession[],
 ): Promise<readonly [string] | string> {
   const folder = `${host.environment?.['HA_RUN'] ?? '/run/ha'}/clones`;
@@ -296,23 +283,22 @@ async function pairFile(
 
 /** Waits until all pairs have the wanted state. Returns an error message after a timeout. */
 async function until(
-  order: Order,
+  act: Act<SymcloneResource>,
   goal: {
     readonly isSettled: (one: CloneSession) => boolean;
     readonly what: string;
     readonly limitMs: number;
   },
 ): Promise<readonly CloneSession[] | string> {
-  const {context} = order;
-  const limitMs = Math.min(goal.limitMs, context.deadlineMs);
-  const sinceMs = performance.now();
-  const dueMs = sinceMs + limitMs;
+  const {context} = act;
+  const limitMs = Math.min(goal.limitMs, context.deadline.leftMs);
+  const wait = Deadline.in(limitMs);
   for (let tries = 0; ; tries += 1) {
-    const sessions = await look({...order, context: withRest(context, sinceMs)});
+    const sessions = await look(act);
     if (typeof sessions === 'string') return sessions;
     const late = sessions.filter((one) => !goal.isSettled(one));
     if (late.length === 0) return sessions;
-    if (performance.now() + pauseMs > dueMs || context.signal.aborted) {
+    if (wait.leftMs < pauseMs || context.signal.aborted) {
       return `clones not ${goal.what} within ${formatDuration(limitMs)}: ${statesOf(late)}`;
     }
     if (tries === 0) {
@@ -329,7 +315,7 @@ async function until(
 async function usable(
   sessions: readonly CloneSession[],
   detail: string,
-  order: Order,
+  act: Act<SymcloneResource>,
 ): Promise<Untimed> {
   const hidden = sessions.filter(({device}) => device === null).map(({target}) => target);
   if (hidden.length > 0) {
@@ -341,7 +327,7 @@ async function usable(
   }
   const faults = await refreshDisks(
     sessions.map(({device}) => device!),
-    order,
+    act,
   );
   if (faults.length > 0)
     return {kind: 'failed', code: 'degraded', detail: `${detail}; ${faults.join('; ')}`};

@@ -9,23 +9,18 @@ import {decideSrdf, type SrdfDecision} from '../rules/decide-srdf.ts';
 import {srdfReadiness} from '../rules/ready-copy.ts';
 import {judgeSrdf, readSrdf, type SrdfSight} from '../rules/srdf-pairs.ts';
 import type {SymsrdfsResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {lastRunOf} from '../../copy/origin.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {refreshDisks} from '../refresh-disks.ts';
 import {lacksProof, type CopyRun} from '../hp3par/driver.ts';
+import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export interface SrdfDriver extends Driver<SymsrdfsResource> {
+export interface SrdfDriver extends DefinedDriver<SymsrdfsResource> {
   run(resource: SymsrdfsResource, context: DriverContext, how: CopyRun): Promise<StepOutcome>;
-}
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: SymsrdfsResource;
-  readonly context: DriverContext;
 }
 
 const programs = '/usr/symcli/bin';
@@ -34,7 +29,7 @@ const pauseMs = 2_000;
 const patience = ['-i', '15', '-c', '4'];
 
 export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
-  return {
+  const driver = defineDriver<SymsrdfsResource>(host, {
     type: 'sync.symsrdfs',
     label: ({group}) => `symsrdfs symdg ${group}`,
     describe: (resource, action) =>
@@ -44,18 +39,21 @@ export function createSymsrdfsDriver(host: DriverHost): SrdfDriver {
             `# no command is run if ${resource.group} already has type RDF1 (the sending side)`,
             commandOf(resource, ['failover', '-establish']).join(' '),
           ],
-    probe: (resource, context) => probe({host, resource, context}),
-    ready: async (resource, context) => {
-      const sight = await look({host, resource, context});
+    probe,
+    ready: async (act) => {
+      const {context} = act;
+      const sight = await look(act);
       if (typeof sight === 'string') return {word: 'unknown', detail: sight};
       return srdfReadiness(sight, {service: context.service.name, run: lastRunOf(host, context)});
     },
-    start: (resource, context) =>
-      timed(() => bring({host, resource, context}, {intent: 'start', dryRun: false})),
-    stop: async () => ({kind: 'done', detail: 'replication continues', durationMs: 0}),
+    start: (act) => bring(act, {intent: 'start', dryRun: false}),
+    stop: async () => ({kind: 'done', detail: 'replication continues'}),
+  });
+  return {
+    ...driver,
     run: (resource, context, {intent, dryRun}) => {
       const how = {intent, dryRun: dryRun || intent === 'start'};
-      return timed(() => bring({host, resource, context}, how));
+      return timed(() => bring(actOf(host, resource, context), how));
     },
   };
 }
@@ -69,21 +67,19 @@ function commandOf(
 }
 
 /** Reads the group's state. Returns an error message if the array does not report it. */
-export async function look({host, resource, context}: Order): Promise<SrdfSight | string> {
-  const {group, rdfGroup} = resource;
+export async function look(act: Act<SymsrdfsResource>): Promise<SrdfSight | string> {
+  const {group, rdfGroup} = act.resource;
   const form = ['-output', 'xml_e'];
   const questions = [
     [`${programs}/symdg`, '-g', group, 'list', 'ld', ...form],
     [`${programs}/symrdf`, '-g', group, '-rdfg', String(rdfGroup), 'query', ...form],
   ];
   const answers: string[] = [];
-  const sinceMs = performance.now();
   for (const argv of questions) {
-    const rest = withRest(context, sinceMs);
     const asked = {argv, action: 'status', outputBytesMax: listBytesMax} as const;
-    const result = await call({host, resource, context: rest, ...asked});
+    const result = await call({...act, ...asked});
     if (result.kind !== 'exited' || result.code !== 0) {
-      return sentence({program: argv[0]!, result, deadlineMs: rest.deadlineMs});
+      return sentence(argv[0]!, result);
     }
     answers.push(result.stdout);
   }
@@ -91,8 +87,8 @@ export async function look({host, resource, context}: Order): Promise<SrdfSight 
   return read.ok ? read.value : read.error;
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const sight = await look(order);
+async function probe(act: Act<SymsrdfsResource>): Promise<ProbeOutcome> {
+  const sight = await look(act);
   if (typeof sight === 'string') return answer('unknown', sight);
   const {state, lines} = judgeSrdf(sight);
   return answer(state === 'warn' ? 'unknown' : state, lines.join('; '));
@@ -103,32 +99,30 @@ async function probe(order: Order): Promise<ProbeOutcome> {
  * nothing is left to do.
  */
 async function bring(
-  order: Order,
+  act: Act<SymsrdfsResource>,
   {intent, dryRun}: Pick<CopyRun, 'intent' | 'dryRun'>,
 ): Promise<Untimed> {
-  const {resource, context} = order;
-  const sinceMs = performance.now();
+  const {resource, context} = act;
   const ran: string[] = [];
   const forced = intent === 'start' && context.forced === true;
   for (;;) {
-    const rest = {...order, context: withRest(context, sinceMs)};
-    const sight = await look(rest);
+    const sight = await look(act);
     const fail = (text: string): Untimed =>
       ran.length === 0 ? refused(text) : {kind: 'unknown', detail: text};
     if (typeof sight === 'string') return fail(sight);
     const about = {intent, forced, ran, service: context.service.name};
     const decision = decideSrdf(sight, about);
     const text = `${resource.group} is ${decision.text}`;
-    if (decision.kind === 'done') return usable(rest, {sight, text, intent, dryRun});
+    if (decision.kind === 'done') return usable(act, {sight, text, intent, dryRun});
     if (decision.kind === 'refused') return fail(text);
     if (context.signal.aborted) return fail(`cancelled: ${text}`);
     if (decision.kind === 'wait') {
-      if (rest.context.deadlineMs <= pauseMs) return fail(`timed out: ${text}`);
+      if (context.deadline.leftMs <= pauseMs) return fail(`timed out: ${text}`);
       context.log(text);
       await sleep(pauseMs);
       continue;
     }
-    const sent = await send(rest, decision, {isStart: intent === 'start', dryRun});
+    const sent = await send(act, decision, {isStart: intent === 'start', dryRun});
     if (sent !== null) return sent;
     ran.push(decision.words.join(' '));
   }
@@ -136,7 +130,7 @@ async function bring(
 
 /** Sends a command to the array. Returns null if the array reported success. */
 async function send(
-  {host, resource, context}: Order,
+  {host, resource, context}: Act<SymsrdfsResource>,
   {words, takes, text}: Extract<SrdfDecision, {readonly kind: 'run'}>,
   {isStart, dryRun}: {readonly isStart: boolean; readonly dryRun: boolean},
 ): Promise<Untimed | null> {
@@ -147,7 +141,7 @@ async function send(
   if (why !== null) return refused(why);
   const result = await call({host, resource, context, action: isStart ? 'start' : 'run', argv});
   const program = `symrdf ${words.join(' ')}`;
-  const outcome = outcomeOf({program, result, deadlineMs: context.deadlineMs});
+  const outcome = outcomeOf(program, result);
   return outcome.kind === 'done' ? null : outcome;
 }
 
@@ -155,7 +149,7 @@ async function send(
  * Rescans the disks after a start, so that the kernel sees that they are no longer write-protected.
  */
 async function usable(
-  order: Order,
+  act: Act<SymsrdfsResource>,
   about: {
     readonly sight: SrdfSight;
     readonly text: string;
@@ -164,7 +158,7 @@ async function usable(
   },
 ): Promise<Untimed> {
   const {sight, text, intent, dryRun} = about;
-  const faults = intent === 'start' && !dryRun ? await refreshDisks(sight.devices, order) : [];
+  const faults = intent === 'start' && !dryRun ? await refreshDisks(sight.devices, act) : [];
   if (faults.length === 0) return {kind: 'done', detail: text};
   return {kind: 'failed', detail: `${text}; ${faults.join('; ')}`};
 }

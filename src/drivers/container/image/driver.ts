@@ -5,13 +5,13 @@
  */
 
 import type {ImageContainer} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import type {RunResult} from '../../../base/host/run.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {outcomeOf, refused, sentence, type Untimed, type Ran} from '../../kit/outcome.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
 import {variableOf} from '../../../base/common/stored-values.ts';
 import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
@@ -25,12 +25,10 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, ready, unknown} from '../../kit/ready/answers.ts';
 import {variablesReady, withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: ImageContainer;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
+interface ImageAct extends Act<ImageContainer> {
   /** The containers that ran when they were last looked at, by `keyOf`. */
   readonly running: Map<string, Running>;
   /**
@@ -45,38 +43,38 @@ export const engineEnvironment = {HOME: '/root'};
 /** A label with a checksum of the arguments that created the container. */
 const madeLabel = 'ha.made';
 
-export function createImageDriver(host: DriverHost): Driver<ImageContainer> {
+export function createImageDriver(host: DriverHost): DefinedDriver<ImageContainer> {
   const running = new Map<string, Running>();
-  const order = async (resource: ImageContainer, context: DriverContext): Promise<Order> => {
-    const sinceMs = performance.now();
-    const engine = await engineOf({host, resource, context});
-    return {host, resource: {...resource, engine}, context, sinceMs, running};
-  };
+  const withEngine = async (act: Act<ImageContainer>): Promise<ImageAct> => ({
+    ...act,
+    resource: {...act.resource, engine: await engineOf(act)},
+    running,
+  });
   const loops = new RestartLoops();
-  return {
+  return defineDriver(host, {
     type: 'container.image',
     label: ({engine, image}) => `${engine} ${image}`,
     describe,
-    foresee: async (resource, action, context) =>
-      describe((await order(resource, context)).resource, action),
-    probe: async (resource, context) => probe(await order(resource, context), loops),
-    async ready(resource, context) {
-      const asked = await order(resource, context);
+    foresee: async (act, action) => describe((await withEngine(act)).resource, action),
+    probe: async (act) => probe(await withEngine(act), loops),
+    async ready(act) {
+      const asked = await withEngine(act);
       return withTools(asked, [asked.resource.engine], async () =>
-        allOf(unlessProvided(asked, await imageReady(asked)), variablesReady(asked, resource)),
+        allOf(unlessProvided(asked, await imageReady(asked)), variablesReady(asked, act.resource)),
       );
     },
-    async killTarget(resource, context) {
+    async killTarget(act) {
+      const {resource, context} = act;
       const seen = running.get(keyOf(resource, context));
       if (seen !== undefined) return runningKillTarget(host, resource, seen);
-      return startingKillTarget(host, (await order(resource, context)).resource, context);
+      return startingKillTarget(host, (await withEngine(act)).resource, context);
     },
-    start: (resource, context) => timed(async () => start(await order(resource, context))),
-    stop: (resource, context) => timed(async () => stop(await order(resource, context))),
-  };
+    start: async (act) => start(await withEngine(act)),
+    stop: async (act) => stop(await withEngine(act)),
+  });
 }
 
-function keyOf({name}: ImageContainer, {service}: DriverContext): string {
+function keyOf({name}: ImageContainer, {service}: ActContext): string {
   return `${service.name}/${name}`;
 }
 
@@ -123,14 +121,13 @@ function stopCommand({engine, name}: ImageContainer, deadlineMs: number): readon
 }
 
 function engineCall(
-  order: Order,
+  act: ImageAct,
   action: 'start' | 'stop' | 'status',
   argv: readonly string[],
-): Promise<RunResult> {
-  const context = withRest(order.context, order.sinceMs);
-  const {environment: own, hidden = []} = order.stored ?? {};
+): Promise<Ran> {
+  const {environment: own, hidden = []} = act.stored ?? {};
   const environment = {...own, ...engineEnvironment};
-  return call({...order, context, action, argv, environment, hidden});
+  return call({...act, action, argv, environment, hidden});
 }
 
 /** The container's state, or `absent` if no container has that name. */
@@ -157,43 +154,42 @@ function isAbsent({kind, stderr}: RunResult): boolean {
   return kind === 'exited' && /no such (?:container|object)/i.test(stderr);
 }
 
-async function look(order: Order): Promise<Seen> {
-  const {engine, name} = order.resource;
+async function look(act: ImageAct): Promise<Seen> {
+  const {engine, name} = act.resource;
   const label = `{{index .Config.Labels "${madeLabel}"}}`;
   const state = '{{.Name}} {{.State.Status}} {{.State.ExitCode}} {{.RestartCount}}';
   const format = `${state} {{.Id}} {{.State.Pid}} {{.HostConfig.RestartPolicy.Name}} ${label}`;
   const argv = [engine, 'container', 'inspect', '--format', format, name];
-  const result = await engineCall(order, 'status', argv);
+  const result = await engineCall(act, 'status', argv);
   const [called = '', status = '', ...rest] = result.stdout.trim().split(' ');
   const [code = '', restarted = '', id = '', pid = '', policy = '', made = ''] = rest;
-  const key = keyOf(order.resource, order.context);
+  const key = keyOf(act.resource, act.context);
   // Without an answer, the container is probably still what it was.
-  if (status !== '' || isAbsent(result)) order.running.delete(key);
+  if (status !== '' || isAbsent(result)) act.running.delete(key);
   if (result.kind === 'exited' && result.code === 0 && status !== '') {
     // Check that the response is about our container. If no container has the requested name,
     // docker and podman treat the name as an id prefix, which may match a different container.
     if (called.replace(/^\//, '') !== name) return 'absent';
-    const common = {isOurs: made === madeOf(order.resource), restarts: Number(restarted) || 0};
+    const common = {isOurs: made === madeOf(act.resource), restarts: Number(restarted) || 0};
     if (!ended.includes(status)) {
-      if (fullId.test(id)) order.running.set(key, {engine, id, pid: Number(pid), policy});
+      if (fullId.test(id)) act.running.set(key, {engine, id, pid: Number(pid), policy});
       return {state: status === 'running' ? 'up' : 'odd', word: status, ...common};
     }
     const word = `${status} with code ${code}`;
-    const left = code === unseenEnd ? await lookBehind(order, id) : null;
+    const left = code === unseenEnd ? await lookBehind(act, id) : null;
     if (left !== null) return {state: 'odd', word: `${word}, and ${left}`, ...common};
     return {state: 'down', word, ...common};
   }
   if (isAbsent(result)) return 'absent';
-  const {deadlineMs} = order.context;
-  return {fault: sentence({program: `${engine} inspect`, result, deadlineMs})};
+  return {fault: sentence(`${engine} inspect`, result)};
 }
 
 /**
  * Checks whether a stopped container has left processes behind. Returns null if it has not, else a
  * message for the probe result.
  */
-async function lookBehind(order: Order, id: string): Promise<string | null> {
-  const {engine, options} = order.resource;
+async function lookBehind(act: ImageAct, id: string): Promise<string | null> {
+  const {engine, options} = act.resource;
   if (/--cgroups[= ]disabled/.test(options.join(' '))) {
     return (
       "the container's processes might still be running: ha can not check, because cgroups are " +
@@ -205,7 +201,7 @@ async function lookBehind(order: Order, id: string): Promise<string | null> {
 
 /** The engine does not know that the guard has frozen a container, and says that it runs. */
 async function killTargetIfUp(
-  {host, resource, context, running}: Order,
+  {host, resource, context, running}: ImageAct,
   seen: Seen,
 ): Promise<KillTarget | null> {
   const isUp = seen !== 'absent' && 'state' in seen && seen.state === 'up';
@@ -214,25 +210,25 @@ async function killTargetIfUp(
 }
 
 /** Looks at a container that is to start or stop. If it is frozen, it is killed first. */
-async function lookToAct(order: Order): Promise<Seen> {
-  const seen = await look(order);
-  const killTarget = await killTargetIfUp(order, seen);
+async function lookToAct(act: ImageAct): Promise<Seen> {
+  const seen = await look(act);
+  const killTarget = await killTargetIfUp(act, seen);
   if (killTarget === null || frozenVerdict(killTarget) === null) return seen;
-  await endFrozen(killTarget, order.context);
-  const {engine, name} = order.resource;
+  await endFrozen(killTarget, act.context);
+  const {engine, name} = act.resource;
   // The engine learns of the end a moment later.
-  await engineCall(order, 'status', [engine, 'wait', name]);
-  return look(order);
+  await engineCall(act, 'status', [engine, 'wait', name]);
+  return look(act);
 }
 
-async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
-  const {engine, name, detach} = order.resource;
+async function probe(act: ImageAct, loops: RestartLoops): Promise<ProbeOutcome> {
+  const {engine, name, detach} = act.resource;
   if (!detach)
     return neutral('not monitored: with detach = no, the container runs only during the start');
-  const seen = await look(order);
+  const seen = await look(act);
   if (seen === 'absent') return answer('down', `there is no container ${name}`, 'absent');
   if ('fault' in seen) return answer('unknown', seen.fault);
-  const frozen = frozenVerdict((await killTargetIfUp(order, seen)) ?? {});
+  const frozen = frozenVerdict((await killTargetIfUp(act, seen)) ?? {});
   if (frozen !== null) return frozen;
   const said = `${name} is ${seen.word}`;
   if (seen.state === 'odd') return answer('unknown', said);
@@ -244,7 +240,7 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
     ...answer(
       'up',
       `${said}, but the container was created with options that differ from the ` +
-        `configuration: ${remedy(order)}`,
+        `configuration: ${remedy(act)}`,
       'mismatch',
     ),
     impaired: true,
@@ -252,54 +248,53 @@ async function probe(order: Order, loops: RestartLoops): Promise<ProbeOutcome> {
 }
 
 /** Without the image a start depends on a registry, which is not asked. */
-async function imageReady(order: Order): Promise<Readiness> {
-  const {engine, name, image, remove, detach} = order.resource;
+async function imageReady(act: ImageAct): Promise<Readiness> {
+  const {engine, name, image, remove, detach} = act.resource;
   const argv = [engine, 'image', 'inspect', '--format', '{{.Id}}', image];
-  const result = await engineCall(order, 'status', argv);
+  const result = await engineCall(act, 'status', argv);
   if (result.kind === 'exited' && result.code === 0) return ready(`the image ${image} is there`);
   if (!/no such (?:image|object)|image not known/i.test(result.stderr)) {
-    const {deadlineMs} = order.context;
-    return unknown(sentence({program: `${engine} image inspect`, result, deadlineMs}));
+    return unknown(sentence(`${engine} image inspect`, result));
   }
-  const seen = remove || !detach ? 'absent' : await look(order);
+  const seen = remove || !detach ? 'absent' : await look(act);
   if (seen !== 'absent' && 'state' in seen) return ready(`the container ${name} is there`);
   const detail = `the image ${image} is missing, so a start must download it`;
   return {...unknown(detail), remedy: commandLine([engine, 'pull', image])};
 }
 
-function remedy({resource: {engine, name}}: Order): string {
+function remedy({resource: {engine, name}}: ImageAct): string {
   return (
     `to apply the new options, stop the container and type "${engine} rm ${name}"; ` +
     'the next start creates it again'
   );
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const {engine, name, remove, detach} = order.resource;
-  const seen = await lookToAct(order);
+async function start(act: ImageAct): Promise<Untimed> {
+  const {engine, name, remove, detach} = act.resource;
+  const seen = await lookToAct(act);
   if (seen !== 'absent' && 'fault' in seen) return refused(seen.fault);
-  if (seen === 'absent') return run(order);
+  if (seen === 'absent') return run(act);
   if (seen.state === 'up' && detach) return {kind: 'done', detail: `${name} is already running`};
   if (seen.state !== 'down') return refused(`${name} is ${seen.word}`);
   if (remove || !detach) {
-    await engineCall(order, 'start', [engine, 'rm', name]);
-    return run(order);
+    await engineCall(act, 'start', [engine, 'rm', name]);
+    return run(act);
   }
   if (!seen.isOurs)
-    order.context.log(
-      `${name} was created with options that differ from the configuration: ${remedy(order)}`,
+    act.context.log(
+      `${name} was created with options that differ from the configuration: ${remedy(act)}`,
     );
-  return act(order, 'start', [engine, 'start', name]);
+  return change(act, 'start', [engine, 'start', name]);
 }
 
-async function run(order: Order): Promise<Untimed> {
-  const {resource, context} = order;
+async function run(act: ImageAct): Promise<Untimed> {
+  const {resource, context} = act;
   const namespaces = sharedNamespaces(resource, context);
   if (typeof namespaces === 'string') return refused(namespaces);
-  const stored = await storedVariables(resource, withRest(context, order.sinceMs));
+  const stored = await storedVariables(resource, context);
   if (stored.fault !== null) return refused(stored.fault);
   const argv = runCommand(resource, namespaces, Object.keys(stored.environment));
-  return act({...order, stored}, 'start', argv);
+  return change({...act, stored}, 'start', argv);
 }
 
 /**
@@ -308,7 +303,7 @@ async function run(order: Order): Promise<Untimed> {
  */
 export function sharedNamespaces(
   {shared}: ImageContainer,
-  {service}: DriverContext,
+  {service}: ActContext,
 ): readonly string[] | string {
   const namespaces: string[] = [];
   for (const [option, rid] of shared) {
@@ -320,39 +315,38 @@ export function sharedNamespaces(
   return namespaces;
 }
 
-async function act(
-  order: Order,
+async function change(
+  act: ImageAct,
   action: 'start' | 'stop',
   argv: readonly string[],
 ): Promise<Untimed> {
-  const result = await engineCall(order, action, argv);
-  const {deadlineMs} = order.context;
-  return outcomeOf({program: argv.slice(0, 2).join(' '), result, deadlineMs});
+  const result = await engineCall(act, action, argv);
+  return outcomeOf(argv.slice(0, 2).join(' '), result);
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const {resource, context} = order;
+async function stop(act: ImageAct): Promise<Untimed> {
+  const {resource, context} = act;
   const {engine, name, remove} = resource;
-  const seen = await lookToAct(order);
+  const seen = await lookToAct(act);
   if (seen === 'absent') return {kind: 'done', detail: `there is no container ${name}`};
   if ('fault' in seen) return {kind: 'failed', detail: seen.fault};
   if (seen.state !== 'down') {
     // Unpause the container first. Podman can not stop a paused container, and signals do not reach
     // a container while it is paused.
-    if (seen.word === 'paused') await engineCall(order, 'stop', [engine, 'unpause', name]);
-    const outcome = await act(order, 'stop', stopCommand(resource, context.deadlineMs));
+    if (seen.word === 'paused') await engineCall(act, 'stop', [engine, 'unpause', name]);
+    const outcome = await change(act, 'stop', stopCommand(resource, context.deadline.limitMs));
     if (outcome.lingering === true) return outcome;
     // If the stop command has failed, try to kill the container.
     const killed =
-      outcome.kind === 'done' ? outcome : await act(order, 'stop', [engine, 'kill', name]);
+      outcome.kind === 'done' ? outcome : await change(act, 'stop', [engine, 'kill', name]);
     if (killed.kind !== 'done') return killed;
   }
-  order.running.delete(keyOf(resource, context));
+  act.running.delete(keyOf(resource, context));
   // A container is removed only if it has certainly stopped. So its state is checked again before
   // the removal.
-  const after = remove ? await look(order) : 'absent';
+  const after = remove ? await look(act) : 'absent';
   if (after !== 'absent' && 'state' in after && after.state === 'down') {
-    await engineCall(order, 'stop', [engine, 'rm', name]);
+    await engineCall(act, 'stop', [engine, 'rm', name]);
   }
   return {kind: 'done', detail: `${name} has stopped`};
 }

@@ -1,12 +1,12 @@
 /** How the guard ends a docker or podman container. */
 
 import type {ImageContainer} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {joinKillTargets, type KillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {callsKillTarget} from '../../kit/calls-kill-target.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** What the engine has said of a running container. */
 export interface Running {
@@ -59,7 +59,7 @@ const stopByName =
 export function startingKillTarget(
   host: DriverHost,
   resource: ImageContainer,
-  context: DriverContext,
+  context: ActContext,
 ): KillTarget {
   const {engine, name} = resource;
   const pattern = `^/?${name.replaceAll('.', '[.]')}$`;

@@ -6,31 +6,27 @@
  */
 
 import type {ContainerTaskResource} from '../../task/type.ts';
-import type {DriverContext, StepOutcome} from '../../../failover/types.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
-import type {RunResult} from '../../../base/host/run.ts';
-import {outcomeOf, refused, sentence} from '../../kit/outcome.ts';
+import type {StepOutcome} from '../../../failover/types.ts';
+import {call} from '../../kit/call.ts';
+import {outcomeOf, refused, sentence, type Ran} from '../../kit/outcome.ts';
 import {storedVariables} from '../../kit/stored.ts';
 import {engineOf} from '../engine.ts';
 import {engineEnvironment as environment, runCommand, sharedNamespaces} from './driver.ts';
 import {untilAnswered} from '../wait.ts';
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: ContainerTaskResource;
-  readonly context: DriverContext;
-}
+import {Deadline} from '../../../base/host/deadline.ts';
+import type {Act} from '../../kit/act.ts';
+import {stepOf, type ActContext} from '../../kit/context.ts';
 
 /** Time limit for removing a container after its run, ms. */
 const removeMsMax = 20_000;
 
-export async function runContainer(order: Order): Promise<StepOutcome> {
-  const {host, context, resource} = order;
+export async function runContainer(act: Act<ContainerTaskResource>): Promise<StepOutcome> {
+  const {host, context, resource} = act;
   const engine = await engineOf({host, context, resource: resource.container});
   const container = {...resource.container, engine};
   const namespaces = sharedNamespaces(container, context);
   // First remove any container of this task that is left from before a crash of the daemon.
-  const left = typeof namespaces === 'string' ? namespaces : await removeContainer(order);
+  const left = typeof namespaces === 'string' ? namespaces : await removeContainer(act);
   if (left !== null || typeof namespaces === 'string') {
     return {...refused(left ?? ''), durationMs: 0};
   }
@@ -40,12 +36,11 @@ export async function runContainer(order: Order): Promise<StepOutcome> {
   const argv = runCommand(container, [...namespaces, label], Object.keys(stored.environment));
   const own = {environment: {...stored.environment, ...environment}, hidden: stored.hidden};
   const result = await call({host, resource, context, action: 'run', argv, ...own});
-  const {deadlineMs} = context;
-  const outcome = outcomeOf({program: `${engine} run`, result, deadlineMs});
+  const outcome = outcomeOf(`${engine} run`, result);
   if (result.kind === 'exited' || !result.began) return outcome;
   const {signal} = new AbortController();
-  const within = {...context, signal, deadlineMs: removeMsMax};
-  const fault = await removeContainer({...order, context: within});
+  const within = {...context, signal, deadline: Deadline.in(removeMsMax)};
+  const fault = await removeContainer({...act, context: within});
   if (fault === null) return outcome;
   return {...outcome, detail: `${outcome.detail}; ${fault}`, lingering: true};
 }
@@ -54,13 +49,14 @@ export async function runContainer(order: Order): Promise<StepOutcome> {
  * Removes all containers of this task. Returns null once they are all gone, or an error message if
  * a container might still exist.
  */
-export async function removeContainer({host, resource, context}: Order): Promise<string | null> {
+export async function removeContainer(act: Act<ContainerTaskResource>): Promise<string | null> {
+  const {host, resource, context} = act;
   const engine = await engineOf({host, context, resource: resource.container});
-  const deadlineMs = Math.min(context.deadlineMs, removeMsMax);
-  return untilAnswered({...context, deadlineMs}, async (rest) => {
-    const ask = (...words: readonly string[]): Promise<RunResult> => {
+  const step = stepOf(act, removeMsMax);
+  return untilAnswered(step.context, async () => {
+    const ask = (...words: readonly string[]): Promise<Ran> => {
       const argv = [engine, ...words];
-      return call({host, resource, context: rest, action: 'status', argv, environment});
+      return call({...step, action: 'status', argv, environment});
     };
     const filter = `--filter=label=${labelOf(resource, context)}`;
     const listed = await ask('ps', '--all', '--quiet', '--no-trunc', filter);
@@ -74,7 +70,7 @@ export async function removeContainer({host, resource, context}: Order): Promise
     // again and run `ps` once more.
     const result = isListed ? await ask('rm', '--force', ...ids) : listed;
     const program = `${engine} ${isListed ? 'rm' : 'ps'}`;
-    const fault = sentence({program, result, deadlineMs: rest.deadlineMs});
+    const fault = sentence(program, result);
     return {
       fault: `the container of ${resource.rid} might still be running: ${fault}`,
       isFinal: false,
@@ -86,6 +82,6 @@ export async function removeContainer({host, resource, context}: Order): Promise
  * Returns the label that marks the containers of this task. They are found by label and not by
  * name, because an unrelated container could have the same name.
  */
-function labelOf({rid}: ContainerTaskResource, {service}: DriverContext): string {
+function labelOf({rid}: ContainerTaskResource, {service}: ActContext): string {
   return `ha.task=${service.name}/${rid}`;
 }

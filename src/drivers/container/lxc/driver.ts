@@ -3,15 +3,15 @@
 import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from './type.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {KillTarget} from '../../../base/common/kill-target.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.ts';
 import {printable} from '../../../base/host/output.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {lxcPlace, wordsInside} from '../enter.ts';
 import {FirstSeen} from './first-seen.ts';
@@ -23,25 +23,17 @@ import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {system} from '../../../base/os/system.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: LxcResource;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
+interface LxcAct extends Act<LxcResource> {
   readonly firsts: FirstSeen;
 }
 
-export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
+export function createLxcDriver(host: DriverHost): DefinedDriver<LxcResource> {
   const firsts = new FirstSeen();
-  const order = (resource: LxcResource, context: DriverContext): Order => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-    firsts,
-  });
-  return {
+
+  return defineDriver(host, {
     type: 'container.lxc',
     label: ({name}) => name,
     describe: (resource, action) => [
@@ -49,12 +41,12 @@ export function createLxcDriver(host: DriverHost): Driver<LxcResource> {
         action === 'start' ? startCommand(host, resource) : stopCommand(resource, resource.stopMs),
       ),
     ],
-    probe: (resource, context) => probe(order(resource, context)),
-    ready: (resource, context) => containerReady(order(resource, context)),
-    killTarget: (resource, context) => killTarget(order(resource, context)),
-    start: (resource, context) => timed(() => start(order(resource, context))),
-    stop: (resource, context) => timed(() => stop(order(resource, context))),
-  };
+    probe: (act) => probe({...act, firsts}),
+    ready: (act) => containerReady({...act, firsts}),
+    killTarget: (act) => killTarget({...act, firsts}),
+    start: (act) => start({...act, firsts}),
+    stop: (act) => stop({...act, firsts}),
+  });
 }
 
 function startCommand(host: DriverHost, resource: LxcResource): readonly string[] {
@@ -71,10 +63,6 @@ function logFile(host: DriverHost, {name}: LxcResource): string {
   return `${host.environment?.['HA_RUN'] ?? '/run/ha'}/lxc-${name}.log`;
 }
 
-function within(order: Order): Order {
-  return {...order, context: withRest(order.context, order.sinceMs)};
-}
-
 /**
  * The LXC states other than RUNNING and STOPPED (lxc(7)), with an explanation for the operator. In
  * these states, processes of the container may exist.
@@ -88,26 +76,23 @@ const between: Readonly<Record<string, string>> = {
   THAWED: 'the container is being unfrozen',
 };
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {resource, context, firsts} = order;
+async function probe(act: LxcAct): Promise<ProbeOutcome> {
+  const {resource, firsts} = act;
   const argv = ['lxc-info', ...lxcPlace(resource), '-s', '-p', '-H'];
-  const result = await call({...within(order), action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   const isTold = result.kind === 'exited' && result.code === 0;
   const [state = '', pid] = isTold ? valuesOf(result.stdout) : [];
   const said = `${resource.name} is ${state}`;
   if (/^(?:RUNNING|FROZEN)$/.test(state)) await firsts.learn(keyOf(resource), Number(pid));
   // With both versions of cgroups, LXC may ask another freezer than the guard has used.
-  if (state === 'RUNNING') return frozenVerdict(await killTarget(order)) ?? answer('up', said);
+  if (state === 'RUNNING') return frozenVerdict(await killTarget(act)) ?? answer('up', said);
   if (Object.hasOwn(between, state)) return answer('unknown', `${said}: ${between[state]}`);
   // Treat "doesn't exist" like STOPPED, because the container's folder may be on a shared disk that
   // is not mounted here. This can not hide a running container: LXC finds one even without its
   // folder.
   const isMissing = result.kind === 'exited' && /doesn't exist\s*$/.test(result.stderr);
   if (state !== 'STOPPED' && !isMissing) {
-    return answer(
-      'unknown',
-      sentence({program: 'lxc-info', result, deadlineMs: context.deadlineMs}),
-    );
+    return answer('unknown', sentence('lxc-info', result));
   }
   const why = isMissing ? `${resource.name} does not exist here` : said;
   const left = await firsts.left(keyOf(resource));
@@ -115,16 +100,16 @@ async function probe(order: Order): Promise<ProbeOutcome> {
   return answer('unknown', `${why}, but its init process (pid ${left}) is still running`, 'busy');
 }
 
-function containerReady(order: Order): Promise<Readiness> {
-  const {name, folder, configFile} = order.resource;
-  return withTools(order, ['lxc-start', 'lxc-stop', 'lxc-info'], async () => {
+function containerReady(act: LxcAct): Promise<Readiness> {
+  const {name, folder, configFile} = act.resource;
+  return withTools(act, ['lxc-start', 'lxc-stop', 'lxc-info'], async () => {
     const file = configFile ?? (folder === null ? null : `${folder}/${name}/config`);
-    if (file !== null) return pathReady(order, file, 'file');
+    if (file !== null) return pathReady(act, file, 'file');
     // lxc.conf may name another folder than the usual one, so LXC is asked.
-    const {state, code, detail} = await probe(order);
+    const {state, code, detail} = await probe(act);
     if (state === 'unknown') return unknown(detail);
     const path = `/var/lib/lxc/${name}/config`;
-    return code === 'absent' ? unlessProvided(order, notReady(detail), {path}) : ready(detail);
+    return code === 'absent' ? unlessProvided(act, notReady(detail), {path}) : ready(detail);
   });
 }
 
@@ -148,7 +133,7 @@ const killIfRunning = '"$0" "$@" || [ $? = 2 ]';
  * LXC is told in any case, because it starts a container again that reboots. The cgroup also holds
  * a container whose monitor process has died.
  */
-async function killTarget({host, resource, firsts}: Order): Promise<KillTarget> {
+async function killTarget({host, resource, firsts}: LxcAct): Promise<KillTarget> {
   const program = host.programs?.['lxc-stop'] ?? 'lxc-stop';
   const commands = [['sh', '-c', killIfRunning, program, ...lxcPlace(resource), '-k']];
   const pid = await firsts.left(keyOf(resource));
@@ -160,28 +145,27 @@ async function killTarget({host, resource, firsts}: Order): Promise<KillTarget> 
 }
 
 /** Probes a container that is to start or stop. If it is frozen, it is killed first. */
-async function probeToAct(order: Order): Promise<ProbeOutcome> {
-  const seen = await probe(order);
+async function probeToAct(act: LxcAct): Promise<ProbeOutcome> {
+  const seen = await probe(act);
   if (seen.state !== 'unknown') return seen;
-  await endFrozen(await killTarget(order), order.context);
-  return probe(order);
+  await endFrozen(await killTarget(act), act.context);
+  return probe(act);
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const {host, resource, context} = order;
-  const seen = await probeToAct(order);
+async function start(act: LxcAct): Promise<Untimed> {
+  const {host, resource} = act;
+  const seen = await probeToAct(act);
   if (seen.state === 'up') return {kind: 'done', detail: seen.detail};
   if (seen.state !== 'down') return refused(seen.detail);
   const log = logFile(host, resource);
   await rm(log, {force: true});
   const argv = startCommand(host, resource);
-  const result = await call({...within(order), action: 'start', argv});
-  const outcome = outcomeOf({program: 'lxc-start', result, deadlineMs: context.deadlineMs});
+  const outcome = await runStep(act, 'start', argv, 'lxc-start');
   if (outcome.kind !== 'done') {
     const why = await firstError(log);
     return why === null ? outcome : {...outcome, detail: `lxc-start: ${why}`};
   }
-  const fault = (await awaitPing(order)) ?? (await awaitOperational(order));
+  const fault = (await awaitPing(act)) ?? (await awaitOperational(act));
   return fault === null ? outcome : {kind: 'failed', code: 'unreachable', detail: fault};
 }
 
@@ -199,56 +183,52 @@ async function firstError(path: string): Promise<string | null> {
   }
 }
 
-async function awaitPing(order: Order): Promise<string | null> {
-  const {ping} = order.resource;
+async function awaitPing(act: LxcAct): Promise<string | null> {
+  const {ping} = act.resource;
   if (ping === null) return null;
-  order.context.log('wait for container ping');
+  act.context.log('wait for container ping');
   const argv = system.network.pingCommand({family: 4, text: ping}, 1);
-  return awaitCall(order, argv, `${ping} does not answer ping`);
+  return awaitCall(act, argv, `${ping} does not answer ping`);
 }
 
 /**
  * Waits until programs can run in the container. Does not wait if no enabled resource of the
  * service runs inside this container.
  */
-async function awaitOperational(order: Order): Promise<string | null> {
-  const {resource, context} = order;
+async function awaitOperational(act: LxcAct): Promise<string | null> {
+  const {resource, context} = act;
   const isInside = ({encap, inside, disabled}: ResourceConfig): boolean =>
     encap && !disabled && (inside === undefined || inside === resource.rid);
   if (!context.service.resources.some(isInside)) return null;
   context.log('wait for container operational');
   const argv = wordsInside(resource, ['pwd']);
-  return awaitCall(order, argv, 'the test command "pwd" did not succeed in the container');
+  return awaitCall(act, argv, 'the test command "pwd" did not succeed in the container');
 }
 
 async function awaitCall(
-  order: Order,
+  act: LxcAct,
   argv: readonly string[],
   fault: string,
 ): Promise<string | null> {
-  return untilAnswered(within(order).context, async (context) => {
-    const result = await call({...order, context, action: 'status', argv});
+  return untilAnswered(stepOf(act).context, async () => {
+    const result = await call({...act, action: 'status', argv});
     if (result.kind === 'exited' && result.code === 0) return null;
-    const seen = await probe(within(order));
+    const seen = await probe(act);
     return {fault, isFinal: seen.state === 'down'};
   });
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const {resource, context} = order;
-  const {deadlineMs} = context;
-  await probeToAct({...order, context: {...context, deadlineMs: deadlineMs / 4}});
-  const argv = stopCommand(resource, deadlineMs);
-  const result = await call({...within(order), action: 'stop', argv});
-  const outcome = outcomeOf({program: 'lxc-stop', result, deadlineMs});
+async function stop(act: LxcAct): Promise<Untimed> {
+  const {resource, context} = act;
+  const {limitMs} = context.deadline;
+  await probeToAct(stepOf(act, limitMs / 4));
+  const argv = stopCommand(resource, limitMs);
+  const outcome = await runStep(act, 'stop', argv, 'lxc-stop');
   if (outcome.kind === 'done' || outcome.lingering === true) return outcome;
-  const seen = await probe(within(order));
+  const seen = await probe(act);
   if (seen.state === 'down') return {kind: 'done', detail: seen.detail};
-  const killed = await call({
-    ...within(order),
-    action: 'stop',
-    argv: ['lxc-stop', ...lxcPlace(resource), '-k'],
-  });
-  await order.firsts.end(keyOf(resource));
-  return outcomeOf({program: 'lxc-stop -k', result: killed, deadlineMs});
+  const kill = ['lxc-stop', ...lxcPlace(resource), '-k'];
+  const killed = await runStep(act, 'stop', kill, 'lxc-stop -k');
+  await act.firsts.end(keyOf(resource));
+  return killed;
 }

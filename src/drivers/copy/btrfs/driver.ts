@@ -30,25 +30,21 @@ import {
   type CopyPoint,
   type Store,
 } from './store.ts';
+import {actOf} from '../../kit/act.ts';
 
 /** Maximum number of parallel transfers, one per node. */
 const nodesMax = 4;
 
 export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResource> {
-  const jobOf = (resource: BtrfsCopyResource, context: BtrfsJob['context']): BtrfsJob => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
   return createCopier(host, 'task.btrfs', {
     label: ({src, targets}) => `btrfs of ${src.label}:${src.path} to ${targets.join(', ')}`,
-    noteUse: (resource, context) => noteRun(jobOf(resource, context)),
-    begin: (resource, context) => timed(() => takeSnapshot(jobOf(resource, context), false)),
-    copy: (resource, node, context) => beside('btrfs', copyTo, jobOf(resource, context), node),
-    end: (resource, context) => keepHere(jobOf(resource, context)),
-    forecast: (resource, node, context) => foresee(jobOf(resource, context), node),
-    lossHere: (resource, context) => lossHere(jobOf(resource, context)),
+    noteUse: (resource, context) => noteRun(actOf(host, resource, context)),
+    begin: (resource, context) => timed(() => takeSnapshot(actOf(host, resource, context), false)),
+    copy: (resource, node, context) =>
+      beside('btrfs', copyTo, actOf(host, resource, context), node),
+    end: (resource, context) => keepHere(actOf(host, resource, context)),
+    forecast: (resource, node, context) => foresee(actOf(host, resource, context), node),
+    lossHere: (resource, context) => lossHere(actOf(host, resource, context)),
     nodesMax,
   });
 }
@@ -172,7 +168,7 @@ async function send(
   if (bad !== -1 || results.length < stages.length) {
     const at = Math.max(0, bad);
     const program = `${stages[at]!.name} on ${nameOf(job.host, stages[at]!.place)}`;
-    return sentence({program, result: results[at]!, deadlineMs: job.context.deadlineMs});
+    return sentence(program, results[at]!);
   }
   const arrived = `${folder}/${goal.name}`;
   return order(job, place, renameCommand(arrived, wholeName(arrived)));

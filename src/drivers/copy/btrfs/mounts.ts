@@ -16,14 +16,14 @@ export async function mountsWithLabel(
   place: Place,
   label: string,
 ): Promise<readonly Mount[] | string> {
-  const {host, context} = job;
+  const {host} = job;
   const table = await callAt(job, place, {
     argv: mountInfoCommand,
     action: 'status',
     outputBytesMax: 4 * 1_024 * 1_024,
   });
   if (table.kind !== 'exited' || table.code !== 0) {
-    return sentence({program: 'cat', result: table, deadlineMs: context.deadlineMs});
+    return sentence('cat', table);
   }
   const all = parseMountInfo(table.stdout).filter(({fsType}) => fsType === 'btrfs');
   const mounted = all.filter(({isReadOnly}) => !isReadOnly);

@@ -10,14 +10,13 @@
  */
 
 import type {SubvolumeOriginResource} from './type.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.ts';
 import {isWhole} from '../zfs/rules/judge-promotion.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
 import {callAt} from '../place.ts';
@@ -26,15 +25,16 @@ import {copyTo, keepHere, takeSnapshot} from './driver.ts';
 import {writeRun} from './run-number.ts';
 import {absentText, standingOf} from './standing.ts';
 import {drop, lookAt, order, type BtrfsJob, type CopyPoint, type Store} from './store.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeOriginResource> {
-  const jobOf = ({copy}: SubvolumeOriginResource, context: DriverContext): BtrfsJob => ({
-    host,
-    resource: copy,
-    context,
-    sinceMs: performance.now(),
+export function createSubvolumeOriginDriver(
+  host: DriverHost,
+): DefinedDriver<SubvolumeOriginResource> {
+  const jobOf = (act: Act<SubvolumeOriginResource>): BtrfsJob => ({
+    ...act,
+    resource: act.resource.copy,
   });
-  return {
+  return defineDriver(host, {
     type: 'fs.subvolume',
     label: ({copy: {src}}) => `promotion of ${src.label}:${src.path}`,
     describe: ({copy: {src}}, action) =>
@@ -45,12 +45,11 @@ export function createSubvolumeOriginDriver(host: DriverHost): Driver<SubvolumeO
           ]
         : [`# send the latest changes in ${src.label}:${src.path} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    ready: async (resource, context) =>
-      byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
-    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
-    start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
-    stop: (resource, context) => handOver(jobOf(resource, context)),
-  };
+    ready: async (act) => byOrder(await ready(jobOf(act)), act.resource.autoTakeover),
+    killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
+    start: (act) => promote(jobOf(act), act.resource),
+    stop: (act) => handOver(jobOf(act)),
+  });
 }
 
 async function ready(job: BtrfsJob): Promise<Readiness> {
@@ -203,35 +202,33 @@ async function keepForeign(job: BtrfsJob, store: Store, former: string): Promise
  * Sends the last changes to the other nodes. A failure never prevents the stop. If a node did not
  * receive everything, a later start on that node detects it.
  */
-function handOver(job: BtrfsJob): Promise<StepOutcome> {
-  return timed(async (): Promise<Untimed> => {
-    const {resource, context, host} = job;
-    const store = await lookAt(job, null, resource.src);
-    if (typeof store === 'string') return unsent(store);
-    if (store.run !== context.epoch) {
-      return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
-    }
-    // `forced` means that this stop rolls back a start with `--force`, so the local data might be
-    // outdated. A snapshot taken now would still get the latest epoch, and so would count as newer
-    // than the data on the other nodes. Send it only if no other node has newer data.
-    if (context.forced === true) {
-      const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
-      if (!(await hasNobodyMore(job, last))) return unsent('another node might have newer data');
-    }
-    const isFinal = context.stillRuns !== true;
-    const taken = await takeSnapshot(job, isFinal);
-    if (taken.kind !== 'done') return unsent(taken.detail);
-    const others = context.service.nodes.filter((node) => node !== host.node);
-    const sent = others.map(async (node) => {
-      const {kind, detail} = await copyTo(job, node);
-      if (kind !== 'done') return `${node} lacks the last changes: ${detail}`;
-      return isFinal ? `${node} has all data` : `${node} ${unfinishedText}`;
-    });
-    const detail = (await Promise.all(sent)).join('; ');
-    context.log(detail);
-    await keepHere(job);
-    return {kind: 'done', detail};
+async function handOver(job: BtrfsJob): Promise<Untimed> {
+  const {resource, context, host} = job;
+  const store = await lookAt(job, null, resource.src);
+  if (typeof store === 'string') return unsent(store);
+  if (store.run !== context.epoch) {
+    return {kind: 'done', detail: 'nothing to send, because this node only has a replica'};
+  }
+  // `forced` means that this stop rolls back a start with `--force`, so the local data might be
+  // outdated. A snapshot taken now would still get the latest epoch, and so would count as newer
+  // than the data on the other nodes. Send it only if no other node has newer data.
+  if (context.forced === true) {
+    const last = store.points.findLast((point) => point.isFinal)?.epoch ?? 0;
+    if (!(await hasNobodyMore(job, last))) return unsent('another node might have newer data');
+  }
+  const isFinal = context.stillRuns !== true;
+  const taken = await takeSnapshot(job, isFinal);
+  if (taken.kind !== 'done') return unsent(taken.detail);
+  const others = context.service.nodes.filter((node) => node !== host.node);
+  const sent = others.map(async (node) => {
+    const {kind, detail} = await copyTo(job, node);
+    if (kind !== 'done') return `${node} lacks the last changes: ${detail}`;
+    return isFinal ? `${node} has all data` : `${node} ${unfinishedText}`;
   });
+  const detail = (await Promise.all(sent)).join('; ');
+  context.log(detail);
+  await keepHere(job);
+  return {kind: 'done', detail};
 }
 
 const unsent = (why: string): Untimed => ({

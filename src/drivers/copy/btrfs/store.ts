@@ -78,9 +78,8 @@ export async function order(
 ): Promise<string | null> {
   const result = await callAt(job, place, {argv});
   if (result.kind === 'exited' && result.code === 0) return null;
-  const {deadlineMs} = job.context;
   const program = `${argv.slice(0, 3).join(' ')} on ${nameOf(job.host, place)}`;
-  return sentence({program, result, deadlineMs});
+  return sentence(program, result);
 }
 
 /**
@@ -111,13 +110,12 @@ export async function lookAt(
     callAt(job, place, {argv: listed, action: 'status', outputBytesMax: 16 * 1_024 * 1_024}),
     callAt(job, place, {argv: [...linked, '-printf', String.raw`%f %l\n`], action: 'status'}),
   ]);
-  const {deadlineMs} = job.context;
   if (list.kind !== 'exited' || list.code !== 0) {
-    return sentence({program: 'btrfs subvolume list', result: list, deadlineMs});
+    return sentence('btrfs subvolume list', list);
   }
   const isNew = links.code === 1 && /No such file/.test(links.stderr);
   if (links.kind !== 'exited' || (links.code !== 0 && !isNew)) {
-    return sentence({program: 'find', result: links, deadlineMs});
+    return sentence('find', links);
   }
   const {subvolumes, points} = readSubvolumes(list.stdout, folder);
   const {run, ...rest} = readLinks(links.stdout);

@@ -5,11 +5,11 @@
  */
 
 import type {RsyncResource} from './type.ts';
-import type {DriverContext, StepOutcome} from '../../../failover/types.ts';
+import type {StepOutcome} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {beside} from '../../beside/beside.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf} from '../../kit/outcome.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from '../copier.ts';
 import type {PlaceJob} from '../place.ts';
@@ -24,6 +24,8 @@ import {
 } from '../snap/snap.ts';
 import {detached, namePrefix, type Volume} from '../snap/volume.ts';
 import {remoteOptions} from '../../../base/common/remote-shell.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import {actOf} from '../../kit/act.ts';
 
 /**
  * The options that OpenSVC uses, without `-v`. They copy hard links, owners, ACLs and extended
@@ -76,12 +78,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
   const running = new Map<string, Snapshots>();
   const keyOf = ({resource, context}: PlaceJob): string =>
     `${context.service.name}/${resource.rid}`;
-  const jobOf = (resource: RsyncResource, context: DriverContext): PlaceJob => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
+
   const snapshotsOf = (job: PlaceJob, src: readonly string[]): Snapshots => {
     const made: Volume[] = [];
     const snapshots = running.get(keyOf(job)) ?? {taken: takeSnapshots(job, src, made), made};
@@ -91,7 +88,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
   const copier = createCopier<RsyncResource>(host, 'task.rsync', {
     label: ({src, targets}) => `rsync ${src.join(' ')} to ${targets.join(', ')}`,
     async copy(resource, node, context) {
-      const job = jobOf(resource, context);
+      const job = actOf(host, resource, context);
       const argv = rsyncArguments(resource, node);
       const send = context.isLast === true ? copyOnce : copyBeside;
       if (!resource.snap) return send(job, argv);
@@ -100,16 +97,21 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
     async end(resource, context) {
       // A stop of the service may be waiting for this cleanup. So the cleanup gets only half of the
       // stop's timeout.
-      const job = detached(jobOf(resource, context), resource.stopMs / 2);
+      const job = detached(actOf(host, resource, context), resource.stopMs / 2);
       const made = running.get(keyOf(job))?.made ?? [];
       running.delete(keyOf(job));
       await removeSnapshots(job, made);
     },
     forecast: async (resource, node, context) =>
       resource.snap
-        ? foreseeSnapshots(jobOf(resource, context), resource.src, rsyncArguments(resource, node))
+        ? foreseeSnapshots(
+            actOf(host, resource, context),
+            resource.src,
+            rsyncArguments(resource, node),
+          )
         : [],
-    replaced: (resource, node, context) => listReplaced(jobOf(resource, context), resource, node),
+    replaced: (resource, node, context) =>
+      listReplaced(actOf(host, resource, context), resource, node),
     // All transfers read the same disks, so they run one at a time.
     nodesMax: 1,
   });
@@ -122,19 +124,19 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
         : []),
     ],
     async stop(resource, context) {
-      const sinceMs = performance.now();
+      const deadline = Deadline.in(context.deadlineMs);
       const outcome = await copier.stop(resource, context);
       if (!resource.snap || outcome.kind !== 'done') return outcome;
       // Clean up leftover snapshots. Allow only half of the remaining time for this, so that a slow
       // cleanup can not make the stop time out.
-      const deadlineMs = withRest(context, sinceMs).deadlineMs / 2;
+      const deadlineMs = deadline.leftMs / 2;
       // Run the cleanup through `copier.within`, which blocks new transfers meanwhile. A new
       // transfer would create a snapshot with the same name as the one being removed.
       await copier.within(resource, {...context, deadlineMs}, async (within) => {
-        await removeLeftovers(jobOf(resource, within), resource.src);
+        await removeLeftovers(actOf(host, resource, within), resource.src);
         return outcome;
       });
-      return {...outcome, durationMs: performance.now() - sinceMs};
+      return {...outcome, durationMs: deadline.spentMs};
     },
   };
 }
@@ -148,7 +150,7 @@ async function copySnapshots(
   const failed = (detail: string): StepOutcome => ({
     kind: 'failed',
     detail,
-    durationMs: performance.now() - job.sinceMs,
+    durationMs: job.context.deadline.spentMs,
   });
   if (!taken.ok)
     return failed(`nothing was copied, because no snapshot could be taken: ${taken.error}`);
@@ -165,13 +167,9 @@ const copyBeside: typeof copyOnce = (job, argv) => beside('rsync', copyOnce, job
 
 export async function copyOnce(job: PlaceJob, argv: readonly string[]): Promise<StepOutcome> {
   const {host, resource} = job;
-  const context = withRest(job.context, job.sinceMs);
+  const {context} = job;
   const result = await call({host, resource, context, action: 'run', argv});
-  const outcome = outcomeOf({
-    program: 'rsync',
-    result: {...result, stderr: causeIn(result.stderr)},
-    deadlineMs: job.context.deadlineMs,
-  });
+  const outcome = outcomeOf('rsync', {...result, stderr: causeIn(result.stderr)});
   if (result.kind !== 'exited' || result.code !== vanished) return outcome;
   return {
     ...outcome,
@@ -202,7 +200,7 @@ async function listReplaced(
   const {kind, code, stdout, stderr} = result;
   if (kind !== 'exited' || (code !== 0 && code !== vanished)) {
     const told = {...result, stderr: causeIn(stderr)};
-    return err(outcomeOf({program: 'rsync', result: told, deadlineMs: context.deadlineMs}).detail);
+    return err(outcomeOf('rsync', told).detail);
   }
   const names = [...stdout.matchAll(/(?<=^|\n)\|[*<>ch][^|\n]*\|([^\n]*)/g)]
     .map(([, name]) => unescaped(name!).replace(/\/$/, ''))

@@ -4,18 +4,19 @@
  */
 
 import type {HandOverResource} from './type.ts';
-import type {Driver} from '../../../failover/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {settled} from '../../../base/host/faults.ts';
-import {timed, type Untimed} from '../../kit/outcome.ts';
+import type {Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
+import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
+import {restOf} from '../../kit/context.ts';
 
 const alone: Untimed = {kind: 'done', detail: 'no daemon runs the transfers', untouched: true};
 
-export function createHandOverDriver(host: DriverHost): Driver<HandOverResource> {
+export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverResource> {
   const {folders} = host;
-  return {
+  return defineDriver(host, {
     type: 'fs.handover',
     label: ({copy}) => `hand-over of ${copy.src.join(' ')}`,
     describe: ({copy}, action) => [
@@ -24,20 +25,20 @@ export function createHandOverDriver(host: DriverHost): Driver<HandOverResource>
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    ready: async ({copy}, context) =>
-      folders?.().ready(copy, context) ?? {word: 'unknown', detail: alone.detail},
-    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
-    start: ({copy}, context) => timed(async () => folders?.().takeOver(copy, context) ?? alone),
-    stop: ({copy}, context) =>
-      timed(async () => {
-        if (folders === undefined) return alone;
-        const detail = await settled(
-          'the last transfer',
-          () => folders().handOver(copy, context),
-          (text) => text,
-        );
-        context.log(detail);
-        return {kind: 'done', detail};
-      }),
-  };
+    ready: async ({resource, context}) =>
+      folders?.().ready(resource.copy, restOf(context)) ?? {word: 'unknown', detail: alone.detail},
+    killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
+    start: async ({resource, context}) =>
+      folders?.().takeOver(resource.copy, restOf(context)) ?? alone,
+    async stop({resource, context}) {
+      if (folders === undefined) return alone;
+      const detail = await settled(
+        'the last transfer',
+        () => folders().handOver(resource.copy, restOf(context)),
+        (text) => text,
+      );
+      context.log(detail);
+      return {kind: 'done', detail};
+    },
+  });
 }

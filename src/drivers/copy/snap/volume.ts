@@ -1,10 +1,9 @@
 /** The common interface to LVM and btrfs snapshots, for rsync with `snap = yes`. */
 
-import type {DriverContext} from '../../../failover/types.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
 import type {PlaceJob} from '../place.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
@@ -51,8 +50,8 @@ export function snapshotName({context, resource}: PlaceJob, volume: string): str
 
 /** Derives a job that has its own timeout, and that keeps running if the transfer is cancelled. */
 export function detached(job: PlaceJob, deadlineMs: number): PlaceJob {
-  const context: DriverContext = {...job.context, deadlineMs, signal: new AbortController().signal};
-  return {...job, context, sinceMs: performance.now()};
+  const {signal} = new AbortController();
+  return {...job, context: {...job.context, deadline: Deadline.in(deadlineMs), signal}};
 }
 
 /** Runs a command, and returns its output. */
@@ -61,18 +60,17 @@ export async function output(
   action: 'status' | 'run',
   argv: readonly string[],
 ): Promise<Result<string, string>> {
-  const context = withRest(job.context, job.sinceMs);
+  const {context} = job;
   const result = await call({host: job.host, resource: job.resource, context, action, argv});
   if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
-  return err(sentence({program: commandLine(argv), result, deadlineMs: context.deadlineMs}));
+  return err(sentence(commandLine(argv), result));
 }
 
 /**
  * Waits for a file system call, with a timeout. The error is a code such as ENOENT, or "no answer".
  */
 export function looked<Value>(job: PlaceJob, work: Promise<Value>): Promise<Result<Value, string>> {
-  const deadlineMs = Math.min(10_000, withRest(job.context, job.sinceMs).deadlineMs);
-  return Deadline.in(deadlineMs).race(
+  return job.context.deadline.atMost(10_000).race(
     work.then(ok, (error: NodeJS.ErrnoException) => err(error.code ?? String(error))),
     err('no answer'),
   );

@@ -5,20 +5,14 @@
  */
 
 import type {SnapshotResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {isOwnSnapshot, snapshotName} from '../zfs/rules/copy-names.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {mountsWithLabel} from '../btrfs/mounts.ts';
 import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {createCopier, type Copier} from '../copier.ts';
 import {plural} from '../../../base/common/plural.ts';
-
-interface Job {
-  readonly host: DriverHost;
-  readonly resource: SnapshotResource;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
-}
+import {actOf, type Act} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** A dataset or subvolume of which snapshots are taken. */
 interface Source {
@@ -39,13 +33,12 @@ export function createSnapshotDriver(host: DriverHost): Copier<SnapshotResource>
   return createCopier(host, 'task.snapshot', {
     label: ({fileSystem, sources, word}) =>
       `${fileSystem} ${word === null ? '' : `${word} `}snapshots of ${sources.join(', ')}`,
-    copy: (resource, _node, context) =>
-      timed(() => snapshotAll({host, resource, context, sinceMs: performance.now()})),
+    copy: (resource, _node, context) => timed(() => snapshotAll(actOf(host, resource, context))),
     nodesMax: 1,
   });
 }
 
-async function snapshotAll(job: Job): Promise<Untimed> {
+async function snapshotAll(job: Act<SnapshotResource>): Promise<Untimed> {
   const {resource, context} = job;
   const sources: Source[] = [];
   for (const name of resource.sources) {
@@ -67,7 +60,7 @@ async function snapshotAll(job: Job): Promise<Untimed> {
  * Deletes the oldest snapshots, so that `keep` of them remain. If one can not be deleted, for
  * example because it has a clone, this is logged, and the others are still deleted.
  */
-async function dropOld(source: Source, keep: number, {log}: DriverContext): Promise<void> {
+async function dropOld(source: Source, keep: number, {log}: ActContext): Promise<void> {
   const names = await source.list();
   if (typeof names === 'string') return log(names);
   for (const name of names.slice(0, Math.max(0, names.length - keep)).slice(0, droppedMax)) {
@@ -77,24 +70,23 @@ async function dropOld(source: Source, keep: number, {log}: DriverContext): Prom
 }
 
 async function ask(
-  {host, resource, context, sinceMs}: Job,
+  {host, resource, context}: Act<SnapshotResource>,
   argv: readonly string[],
 ): Promise<{readonly text: string} | string> {
-  const within = withRest(context, sinceMs);
-  const result = await call({host, resource, context: within, action: 'run', argv});
+  const result = await call({host, resource, context, action: 'run', argv});
   if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
   const program = argv.slice(0, 3).join(' ');
-  return sentence({program, result, deadlineMs: context.deadlineMs});
+  return sentence(program, result);
 }
 
-async function act(job: Job, argv: readonly string[]): Promise<string | null> {
+async function act(job: Act<SnapshotResource>, argv: readonly string[]): Promise<string | null> {
   const said = await ask(job, argv);
   return typeof said === 'string' ? said : null;
 }
 
 const linesOf = (text: string): readonly string[] => text.split('\n').filter((one) => one !== '');
 
-function datasetOf(job: Job, dataset: string): Source {
+function datasetOf(job: Act<SnapshotResource>, dataset: string): Source {
   const {resource, context} = job;
   const copy = {service: context.service.name, rid: resource.rid};
   const all = resource.recursive ? ['-r'] : [];
@@ -128,7 +120,10 @@ const folder = '.snap';
  * Returns the subvolume, and with `recursive` also the subvolumes below it. Returns an error
  * message if they can not be listed.
  */
-async function below(job: Job, name: string): Promise<readonly Source[] | string> {
+async function below(
+  job: Act<SnapshotResource>,
+  name: string,
+): Promise<readonly Source[] | string> {
   const [label = '', ...rest] = name.split(':');
   const subvolume = rest.join(':');
   const mounts = await mountsWithLabel(job, null, label);
@@ -150,7 +145,7 @@ async function below(job: Job, name: string): Promise<readonly Source[] | string
   );
 }
 
-function subvolumeAt(job: Job, path: string): Source {
+function subvolumeAt(job: Act<SnapshotResource>, path: string): Source {
   const place = `${path}/${folder}`;
   const [end = '', ...formerEnds] = endsOf(job);
   const ends = [end, ...formerEnds];
@@ -184,7 +179,7 @@ function subvolumeAt(job: Job, path: string): Source {
  * OpenSVC's suffix does not name the section, so it is included only if no other section could have
  * taken a snapshot with that name.
  */
-function endsOf(job: Job): readonly string[] {
+function endsOf(job: Act<SnapshotResource>): readonly string[] {
   const {word, rid} = job.resource;
   const section = rid.replace('#', '.');
   const owner = `${job.context.service.name}.${section}`;
@@ -198,7 +193,7 @@ function endsOf(job: Job): readonly string[] {
  * belong to this section. False if another section of the service uses the same word for sources
  * that overlap ours.
  */
-function isOnlyOneWithWord({resource, context: {service}}: Job): boolean {
+function isOnlyOneWithWord({resource, context: {service}}: Act<SnapshotResource>): boolean {
   const {rid, fileSystem, word, sources} = resource;
   const overlaps = (left: string, right: string): boolean =>
     `${left}/`.startsWith(`${right}/`) || `${right}/`.startsWith(`${left}/`);

@@ -6,11 +6,11 @@ import {err, ok, type Result} from '../../../base/common/result.ts';
 import {treeCommand, treeReader, type TreeQuestion} from './rules/read-tree.ts';
 import {faultOfTransfer} from './rules/transfer-faults.ts';
 import type {Tree} from './rules/types.ts';
-import type {RunResult} from '../../../base/host/run.ts';
 import {nextTurn} from '../../../base/host/spawn-turn.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, type Ran} from '../../kit/outcome.ts';
 import {callAt, nameOf, type Place} from '../place.ts';
 import type {CopyJob} from './job.ts';
+import {stepOf} from '../../kit/context.ts';
 
 /** Time limit for a query, ms. A pool with ten thousand snapshots needs some time. */
 const askMsMax = 120_000;
@@ -52,13 +52,13 @@ export async function answerOf(
 }
 
 function wordOf(
-  {host, context}: CopyJob,
+  {host}: CopyJob,
   place: Place,
-  {argv, result}: {readonly argv: readonly string[]; readonly result: RunResult},
+  {argv, result}: {readonly argv: readonly string[]; readonly result: Ran},
 ): string {
   const program = argv.slice(0, 2).join(' ');
   if (result.kind !== 'exited' || result.stderr.trim() === '') {
-    return sentence({program, result, deadlineMs: context.deadlineMs});
+    return sentence(program, result);
   }
   const words = {
     receiver: result.stderr,
@@ -91,12 +91,12 @@ export async function lookAt(
   dataset: string,
 ): Promise<Tree | string | null> {
   const {recursive} = job.resource;
-  const context = {...job.context, deadlineMs: Math.min(job.context.deadlineMs, askMsMax)};
+
   for (const modern of oldPlaces.has(place) ? [false] : [true, false]) {
     const question = {dataset, recursive, modern};
     const argv = treeCommand(question);
     const asked = {argv, action: 'status', outputBytesMax: listBytesMax} as const;
-    const result = await callAt({...job, context}, place, asked);
+    const result = await callAt(stepOf(job, askMsMax), place, asked);
     if (result.kind === 'exited' && result.code === 2 && modern) {
       oldPlaces.add(place);
       continue;

@@ -13,12 +13,12 @@ import {timed} from '../../kit/outcome.ts';
 import {createCopier, type Copier} from '../copier.ts';
 import {copyTo} from './copy-to.ts';
 import {foresee} from './foresee.ts';
-import type {CopyJob} from './job.ts';
 import {keepHere} from './keep.ts';
 import {lossHere} from './origin.ts';
 import {noteRun} from './original-or-copy.ts';
 import {takeSnapshot} from './snapshot.ts';
 import {tryOut} from './trial.ts';
+import {actOf} from '../../kit/act.ts';
 
 /**
  * Maximum number of parallel transfers, one per node. With only one, a slow node would delay the
@@ -27,27 +27,22 @@ import {tryOut} from './trial.ts';
 const nodesMax = 4;
 
 export function createZfsCopyDriver(host: DriverHost): Copier<ZfsCopyResource> {
-  const jobOf = (resource: ZfsCopyResource, context: CopyJob['context']): CopyJob => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
   return createCopier(host, 'task.zfs', {
     label: ({src, targets}) => `zfs of ${src} to ${targets.join(', ')}`,
-    noteUse: (resource, context) => noteRun(jobOf(resource, context)),
+    noteUse: (resource, context) => noteRun(actOf(host, resource, context)),
     begin: (resource, context) =>
       timed(async () => {
-        const job = jobOf(resource, context);
+        const job = actOf(host, resource, context);
         await noteRun(job);
         return takeSnapshot(job);
       }),
     copy: (resource, node, context, tell) =>
-      beside('zfs', copyTo, {...jobOf(resource, context), ...(tell && {tell})}, node),
-    end: (resource, context) => keepHere(jobOf(resource, context)),
-    forecast: (resource, node, context) => foresee(jobOf(resource, context), node),
-    lossHere: (resource, context) => lossHere(jobOf(resource, context)),
-    tryOut: (resource, order, context) => timed(() => tryOut(jobOf(resource, context), order)),
+      beside('zfs', copyTo, {...actOf(host, resource, context), ...(tell && {tell})}, node),
+    end: (resource, context) => keepHere(actOf(host, resource, context)),
+    forecast: (resource, node, context) => foresee(actOf(host, resource, context), node),
+    lossHere: (resource, context) => lossHere(actOf(host, resource, context)),
+    tryOut: (resource, order, context) =>
+      timed(() => tryOut(actOf(host, resource, context), order)),
     nodesMax,
   });
 }

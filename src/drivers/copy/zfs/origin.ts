@@ -9,7 +9,6 @@
  */
 
 import type {ZfsOriginResource} from './type.ts';
-import type {Driver, DriverContext, StepOutcome} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {finalProperty, markOf, markProperty, runProperty} from './rules/copy-names.ts';
 import {isWhole, lossText} from './rules/judge-promotion.ts';
@@ -19,7 +18,7 @@ import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, neverWholeText, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
 import {untilFree} from '../../disk/until-free.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {openDatasets} from '../../disk/zpool/open-datasets.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';
@@ -30,15 +29,14 @@ import {keepHere} from './keep.ts';
 import {writtenWithin} from './pace.ts';
 import {takeSnapshot} from './snapshot.ts';
 import {standingOf, type Standing} from './original-or-copy.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> {
-  const jobOf = ({copy}: ZfsOriginResource, context: DriverContext): CopyJob => ({
-    host,
-    resource: copy,
-    context,
-    sinceMs: performance.now(),
+export function createOriginDriver(host: DriverHost): DefinedDriver<ZfsOriginResource> {
+  const jobOf = (act: Act<ZfsOriginResource>): CopyJob => ({
+    ...act,
+    resource: act.resource.copy,
   });
-  return {
+  return defineDriver(host, {
     type: 'fs.origin',
     label: ({copy}) => `promotion of ${copy.src}`,
     describe: ({copy}, action) =>
@@ -46,15 +44,14 @@ export function createOriginDriver(host: DriverHost): Driver<ZfsOriginResource> 
         ? [`zfs inherit -r -S readonly ${copy.src}`, `zfs inherit ${markProperty} ${copy.src}`]
         : [`# send the latest changes in ${copy.src} to the other nodes`],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    ready: async (resource, context) =>
-      byOrder(await ready(jobOf(resource, context)), resource.autoTakeover),
-    killTarget: async ({copy}, context) => originKillTarget(host, copy, context),
-    start: (resource, context) => timed(() => promote(jobOf(resource, context), resource)),
+    ready: async (act) => byOrder(await ready(jobOf(act)), act.resource.autoTakeover),
+    killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
+    start: (act) => promote(jobOf(act), act.resource),
     // If a start with `--force` fails, the stop that rolls it back also has the flag `forced`. In a
     // transfer, this flag allows overwriting newer data on the other nodes. A stop must not do
     // that, so clear the flag.
-    stop: (resource, context) => handOver(jobOf(resource, {...context, forced: false})),
-  };
+    stop: (act) => handOver(jobOf({...act, context: {...act.context, forced: false}})),
+  });
 }
 
 /**
@@ -273,46 +270,44 @@ function mountsIn({
  * Sends the last changes to the other nodes. A failure never prevents the stop. If a node did not
  * receive everything, a later start on that node detects it.
  */
-function handOver(job: CopyJob): Promise<StepOutcome> {
-  return timed(async (): Promise<Untimed> => {
-    const {resource, context, host} = job;
-    const tree = await lookAt(job, null, resource.src);
-    if (typeof tree === 'string') return unsent(tree);
-    const standing =
-      tree === null ? null : await standingOf(job, null, {dataset: resource.src, tree});
-    if (typeof standing === 'string') return unsent(standing);
-    if (standing === null || standing.isCopy) {
-      const why =
-        standing === null ? 'does not exist on this node' : 'is only a replica on this node';
-      return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
-    }
-    const isFinal = context.stillRuns !== true;
-    // The commands `before` and `after` pause and resume the application. Skip them if the service
-    // has stopped completely.
-    const still = isFinal ? {...job, resource: {...resource, before: null, after: null}} : job;
-    const taken = await takeSnapshot(still);
-    if (taken.kind !== 'done') return unsent(taken.detail);
-    const others = context.service.nodes.filter((node) => node !== host.node);
-    const sent = others.map(async (node) => ({node, fault: await sendLast(still, node)}));
-    const ends = await Promise.all(sent);
-    const detail = ends
-      .map(({node, fault}) =>
-        fault === null
-          ? `${node} ${isFinal ? 'has all data' : unfinishedText}`
-          : `${node} lacks the last changes: ${fault}`,
-      )
-      .join('; ');
-    context.log(detail);
-    await keepHere(still);
-    // If the service has stopped completely and another node has received all data, that node can
-    // run the service next. So the local dataset stops being the original, and becomes a copy too.
-    const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
-    const failure = isHandedOver ? await makeCopy(still) : null;
-    if (failure === null) return {kind: 'done', detail};
-    const warning = `${resource.src} could not be turned into a read-only replica: ${failure}`;
-    context.log(warning);
-    return {kind: 'done', detail: `${detail}; ${warning}`};
-  });
+async function handOver(job: CopyJob): Promise<Untimed> {
+  const {resource, context, host} = job;
+  const tree = await lookAt(job, null, resource.src);
+  if (typeof tree === 'string') return unsent(tree);
+  const standing =
+    tree === null ? null : await standingOf(job, null, {dataset: resource.src, tree});
+  if (typeof standing === 'string') return unsent(standing);
+  if (standing === null || standing.isCopy) {
+    const why =
+      standing === null ? 'does not exist on this node' : 'is only a replica on this node';
+    return {kind: 'done', detail: `nothing to send, because ${resource.src} ${why}`};
+  }
+  const isFinal = context.stillRuns !== true;
+  // The commands `before` and `after` pause and resume the application. Skip them if the service
+  // has stopped completely.
+  const still = isFinal ? {...job, resource: {...resource, before: null, after: null}} : job;
+  const taken = await takeSnapshot(still);
+  if (taken.kind !== 'done') return unsent(taken.detail);
+  const others = context.service.nodes.filter((node) => node !== host.node);
+  const sent = others.map(async (node) => ({node, fault: await sendLast(still, node)}));
+  const ends = await Promise.all(sent);
+  const detail = ends
+    .map(({node, fault}) =>
+      fault === null
+        ? `${node} ${isFinal ? 'has all data' : unfinishedText}`
+        : `${node} lacks the last changes: ${fault}`,
+    )
+    .join('; ');
+  context.log(detail);
+  await keepHere(still);
+  // If the service has stopped completely and another node has received all data, that node can
+  // run the service next. So the local dataset stops being the original, and becomes a copy too.
+  const isHandedOver = isFinal && ends.some(({fault}) => fault === null);
+  const failure = isHandedOver ? await makeCopy(still) : null;
+  if (failure === null) return {kind: 'done', detail};
+  const warning = `${resource.src} could not be turned into a read-only replica: ${failure}`;
+  context.log(warning);
+  return {kind: 'done', detail: `${detail}; ${warning}`};
 }
 
 const unsent = (why: string): Untimed => ({

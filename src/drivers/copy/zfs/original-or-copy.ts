@@ -35,8 +35,7 @@ export async function standingOf(
   const result = await callAt(job, place, {argv, action: 'status'});
   const [, value, source] = /^(-|\d{1,15})\t(.*)\n$/.exec(result.stdout) ?? [];
   if (result.kind !== 'exited' || result.code !== 0 || value === undefined) {
-    const {deadlineMs} = job.context;
-    const said = sentence({program: argv.join(' '), result, deadlineMs});
+    const said = sentence(argv.join(' '), result);
     return (
       'could not read the epoch (start number) in which the service last wrote to ' +
       `${dataset}: ${said}`

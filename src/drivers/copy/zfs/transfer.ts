@@ -35,8 +35,7 @@ export async function transfer(
   const silent = ended.find(({result}) => !['exited', 'signalled'].includes(result.kind));
   if (silent !== undefined) {
     const {name: program, result} = silent;
-    const {deadlineMs} = job.context;
-    return {kind: 'broken', text: sentence({program, result, deadlineMs})};
+    return {kind: 'broken', text: sentence(program, result)};
   }
   const [receiver = '', ...others] = results.map(({stderr}) => complaintsOf(stderr));
   const isRefused = /^ha: refused: receive -[ox] /m.test(receiver);

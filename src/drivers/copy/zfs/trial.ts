@@ -12,7 +12,6 @@ import type {Point, Tree} from './rules/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {TrialOrder} from '../../../base/common/trial.ts';
 import {system} from '../../../base/os/system.ts';
-import {withRest} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {foreseeLuns, hideLuns, showLuns} from '../../share/iscsi/trial-luns.ts';
 import {loadKey} from '../../disk/zpool/open-datasets.ts';
@@ -81,9 +80,9 @@ function trialOf(root: string): string {
 
 /** Returns what is needed to export the disks of the test clone over iSCSI. */
 function lunsAt(job: CopyJob, {root, trial}: Trial) {
-  const {host, resource, sinceMs} = job;
+  const {host, resource, context} = job;
   const place = {source: resource.src, root, trial, folder: trialFolder(job)};
-  return {host, context: withRest(job.context, sinceMs), place};
+  return {host, context, place};
 }
 
 const tagOf = (job: CopyJob): string => `${holdTag(copyNameOf(job), null)}.trial`;

@@ -5,14 +5,15 @@
 
 import {stat} from 'node:fs/promises';
 import type {CryptResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {drbdOfPath} from '../drbd/config/path.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {identify, type Identity} from '../../fs/device-identity.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {accessFault} from '../../../base/host/secret-file.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
+import {call} from '../../kit/call.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {untilFree} from '../until-free.ts';
@@ -21,12 +22,12 @@ import {allOf, ready, refusal} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
-import {actOf, defineDriver, type Act} from '../../kit/act.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** A file system counts as hung if stat(2) of a file takes longer than this many ms. */
 const statMs = 5_000;
 
-export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
+export function createCryptDriver(host: DriverHost): DefinedDriver<CryptResource> {
   return defineDriver(host, {
     type: 'disk.crypt',
     label: ({device, name}) => `${device}@/dev/mapper/${name}`,
@@ -36,9 +37,9 @@ export function createCryptDriver(host: DriverHost): Driver<CryptResource> {
       ),
     ],
     probe: ({resource}) => probe(resource),
-    ready: (resource, context) => cryptReady(actOf({host, resource, context})),
+    ready: cryptReady,
     start,
-    stop: (act) => untilFree(act.context, () => act.change(closeCommand(act.resource))),
+    stop: (act) => untilFree(act.context, () => runStep(act, 'stop', closeCommand(act.resource))),
   });
 }
 
@@ -77,7 +78,8 @@ function cryptReady(act: Act<CryptResource>): Promise<Readiness> {
   });
 }
 
-async function start({resource, changeWithCode}: Act<CryptResource>): Promise<Untimed> {
+async function start(act: Act<CryptResource>): Promise<Untimed> {
+  const {resource} = act;
   const found = await deviceOf(resource.device);
   if (typeof found === 'string') return refused(found, 'absent');
   const fault = await keyFault(resource.keyFile);
@@ -86,8 +88,10 @@ async function start({resource, changeWithCode}: Act<CryptResource>): Promise<Un
   // cryptsetup as configured. In particular, do not replace an image file with an existing loop
   // device, which may map only a part of the file.
   const device = drbdOfPath(resource.device) === null ? resource.device : found.path;
-  const [outcome, code] = await changeWithCode(openCommand(resource, device));
-  const meaning = meanings[code ?? 0];
+  const argv = openCommand(resource, device);
+  const result = await call({...act, action: 'start', argv});
+  const outcome = outcomeOf(argv.join(' '), result);
+  const meaning = result.kind === 'exited' ? meanings[result.code ?? 0] : undefined;
   return meaning === undefined ? outcome : {...outcome, detail: `${outcome.detail}: ${meaning}`};
 }
 

@@ -6,21 +6,13 @@
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {access, readFile} from 'node:fs/promises';
 import type {DrbdDisk} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf, sentence, type Untimed} from '../../kit/outcome.ts';
 import type {DrbdReading} from './reading.ts';
 import {parseStatusJson} from './status-json.ts';
 import {parseStatus} from './status-text.ts';
 import {moduleFolder} from '../../../base/os/linux/in-kernel.ts';
-
-export interface DrbdOrder {
-  readonly host: DriverHost;
-  readonly resource: DrbdDisk;
-  readonly context: DriverContext;
-  /** The time when the action began, from `performance.now()`. */
-  readonly sinceMs: number;
-}
+import type {Act} from '../../kit/act.ts';
 
 /** Exit code of drbdsetup(8) if the resource does not exist. */
 const missingCode = 10;
@@ -29,15 +21,15 @@ const missingCode = 10;
  * Reads the state of the resource. Null if the resource is not set up on this host. Returns an
  * error message if the state can not be read.
  */
-export async function lookAt(order: DrbdOrder): Promise<DrbdReading | null | string> {
-  const version = await versionOf(order.host);
+export async function lookAt(act: Act<DrbdDisk>): Promise<DrbdReading | null | string> {
+  const version = await versionOf(act.host);
   // Without the kernel module, no resource can be up. Do not call drbdsetup, because it would load
   // the module.
   if (version === null) return null;
   const isNine = Number.parseInt(version, 10) >= 9;
-  const seen = isNine ? await ask(order, '--json') : undefined;
-  const told = seen === undefined ? await ask(order, '--verbose') : seen;
-  const {name} = order.resource;
+  const seen = isNine ? await ask(act, '--json') : undefined;
+  const told = seen === undefined ? await ask(act, '--verbose') : seen;
+  const {name} = act.resource;
   return told === undefined
     ? `drbdsetup status ${name}: the output does not list this resource`
     : told;
@@ -50,17 +42,16 @@ const parsers = {'--json': parseStatusJson, '--verbose': parseStatus} as const;
  * parsed.
  */
 async function ask(
-  order: DrbdOrder,
+  act: Act<DrbdDisk>,
   form: keyof typeof parsers,
 ): Promise<DrbdReading | null | string | undefined> {
-  const {name} = order.resource;
+  const {name} = act.resource;
   const argv = ['drbdsetup', 'status', name, form];
-  const result = await call({...within(order), action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   const {kind, code, stdout, stderr} = result;
   if (kind === 'exited' && code === missingCode && stderr.includes('No such resource')) return null;
-  const {deadlineMs} = order.context;
   if (kind !== 'exited' || code !== 0) {
-    return sentence({program: argv.join(' '), result, deadlineMs});
+    return sentence(argv.join(' '), result);
   }
   return parsers[form](stdout, name) ?? undefined;
 }
@@ -99,14 +90,13 @@ const hints: Readonly<Record<string, string>> = {
 const codes: Readonly<Record<string, OutcomeCode>> = {'-1': 'held-elsewhere', '-12': 'busy'};
 
 export async function command(
-  order: DrbdOrder,
+  act: Act<DrbdDisk>,
   action: 'start' | 'stop',
   words: readonly string[],
 ): Promise<Untimed & {readonly fault?: DrbdFault}> {
   const argv = ['drbdadm', ...words];
-  const result = await call({...within(order), action, argv});
-  const {deadlineMs} = order.context;
-  const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
+  const result = await call({...act, action, argv});
+  const outcome = outcomeOf(argv.join(' '), result);
   // Search all of stderr for DRBD's error number and reason. The last line is of no use, because it
   // only says that drbdsetup has failed.
   const [, number = '', told] = /State change failed: \((-\d+)\) (.*)/.exec(result.stderr) ?? [];
@@ -121,12 +111,8 @@ export async function command(
  * Runs `drbdadm up` to completion, even if the action is cancelled meanwhile. An interrupted
  * command could leave the resource without a connection, as if an operator had disconnected it.
  */
-export function setUp(order: DrbdOrder, action: 'start' | 'stop'): ReturnType<typeof command> {
+export function setUp(act: Act<DrbdDisk>, action: 'start' | 'stop'): ReturnType<typeof command> {
   const {signal} = new AbortController();
-  const context = {...order.context, signal};
-  return command({...order, context}, action, ['up', order.resource.name]);
-}
-
-function within(order: DrbdOrder): DrbdOrder {
-  return {...order, context: withRest(order.context, order.sinceMs)};
+  const context = {...act.context, signal};
+  return command({...act, context}, action, ['up', act.resource.name]);
 }

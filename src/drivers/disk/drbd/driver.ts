@@ -6,7 +6,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
@@ -14,15 +14,16 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {lastRunOf} from '../../copy/origin.ts';
 import {untilFree} from '../until-free.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';
-import {command, lookAt as lookAtAll, refusedByPeer, setUp, type DrbdOrder} from './drbdadm.ts';
+import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
 import {isAlone, judgeDrbd} from './judge.ts';
 import {decidePromotion, type PromotionFacts} from './promotion.ts';
 import {drbdReadiness} from './ready.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
 import {outdate, type CopyMark} from './outdate.ts';
+import {defineDriver, actOf, type DefinedDriver, type Act} from '../../kit/act.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
 const pauseMs = 500;
@@ -46,32 +47,30 @@ export interface ReplicaFencing {
   readonly isCopyWritten: (resource: DrbdDisk, context: DriverContext) => Promise<boolean>;
 }
 
-export function createDrbdDriver(host: DriverHost): Driver<DrbdDisk> & ReplicaFencing {
+export function createDrbdDriver(host: DriverHost): DefinedDriver<DrbdDisk> & ReplicaFencing {
   const progress = new SyncProgress();
   /** The resources for which DRBD has reported a split brain. Its status does not show one. */
   const splits = new Set<string>();
-  const order = (resource: DrbdDisk, context: DriverContext): DrbdOrder => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
-  return {
+
+  const driver = defineDriver<DrbdDisk>(host, {
     type: 'disk.drbd',
-    outdateCopy: (...asked) => outdate(host, ...asked),
-    copyPart: (...asked) => partOf(host, ...asked),
-    isCopyWritten: (...asked) => isWritten(host, ...asked),
     label: ({name}) => `drbd ${name}`,
     describe,
-    probe: (resource, context) => probe(order(resource, context), progress, splits),
-    ready: (resource, context) => ready(order(resource, context), splits),
+    probe: (act) => probe(act, progress, splits),
+    ready: (act) => ready(act, splits),
     heed: ({name}, {source, words}) => {
       if (source !== 'drbd' || !words.includes(name)) return false;
       if (words[0] === 'split-brain') splits.add(name);
       return true;
     },
-    start: (resource, context) => timed(() => start(order(resource, context))),
-    stop: (resource, context) => timed(() => stop(order(resource, context))),
+    start,
+    stop,
+  });
+  return {
+    ...driver,
+    outdateCopy: (...asked) => outdate(actOf(host, ...asked)),
+    copyPart: (resource, {name, context}) => partOf(actOf(host, resource, context), name),
+    isCopyWritten: (...asked) => isWritten(actOf(host, ...asked)),
   };
 }
 
@@ -85,22 +84,22 @@ function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readon
   ];
 }
 
-async function ready(order: DrbdOrder, splits: Set<string>): Promise<Readiness> {
-  const {name} = order.resource;
-  const reading = await lookAt(order);
+async function ready(act: Act<DrbdDisk>, splits: Set<string>): Promise<Readiness> {
+  const {name} = act.resource;
+  const reading = await lookAt(act);
   if (typeof reading === 'string') return {word: 'unknown', detail: reading};
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
-  const run = lastRunOf(order.host, order.context);
+  const run = lastRunOf(act.host, act.context);
   return drbdReadiness(reading, {name, run, isSplit: splits.has(name)});
 }
 
 async function probe(
-  order: DrbdOrder,
+  act: Act<DrbdDisk>,
   progress: SyncProgress,
   splits: Set<string>,
 ): Promise<ProbeOutcome> {
-  const {name} = order.resource;
-  const reading = await lookAt(order);
+  const {name} = act.resource;
+  const reading = await lookAt(act);
   if (typeof reading === 'string') return answer('unknown', reading);
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
   const {state, detail, impaired, adrift, severed, behind} = judgeDrbd(name, reading);
@@ -113,9 +112,9 @@ async function probe(
   };
 }
 
-async function lookAt(order: DrbdOrder): Promise<DrbdReading | null | string> {
-  const reading = await lookAtAll(order);
-  const others = order.context.service.nodes.filter((node) => node !== order.host.node);
+async function lookAt(act: Act<DrbdDisk>): Promise<DrbdReading | null | string> {
+  const reading = await lookAtAll(act);
+  const others = act.context.service.nodes.filter((node) => node !== act.host.node);
   return reading === null || typeof reading === 'string' ? reading : withReplicas(reading, others);
 }
 
@@ -123,12 +122,8 @@ async function lookAt(order: DrbdOrder): Promise<DrbdReading | null | string> {
  * Returns what kind of peer the host `name` is: a node on which the service can run, a host that
  * only has a replica, or a host without a disk. Null if the status of DRBD does not name the host.
  */
-export async function partOf(
-  host: DriverHost,
-  resource: DrbdDisk,
-  {name, context}: {readonly name: string; readonly context: DriverContext},
-): Promise<PeerPart | null> {
-  const reading = await lookAt({host, resource, context, sinceMs: performance.now()});
+async function partOf(act: Act<DrbdDisk>, name: string): Promise<PeerPart | null> {
+  const reading = await lookAt(act);
   if (reading === null || typeof reading === 'string') return null;
   return reading.peers.find((peer) => isSameHost(peer.name, name))?.part ?? null;
 }
@@ -137,12 +132,8 @@ export async function partOf(
  * True if the local replica can be written to, that is, if this node is the DRBD primary. False if
  * it is not primary, or if DRBD does not report its role.
  */
-async function isWritten(
-  host: DriverHost,
-  resource: DrbdDisk,
-  context: DriverContext,
-): Promise<boolean> {
-  const reading = await lookAt({host, resource, context, sinceMs: performance.now()});
+async function isWritten(act: Act<DrbdDisk>): Promise<boolean> {
+  const reading = await lookAt(act);
   return typeof reading === 'object' && reading?.role === 'Primary';
 }
 
@@ -162,29 +153,29 @@ function syncText(name: string, reading: DrbdReading | null, progress: SyncProgr
  * start fails before the promotion, nothing has to be undone, because up and secondary is the
  * normal state on a passive node.
  */
-async function start(order: DrbdOrder): Promise<Untimed> {
-  const {name} = order.resource;
-  const before = await lookAt(order);
+async function start(act: Act<DrbdDisk>): Promise<Untimed> {
+  const {name} = act.resource;
+  const before = await lookAt(act);
   if (typeof before === 'string') return refused(before);
   if (before === null) {
-    const made = await setUp(order, 'start');
+    const made = await setUp(act, 'start');
     if (made.kind !== 'done') return made;
   }
-  const facts = factsOf(order);
+  const facts = factsOf(act);
   for (;;) {
-    const reading = await lookAt(order);
+    const reading = await lookAt(act);
     if (typeof reading === 'string') return refused(reading);
     if (reading === null)
       return refused(`the DRBD resource ${name} disappeared during the start`, 'absent');
-    const tried = await tryOnce(order, reading, facts);
+    const tried = await tryOnce(act, reading, facts);
     if (tried.isFinal) return tried.outcome;
-    const late = hindrance(order);
+    const late = hindrance(act);
     if (late !== null) return {...tried.outcome, detail: `${late}: ${tried.outcome.detail}`};
     await sleep(pauseMs);
   }
 }
 
-function factsOf({resource, context, host}: DrbdOrder): PromotionFacts {
+function factsOf({resource, context, host}: Act<DrbdDisk>): PromotionFacts {
   const {proof, gone = [], forced = false, behind = false, service} = context;
   const others = service.nodes.filter((node) => node !== host.node);
   return {
@@ -208,7 +199,7 @@ interface Tried {
 }
 
 async function tryOnce(
-  order: DrbdOrder,
+  act: Act<DrbdDisk>,
   reading: DrbdReading,
   facts: PromotionFacts,
 ): Promise<Tried> {
@@ -223,13 +214,13 @@ async function tryOnce(
   }
   const plain = ['primary', name];
   const forced = ['primary', '--force', name];
-  const outcome = await command(order, 'start', decision.force ? forced : plain);
+  const outcome = await command(act, 'start', decision.force ? forced : plain);
   if (outcome.kind !== 'failed') return {outcome, isFinal: true};
   if (outcome.fault === 'not-outdated' && facts.isProved && isAlone(reading.peers)) {
     const why =
       "the peer's replica could not be marked as outdated, but the peer has stopped writing";
-    order.context.log(`${name}: ${why}. The local replica is promoted by force`);
-    return {outcome: await command(order, 'start', forced), isFinal: true};
+    act.context.log(`${name}: ${why}. The local replica is promoted by force`);
+    return {outcome: await command(act, 'start', forced), isFinal: true};
   }
   return {outcome, isFinal: outcome.fault !== refusedByPeer};
 }
@@ -237,21 +228,21 @@ async function tryOnce(
 /**
  * Returns why the start must stop waiting (cancelled or timed out), or null if it can keep waiting.
  */
-function hindrance({resource, context, sinceMs}: DrbdOrder): string | null {
-  const waitedMs = performance.now() - sinceMs;
+function hindrance({resource, context}: Act<DrbdDisk>): string | null {
+  const waitedMs = context.deadline.spentMs;
   if (context.signal.aborted) return 'cancelled';
-  const mostMs = Math.min(resource.connectMs, context.deadlineMs - 2 * pauseMs);
+  const mostMs = Math.min(resource.connectMs, context.deadline.limitMs - 2 * pauseMs);
   return waitedMs < mostMs ? null : `gave up after ${formatDuration(waitedMs)}`;
 }
 
-async function stop(order: DrbdOrder): Promise<Untimed> {
-  const {name} = order.resource;
-  const reading = await lookAt(order);
+async function stop(act: Act<DrbdDisk>): Promise<Untimed> {
+  const {name} = act.resource;
+  const reading = await lookAt(act);
   if (typeof reading === 'string') return {kind: 'failed', detail: reading};
-  if (reading === null) return setUp(order, 'stop');
+  if (reading === null) return setUp(act, 'stop');
   if (reading.role !== 'Secondary') {
-    return untilFree(order.context, () => command(order, 'stop', ['secondary', name]));
+    return untilFree(act.context, () => command(act, 'stop', ['secondary', name]));
   }
-  if (order.context.stale === true) return command(order, 'stop', ['outdate', name]);
+  if (act.context.stale === true) return command(act, 'stop', ['outdate', name]);
   return {kind: 'done', detail: judgeDrbd(name, reading).detail};
 }

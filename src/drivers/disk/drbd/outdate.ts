@@ -4,10 +4,10 @@
  */
 
 import type {DrbdDisk} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import type {CopyFate} from '../../../base/common/copy-fate.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
+import type {Act} from '../../kit/act.ts';
 
 /**
  * The state of the local replica for each exit code of `drbdadm outdate`. With any other exit code,
@@ -24,14 +24,10 @@ export interface CopyMark {
   readonly detail: string;
 }
 
-export async function outdate(
-  host: DriverHost,
-  resource: DrbdDisk,
-  context: DriverContext,
-): Promise<CopyMark> {
-  const argv = ['drbdadm', 'outdate', resource.name];
-  const result = await call({host, resource, context, action: 'stop', argv});
+export async function outdate(act: Act<DrbdDisk>): Promise<CopyMark> {
+  const argv = ['drbdadm', 'outdate', act.resource.name];
+  const result = await call({...act, action: 'stop', argv});
   const fate = result.kind === 'exited' ? (fates[result.code ?? -1] ?? null) : null;
-  const detail = sentence({program: argv.join(' '), result, deadlineMs: context.deadlineMs});
+  const detail = sentence(argv.join(' '), result);
   return {fate, detail};
 }

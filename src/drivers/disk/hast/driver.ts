@@ -11,22 +11,23 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {HastDisk} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {lastRunOf} from '../../copy/origin.ts';
-import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';
 import {CaughtUp} from './caught-up.ts';
 import {FailedWrites} from './failed-writes.ts';
-import {hastctlArgv, lookAt, setRole, workersOf, type HastOrder} from './hastctl.ts';
+import {hastctlArgv, lookAt, setRole, workersOf, type HastAct} from './hastctl.ts';
 import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
 import {hastReadiness} from './ready.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /**
  * The pauses between two queries, ms. The first ones are short, because hastd usually changes a
@@ -44,37 +45,33 @@ interface Memory {
   readonly progress: SyncProgress;
 }
 
-export function createHastDriver(host: DriverHost): Driver<HastDisk> {
+export function createHastDriver(host: DriverHost): DefinedDriver<HastDisk> {
   const splits = new SplitBrains();
   const caughtUp = new CaughtUp();
   const memory: Memory = {splits, caughtUp, progress: new SyncProgress()};
   const calls = new Places(callsMax);
   const failedWrites = new FailedWrites(host.environment?.['HA_STATE']);
-  const order = (resource: HastDisk, context: DriverContext): HastOrder => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-    calls,
-    failedWrites,
-  });
-  return {
+  const withMemory = (act: Act<HastDisk>): HastAct => ({...act, calls, failedWrites});
+  return defineDriver(host, {
     type: 'disk.hast',
     label: ({names}) => names.join(' '),
     describe,
-    probe: (resource, context) => probe(order(resource, context), memory),
-    ready: async (resource, context) => {
-      const sights = await lookAt(order(resource, context));
+    probe: (act) => probe(withMemory(act), memory),
+    ready: async (act) => {
+      const sights = await lookAt(withMemory(act));
       if (typeof sights === 'string') return {word: 'unknown', detail: sights};
-      return hastReadiness(sights, {run: lastRunOf(host, context), split: splits.judge(sights)});
+      return hastReadiness(sights, {
+        run: lastRunOf(host, act.context),
+        split: splits.judge(sights),
+      });
     },
     heed: ({names}, hint) => {
       caughtUp.heed(hint);
       return splits.heed(names, hint);
     },
-    start: (resource, context) => timed(() => start(order(resource, context), splits)),
-    stop: (resource, context) => timed(() => stop(order(resource, context))),
-  };
+    start: (act) => start(withMemory(act), splits),
+    stop: (act) => stop(withMemory(act)),
+  });
 }
 
 function describe(resource: HastDisk, action: 'start' | 'stop'): readonly string[] {
@@ -94,8 +91,8 @@ function describe(resource: HastDisk, action: 'start' | 'stop'): readonly string
   return [...waits[action], ...orders];
 }
 
-async function probe(order: HastOrder, memory: Memory): Promise<ProbeOutcome> {
-  const sights = await lookAt(order);
+async function probe(act: HastAct, memory: Memory): Promise<ProbeOutcome> {
+  const sights = await lookAt(act);
   if (typeof sights === 'string') return answer('unknown', sights);
   const {state, code, detail, impaired, adrift} = judgeSights(sights);
   const lacking = memory.caughtUp.lacking(sights);
@@ -129,8 +126,8 @@ function syncLines(
   });
 }
 
-async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
-  const sights = await lookAt(order);
+async function start(act: HastAct, splits: SplitBrains): Promise<Untimed> {
+  const sights = await lookAt(act);
   if (typeof sights === 'string') return refused(sights);
   const before = judgeSights(sights);
   if (before.state === 'up') return {kind: 'done', detail: before.detail};
@@ -138,20 +135,20 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
   if (unknown.length > 0) return refused(before.detail);
   const split = splits.judge(sights);
   if (split !== null) return refused(split, 'diverged');
-  const damage = order.context.forced === true ? null : damageOf(sights);
+  const damage = act.context.forced === true ? null : damageOf(sights);
   if (damage !== null) return refused(damage, 'outdated');
-  const follower = await untilFollowersEnd(order);
+  const follower = await untilFollowersEnd(act);
   if (follower !== null) return refused(follower);
   const names = sights.filter(({reading}) => reading?.role !== 'primary').map(({name}) => name);
-  const faults = await setRoles(order, 'primary', names);
+  const faults = await setRoles(act, 'primary', names);
   if (faults !== null) return {kind: 'failed', detail: faults};
-  const {behind = false, forced = false} = order.context;
+  const {behind = false, forced = false} = act.context;
   // If the peer has newer data, the start must also wait until the peer is connected. A full resync
   // is not needed: hastd fetches outdated blocks from the connected peer when they are read.
   const needsOther = behind && !forced;
   const isJoined = (now: readonly HastSight[]): boolean =>
     now.every(({reading}) => reading?.status === 'complete');
-  return untilAll(order, {
+  return untilAll(act, {
     isDone: (now) => judgeSights(now).state === 'up' && (!needsOther || isJoined(now)),
     // Stop waiting if the role is back at `init`. hastd does this when the primary's worker process
     // has exited.
@@ -166,17 +163,17 @@ async function start(order: HastOrder, splits: SplitBrains): Promise<Untimed> {
  * one still runs after `workerMs`. This node must then not become primary, because another node may
  * still be primary and writing.
  */
-async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
-  const {resource, context} = order;
+async function untilFollowersEnd(act: HastAct): Promise<string | null> {
+  const {resource, context} = act;
   const sinceMs = performance.now();
   for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
-    const workers = await workersOf(order, 'secondary');
+    const workers = await workersOf(act, 'secondary');
     if (typeof workers === 'string') return workers;
     if (workers.length === 0) return null;
     const waitedMs = performance.now() - sinceMs;
     if (context.signal.aborted)
       return 'cancelled while waiting for the secondary processes of hastd to exit';
-    if (waitedMs >= resource.workerMs || restMs(order) <= pauseMs) {
+    if (waitedMs >= resource.workerMs || act.context.deadline.leftMs <= pauseMs) {
       const which = workers.join(' ');
       const why = 'Another node might still be primary and writing';
       return (
@@ -188,15 +185,15 @@ async function untilFollowersEnd(order: HastOrder): Promise<string | null> {
   }
 }
 
-async function stop(order: HastOrder): Promise<Untimed> {
-  const sights = await lookAt(order);
+async function stop(act: HastAct): Promise<Untimed> {
+  const sights = await lookAt(act);
   if (typeof sights === 'string') return {kind: 'failed', detail: sights, untouched: true};
-  const used = await usersNow(order, sights);
+  const used = await usersNow(act, sights);
   if (used !== null) return {kind: 'failed', code: 'busy', detail: used, untouched: true};
   const names = sights.filter((sight) => !isAtRest(sight)).map(({name}) => name);
-  const faults = await setRoles(order, 'secondary', names);
-  if (faults !== null) return stoppedAnyway(order, faults);
-  return untilAll(order, {
+  const faults = await setRoles(act, 'secondary', names);
+  if (faults !== null) return stoppedAnyway(act, faults);
+  return untilAll(act, {
     isDone: (now) => now.every(isAtRest),
     isLost: () => false,
     lost: '',
@@ -208,8 +205,8 @@ async function stop(order: HastOrder): Promise<Untimed> {
  * succeeds if no resource is primary and no device is left. The result then warns that this node
  * receives no data from the other node.
  */
-async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed> {
-  const sights = await lookAt(order);
+async function stoppedAnyway(act: HastAct, faults: string): Promise<Untimed> {
+  const sights = await lookAt(act);
   const isDown = typeof sights !== 'string' && judgeSights(sights).state === 'down';
   if (!isDown) return {kind: 'failed', detail: faults};
   return {
@@ -221,15 +218,15 @@ async function stoppedAnyway(order: HastOrder, faults: string): Promise<Untimed>
 }
 
 /** Returns an error message if a device is in use or the check fails. Otherwise null. */
-async function usersNow(order: HastOrder, sights: readonly HastSight[]): Promise<string | null> {
+async function usersNow(act: HastAct, sights: readonly HastSight[]): Promise<string | null> {
   const devices = sights
     .filter(({hasDevice}) => hasDevice)
     .map(({name, reading}) => reading?.device ?? name);
   if (devices.length === 0) return null;
   const [mounts, pools, labels] = await Promise.all([
-    textOf(order, ['mount']),
-    textOf(order, ['zpool', 'status']),
-    textOf(order, ['glabel', 'status', '-s']),
+    textOf(act, ['mount']),
+    textOf(act, ['zpool', 'status']),
+    textOf(act, ['glabel', 'status', '-s']),
   ]);
   for (const read of [mounts, pools, labels]) {
     if (read.fault !== undefined) {
@@ -242,27 +239,25 @@ async function usersNow(order: HastOrder, sights: readonly HastSight[]): Promise
 
 /** Returns the output of a program. Empty if there is no such program on this host. */
 async function textOf(
-  order: HastOrder,
+  act: HastAct,
   words: readonly string[],
 ): Promise<{readonly text: string; readonly fault?: string}> {
-  const context = withRest(order.context, order.sinceMs);
   const asked = {argv: words, action: 'status', outputBytesMax: listBytesMax} as const;
-  const result = await call({...order, context, ...asked});
+  const result = await call({...act, ...asked});
   if (/: no such (?:program|file)\b/.test(result.fault)) return {text: ''};
   // glabel(8) prints this if the kernel has no support for labels.
   if (/Command 'status' not available/.test(result.stderr)) return {text: ''};
   if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
-  const {deadlineMs} = context;
-  return {text: '', fault: sentence({program: words.join(' '), result, deadlineMs})};
+  return {text: '', fault: sentence(words.join(' '), result)};
 }
 
 /** Sets the role of all resources. Returns null if hastd has accepted all of them. */
 async function setRoles(
-  order: HastOrder,
+  act: HastAct,
   role: 'primary' | 'secondary',
   names: readonly string[],
 ): Promise<string | null> {
-  const faults = await Promise.all(names.map((name) => setRole(order, role, name)));
+  const faults = await Promise.all(names.map((name) => setRole(act, role, name)));
   const told = faults.flatMap((fault, index) =>
     fault === null ? [] : [`${names[index]} can not become ${role}: ${fault}`],
   );
@@ -278,25 +273,21 @@ interface Waiting {
   readonly late?: string;
 }
 
-async function untilAll(order: HastOrder, waiting: Waiting): Promise<Untimed> {
+async function untilAll(act: HastAct, waiting: Waiting): Promise<Untimed> {
   for (let pauseMs = pauseMsMin; ; pauseMs = Math.min(pauseMsMax, 2 * pauseMs)) {
-    const sights = await lookAt(order);
+    const sights = await lookAt(act);
     const detail = typeof sights === 'string' ? sights : judgeSights(sights).detail;
     if (typeof sights !== 'string' && waiting.isDone(sights)) return {kind: 'done', detail};
     if (typeof sights !== 'string' && waiting.isLost(sights)) {
       return {kind: 'failed', code: 'degraded', detail: `${waiting.lost}: ${detail}`};
     }
-    if (order.context.signal.aborted)
+    if (act.context.signal.aborted)
       return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${detail}`};
-    if (restMs(order) <= pauseMs) {
-      const late = `timed out after ${formatDuration(order.context.deadlineMs)}: ${detail}`;
+    if (act.context.deadline.leftMs <= pauseMs) {
+      const late = `timed out after ${formatDuration(act.context.deadline.limitMs)}: ${detail}`;
       if (waiting.late === undefined) return {kind: 'unknown', code: 'timed-out', detail: late};
       return {kind: 'failed', code: 'outdated', detail: `${waiting.late}: ${late}`};
     }
     await sleep(pauseMs);
   }
-}
-
-function restMs({context, sinceMs}: HastOrder): number {
-  return context.deadlineMs - (performance.now() - sinceMs);
 }

@@ -5,21 +5,15 @@
 
 import {readdir} from 'node:fs/promises';
 import type {HastDisk} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import type {Places} from '../../../base/common/places.ts';
-import {call, withRest, type Call, type DriverHost} from '../../kit/call.ts';
-import {sentence} from '../../kit/outcome.ts';
-import type {RunResult} from '../../../base/host/run.ts';
+import {call, type Call, type DriverHost} from '../../kit/call.ts';
+import {sentence, type Ran} from '../../kit/outcome.ts';
 import type {FailedWrites} from './failed-writes.ts';
 import {hastctlTexts, parseHastList, type HastReading, type HastRole} from './hastctl-text.ts';
 import type {HastSight} from './judge.ts';
+import type {Act} from '../../kit/act.ts';
 
-export interface HastOrder {
-  readonly host: DriverHost;
-  readonly resource: HastDisk;
-  readonly context: DriverContext;
-  /** The time when the action began, from `performance.now()`. */
-  readonly sinceMs: number;
+export interface HastAct extends Act<HastDisk> {
   /** Limits the calls of hastctl. All resources of the node share it. */
   readonly calls: Places;
   readonly failedWrites: FailedWrites;
@@ -33,7 +27,7 @@ const noDaemonCode = 71;
 const usageCode = 64;
 
 export function hastctlArgv(
-  {resource}: Pick<HastOrder, 'resource'>,
+  {resource}: Pick<HastAct, 'resource'>,
   words: readonly string[],
 ): readonly string[] {
   const [verb = '', ...rest] = words;
@@ -41,22 +35,22 @@ export function hastctlArgv(
 }
 
 /** Returns the state of every resource, or an error message if it can not be read. */
-export async function lookAt(order: HastOrder): Promise<readonly HastSight[] | string> {
-  const {names} = order.resource;
-  const devices = await deviceNames(order.host);
+export async function lookAt(act: HastAct): Promise<readonly HastSight[] | string> {
+  const {names} = act.resource;
+  const devices = await deviceNames(act.host);
   if (typeof devices === 'string') return devices;
-  const readings = await readList(order);
+  const readings = await readList(act);
   if (typeof readings === 'string') return readings;
   const sights = names.map((name) => {
     const reading = readings.get(name) ?? null;
     return {name, reading, hasDevice: devices.has(reading?.device ?? name)};
   });
-  return order.failedWrites.recall(sights, (name) => isBlank(order, name));
+  return act.failedWrites.recall(sights, (name) => isBlank(act, name));
 }
 
 /** `hastctl create` leaves the id of the resource at 0 until a primary connects. */
-async function isBlank(order: HastOrder, name: string): Promise<boolean> {
-  const {kind, code, stdout} = await ask(order, ['dump', name]);
+async function isBlank(act: HastAct, name: string): Promise<boolean> {
+  const {kind, code, stdout} = await ask(act, ['dump', name]);
   return kind === 'exited' && code === 0 && /^\s+resuid: 0$/m.test(stdout);
 }
 
@@ -64,11 +58,11 @@ async function isBlank(order: HastOrder, name: string): Promise<boolean> {
  * Asks hastd for the state of the resources. If hastd does not run, no resource has a role or a
  * device.
  */
-async function readList(order: HastOrder): Promise<ReadonlyMap<string, HastReading> | string> {
-  const {names} = order.resource;
-  const list = await ask(order, ['list', ...names]);
+async function readList(act: HastAct): Promise<ReadonlyMap<string, HastReading> | string> {
+  const {names} = act.resource;
+  const list = await ask(act, ['list', ...names]);
   const isOld = list.kind === 'exited' && list.code === usageCode;
-  const result = isOld ? await ask(order, ['status', ...names]) : list;
+  const result = isOld ? await ask(act, ['status', ...names]) : list;
   if (result.kind === 'exited' && result.code === noDaemonCode) {
     return new Map(names.map((name) => [name, withoutDaemon(name)]));
   }
@@ -76,7 +70,7 @@ async function readList(order: HastOrder): Promise<ReadonlyMap<string, HastReadi
   // Use the output even after a non-zero exit code. hastctl also fails if just one resource has an
   // error, and the output for the other resources is still valid.
   if (result.kind === 'exited' && readings.size > 0) return readings;
-  return explain(order, result);
+  return explain(result);
 }
 
 function withoutDaemon(name: string): HastReading {
@@ -109,14 +103,10 @@ async function deviceNames(host: DriverHost): Promise<ReadonlySet<string> | stri
  * Tells hastd to change a resource's role. Returns null if hastctl succeeded, otherwise an error
  * message. Even after a success, hastd may reset the role later.
  */
-export async function setRole(
-  order: HastOrder,
-  role: HastRole,
-  name: string,
-): Promise<string | null> {
+export async function setRole(act: HastAct, role: HastRole, name: string): Promise<string | null> {
   const action = role === 'primary' ? 'start' : 'stop';
-  const result = await ask(order, ['role', role, name], action);
-  return result.kind === 'exited' && result.code === 0 ? null : explain(order, result);
+  const result = await ask(act, ['role', role, name], action);
+  return result.kind === 'exited' && result.code === 0 ? null : explain(result);
 }
 
 /**
@@ -124,32 +114,31 @@ export async function setRole(
  * fails. Only the exit code of pgrep(1) is used, because its output differs between systems.
  */
 export async function workersOf(
-  order: HastOrder,
+  act: HastAct,
   role: 'primary' | 'secondary',
 ): Promise<readonly string[] | string> {
-  const {names} = order.resource;
-  const {deadlineMs} = order.context;
+  const {names} = act.resource;
   const looks = names.map(async (name) => {
     const title = `^hastd: ${name.replaceAll(/[.[\]]/g, '\\$&')} \\(${role}\\)`;
     const argv = ['pgrep', '-f', title];
-    const asked = {...within(order), action: 'status' as const, argv};
-    return {name, program: argv.join(' '), result: await call(asked), deadlineMs};
+    const asked = {...act, action: 'status' as const, argv};
+    return {name, program: argv.join(' '), result: await call(asked)};
   });
   const seen = await Promise.all(looks);
-  const isAnswer = ({kind, code}: RunResult): boolean => kind === 'exited' && (code ?? 2) <= 1;
+  const isAnswer = ({kind, code}: Ran): boolean => kind === 'exited' && (code ?? 2) <= 1;
   const blind = seen.find(({result}) => !isAnswer(result));
-  if (blind !== undefined) return sentence(blind);
+  if (blind !== undefined) return sentence(blind.program, blind.result);
   return seen.filter(({result}) => result.code === 0).map(({name}) => name);
 }
 
 /** Calls hastctl when its turn has come. The wait counts against the deadline of the action. */
 function ask(
-  order: HastOrder,
+  act: HastAct,
   words: readonly string[],
   action: Call['action'] = 'status',
-): Promise<RunResult> {
-  const {signal, deadlineMs} = within(order).context;
-  const {promise, resolve, reject} = Promise.withResolvers<RunResult>();
+): Promise<Ran> {
+  const {signal, deadline} = act.context;
+  const {promise, resolve, reject} = Promise.withResolvers<Ran>();
   let isWaiting = true;
   const endWait = (): void => {
     isWaiting = false;
@@ -158,17 +147,17 @@ function ask(
   };
   const giveUp = (): void => {
     endWait();
-    resolve({...notRun, kind: signal.aborted ? 'aborted' : 'timed-out'});
+    resolve({...notRun, limitMs: deadline.limitMs, kind: signal.aborted ? 'aborted' : 'timed-out'});
   };
-  const timer = setTimeout(giveUp, deadlineMs);
+  const timer = setTimeout(giveUp, deadline.leftMs);
   signal.addEventListener('abort', giveUp);
   if (signal.aborted) giveUp();
   const inTurn = async (): Promise<void> => {
     if (!isWaiting) return;
     endWait();
-    resolve(await call({...within(order), action, argv: hastctlArgv(order, words)}));
+    resolve(await call({...act, action, argv: hastctlArgv(act, words)}));
   };
-  order.calls.within(inTurn).catch(reject);
+  act.calls.within(inTurn).catch(reject);
   return promise;
 }
 
@@ -183,13 +172,8 @@ const notRun = {
   fault: '',
 } as const;
 
-function within(order: HastOrder): HastOrder {
-  return {...order, context: withRest(order.context, order.sinceMs)};
-}
-
-function explain(order: HastOrder, result: RunResult): string {
-  const {deadlineMs} = order.context;
-  const text = sentence({program: 'hastctl', result, deadlineMs});
+function explain(result: Ran): string {
+  const text = sentence('hastctl', result);
   const meaning = result.kind === 'exited' ? hastctlTexts[result.code ?? -1] : undefined;
   return meaning === undefined ? text : `${meaning} (${text})`;
 }

@@ -1,7 +1,7 @@
 /** A file that is used as a block device (losetup(8)). The kernel lists these loop devices. */
 
 import type {LoopResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {refused, inTurn, type Untimed} from '../../kit/outcome.ts';
@@ -10,12 +10,12 @@ import {loopsOver, type Loop} from '../../../base/os/linux/disk-facts.ts';
 import {identify} from '../../fs/device-identity.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
-import {defineDriver, type Act} from '../../kit/act.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** The file system counts as hung if stat(2) of the file takes longer than this many ms. */
 const statMs = 5_000;
 
-export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
+export function createLoopDriver(host: DriverHost): DefinedDriver<LoopResource> {
   return defineDriver(host, {
     type: 'disk.loop',
     label: ({file}) => file,
@@ -26,10 +26,7 @@ export function createLoopDriver(host: DriverHost): Driver<LoopResource> {
     ],
     foresee,
     probe: ({resource}) => probe(resource),
-    ready(resource, context) {
-      const asking = {host, resource, context};
-      return withTools(asking, ['losetup'], () => pathReady(asking, resource.file, 'file'));
-    },
+    ready: (act) => withTools(act, ['losetup'], () => pathReady(act, act.resource.file, 'file')),
     start,
     stop,
   });
@@ -68,7 +65,7 @@ async function probe(resource: LoopResource): Promise<ProbeOutcome> {
 }
 
 async function foresee(
-  resource: LoopResource,
+  {resource}: Act<LoopResource>,
   action: 'start' | 'stop',
 ): Promise<readonly string[]> {
   if (action === 'start') return [commandLine(attach(resource.file))];
@@ -81,14 +78,15 @@ function devices({loops}: Seen): string {
   return loops.map((name) => `/dev/${name}`).join(', ');
 }
 
-async function start({resource, change}: Act<LoopResource>): Promise<Untimed> {
+async function start(act: Act<LoopResource>): Promise<Untimed> {
+  const {resource} = act;
   const {file} = resource;
   const seen = await see(resource);
   if (typeof seen === 'string') return refused(seen);
   if (seen.loops.length > 0) {
     return {kind: 'done', detail: `${file} is already up on ${devices(seen)}`};
   }
-  return seen.isThere ? change(attach(file)) : refused(`${file}: no such file`);
+  return seen.isThere ? runStep(act, 'start', attach(file)) : refused(`${file}: no such file`);
 }
 
 /**
@@ -96,11 +94,14 @@ async function start({resource, change}: Act<LoopResource>): Promise<Untimed> {
  * is in use, losetup reports success, but the device disappears only later. So the caller must
  * probe until the device has disappeared.
  */
-async function stop({resource, change}: Act<LoopResource>): Promise<Untimed> {
+async function stop(act: Act<LoopResource>): Promise<Untimed> {
+  const {resource} = act;
   const seen = await see(resource);
   if (typeof seen === 'string') return {kind: 'failed', detail: seen};
   if (seen.loops.length === 0) return {kind: 'done', detail: 'already down'};
-  const outcome = await inTurn(seen.loops, (name) => change(['losetup', '-d', `/dev/${name}`]));
+  const outcome = await inTurn(seen.loops, (name) =>
+    runStep(act, 'stop', ['losetup', '-d', `/dev/${name}`]),
+  );
   if (outcome.kind !== 'done') return outcome;
   const left = await see(resource);
   const isLeft = typeof left !== 'string' && left.loops.length > 0;

@@ -5,7 +5,7 @@
  */
 
 import type {LvResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
@@ -25,19 +25,19 @@ import {notReady} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
-import {actOf, defineDriver, type Act} from '../../kit/act.ts';
+import {defineDriver, runStep, runQuery, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export function createLvDriver(host: DriverHost): Driver<LvResource> {
+export function createLvDriver(host: DriverHost): DefinedDriver<LvResource> {
   const disks = new FoundDisks();
   return defineDriver(host, {
     type: 'disk.lv',
     label: pathOf,
     describe: (resource, action) => describe(host, pathOf(resource), action),
-    foresee: (resource, action, context) => foresee(actOf({host, resource, context}), action),
+    foresee,
     probe: ({resource}) => probe(resource),
-    ready(resource, context) {
-      if (!context.isElsewhere) disks.forget(resource);
-      return volumeReady(actOf({host, resource, context}), disks);
+    ready(act) {
+      if (!act.context.isElsewhere) disks.forget(act.resource);
+      return volumeReady(act, disks);
     },
     start,
     stop,
@@ -88,7 +88,7 @@ async function probe(resource: LvResource): Promise<ProbeOutcome> {
  */
 async function readVolume(act: Act<LvResource>): Promise<LogicalVolume | string> {
   const argv = volumeCommand(pathOf(act.resource));
-  const result = await act.ask(argv);
+  const result = await runQuery(act, argv);
   if (typeof result === 'string') return result;
   return parseVolume(result.stdout, act.resource) ?? `${argv.join(' ')}: it printed no report`;
 }
@@ -99,7 +99,7 @@ async function start(act: Act<LvResource>): Promise<Untimed> {
   if (typeof volume === 'string') return refused(`lv ${path} not found: ${volume}`, 'absent');
   const orders = startChanges(act, volume);
   if (typeof orders === 'string') return refused(orders, 'held-elsewhere');
-  return inTurn(orders, (words) => change(act, words));
+  return inTurn(orders, (words) => change(act, 'start', words));
 }
 
 function volumeReady(act: Act<LvResource>, disks: FoundDisks): Promise<Readiness> {
@@ -108,9 +108,7 @@ function volumeReady(act: Act<LvResource>, disks: FoundDisks): Promise<Readiness
     const volume = await readVolume(act);
     if (typeof volume === 'string') return unreported(`${name} not found: ${volume}`);
     const orders = startChanges(act, volume);
-    return typeof orders === 'string'
-      ? notReady(orders)
-      : disksOfGroup(act.rest(), act.resource.group);
+    return typeof orders === 'string' ? notReady(orders) : disksOfGroup(act, act.resource.group);
   };
   return withTools(act, ['lvs', 'lvchange'], () => disks.ready(act, name, search));
 }
@@ -140,19 +138,23 @@ function startChanges(act: Act<LvResource>, volume: LogicalVolume): ReturnType<t
 async function findVolume(act: Act<LvResource>): Promise<LogicalVolume | string> {
   const first = await readVolume(act);
   if (typeof first !== 'string' || act.context.signal.aborted) return first;
-  await act.change(['pvscan', '--cache']);
+  await runStep(act, 'start', ['pvscan', '--cache']);
   return readVolume(act);
 }
 
 async function stop(act: Act<LvResource>): Promise<Untimed> {
-  const off = await untilFree(act.context, () => change(act, ['-a', 'n']));
+  const off = await untilFree(act.context, () => change(act, 'stop', ['-a', 'n']));
   if (off.kind !== 'done') return off;
   const volume = await readVolume(act);
   const {node} = act.host;
   const isOurs = typeof volume !== 'string' && volume.tags.includes(node);
-  return isOurs ? change(act, ['--deltag', `@${node}`]) : off;
+  return isOurs ? change(act, 'stop', ['--deltag', `@${node}`]) : off;
 }
 
-function change(act: Act<LvResource>, words: readonly string[]): Promise<Untimed> {
-  return act.change(['lvchange', ...words, pathOf(act.resource)]);
+function change(
+  act: Act<LvResource>,
+  action: 'start' | 'stop',
+  words: readonly string[],
+): Promise<Untimed> {
+  return runStep(act, action, ['lvchange', ...words, pathOf(act.resource)]);
 }

@@ -5,17 +5,12 @@
 
 import {access} from 'node:fs/promises';
 import type {MdResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {parseUuid} from './text.ts';
-
-export interface Asked {
-  readonly host: DriverHost;
-  readonly resource: MdResource;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
-}
+import {Deadline} from '../../../base/host/deadline.ts';
+import type {Act} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
 /**
  * The result of looking up an array's UUID: the UUID, or an error message in `fault`. `isAbsent` is
@@ -29,7 +24,7 @@ export class ArrayUuids {
   readonly #known = new Map<string, string>();
 
   /** Returns the configured UUID, or else reads it from the disks. All disks present must agree. */
-  async read(asked: Asked): Promise<Identified> {
+  async read(asked: Act<MdResource>): Promise<Identified> {
     const {uuid, members} = asked.resource;
     if (uuid !== null) return {uuid};
     const found = await identifyArray(asked);
@@ -43,7 +38,10 @@ export class ArrayUuids {
    *   broken disk may hang.
    * - No UUID can be read from the disks, for example because their device names are gone.
    */
-  async recall(asked: Asked, isAssembled: (uuid: string) => Promise<boolean>): Promise<Identified> {
+  async recall(
+    asked: Act<MdResource>,
+    isAssembled: (uuid: string) => Promise<boolean>,
+  ): Promise<Identified> {
     const former = this.#known.get(asked.resource.members.join(' '));
     if (former !== undefined && (await isAssembled(former))) return {uuid: former};
     const found = await this.read(asked);
@@ -51,19 +49,16 @@ export class ArrayUuids {
   }
 }
 
-async function identifyArray(asked: Asked): Promise<Identified> {
+async function identifyArray(asked: Act<MdResource>): Promise<Identified> {
   const {members} = asked.resource;
   const found = new Map<string, string>();
   const others: string[] = [];
   let isAbsent = true;
   // Give each disk a separate timeout, so that a hung disk does not use up the time of the others.
   // The timeouts add up to half of the time that is left for the action.
-  const sinceMs = performance.now();
-  const allMs = withRest(asked.context, asked.sinceMs).deadlineMs / 2;
+  const all = Deadline.in(asked.context.deadline.leftMs / 2);
   for (const [index, member] of members.entries()) {
-    const restMs = Math.max(0, allMs - (performance.now() - sinceMs));
-    const deadlineMs = restMs / (members.length - index);
-    const read = await uuidOn({...asked, context: {...asked.context, deadlineMs}}, member);
+    const read = await uuidOn(stepOf(asked, all.leftMs / (members.length - index)), member);
     if (read.uuid === null) {
       others.push(read.fault);
       isAbsent &&= read.isAbsent;
@@ -78,7 +73,7 @@ async function identifyArray(asked: Asked): Promise<Identified> {
   return {uuid: null, fault, isAbsent: false};
 }
 
-async function uuidOn(asked: Asked, member: string): Promise<Identified> {
+async function uuidOn(asked: Act<MdResource>, member: string): Promise<Identified> {
   try {
     await access(member);
   } catch {
@@ -94,7 +89,6 @@ async function uuidOn(asked: Asked, member: string): Promise<Identified> {
   const uuid = result.kind === 'exited' && result.code === 0 ? parseUuid(result.stdout) : null;
   if (uuid !== null) return {uuid};
   const isAbsent = result.kind === 'exited' && /No md superblock/i.test(result.stderr);
-  const {deadlineMs} = asked.context;
-  const said = sentence({program: argv.join(' '), result, deadlineMs});
+  const said = sentence(argv.join(' '), result);
   return {uuid: null, fault: isAbsent ? `${member} belongs to no array` : said, isAbsent};
 }

@@ -5,39 +5,33 @@
  */
 
 import type {RawResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {plural} from '../../../base/common/plural.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import type {DriverHost} from '../../kit/call.ts';
 import {identify} from '../../fs/device-identity.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {allOf} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** Timeout for stat(2) of a device, ms. */
 const statMs = 5_000;
 /** Maximum number of devices that are named in the status. The others are only counted. */
 const shownMax = 4;
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: RawResource;
-  readonly context: DriverContext;
-}
-
-export function createRawDriver(host: DriverHost): Driver<RawResource> {
-  return {
+export function createRawDriver(host: DriverHost): DefinedDriver<RawResource> {
+  return defineDriver(host, {
     type: 'disk.raw',
     label,
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
-    probe: (resource) => probe(resource),
-    ready: (resource, context) =>
-      allOf(...resource.devices.map((one) => pathReady({host, resource, context}, one, 'device'))),
-    start: (resource, context) => timed(() => start({host, resource, context})),
-    stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
-  };
+    probe: ({resource}) => probe(resource),
+    ready: (act) => allOf(...act.resource.devices.map((one) => pathReady(act, one, 'device'))),
+    start,
+    stop: async () => ({kind: 'done', detail: 'nothing to stop'}),
+  });
 }
 
 function label({devices}: RawResource): string {
@@ -76,16 +70,12 @@ async function probe(resource: RawResource): Promise<ProbeOutcome> {
   return neutral(existText(resource));
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const faults = await faultsOf(order.resource);
+async function start(act: Act<RawResource>): Promise<Untimed> {
+  const faults = await faultsOf(act.resource);
   if (faults.length > 0) return refused(faults.join(', '));
-  for (const argv of commandsOf(order.resource)) {
-    const context = withRest(order.context, sinceMs);
-    const result = await call({...order, context, action: 'start', argv});
-    const {deadlineMs} = order.context;
-    const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
+  for (const argv of commandsOf(act.resource)) {
+    const outcome = await runStep(act, 'start', argv, commandLine(argv));
     if (outcome.kind !== 'done') return outcome;
   }
-  return {kind: 'done', detail: existText(order.resource)};
+  return {kind: 'done', detail: existText(act.resource)};
 }

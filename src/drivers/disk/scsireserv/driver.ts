@@ -8,11 +8,11 @@
  */
 
 import type {ScsiReservation} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {derivedKey, keyOf} from '../../../base/common/reservation-key.ts';
 import {plural} from '../../../base/common/plural.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {findDisks, nameOf} from '../scsi-disks.ts';
 import {findLun, hostTree, type HostTree} from '../scsi-paths.ts';
 import {acquireLun, Broken, keysOfUs, registerLun} from './act.ts';
@@ -20,20 +20,22 @@ import {judgeLun, obstacle, type LunVerdict, type Self} from './rule.ts';
 import {give, readLun, wordsOf, type Budget, type Lun, type Order} from './tool.ts';
 import {answer} from '../../kit/verdict.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, isFault, notReady, ready, refusal, type Asking} from '../../kit/ready/answers.ts';
+import {allOf, isFault, notReady, ready, refusal} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 export function createScsiReservationDriver(
   host: DriverHost,
   tree: HostTree = hostTree,
-): Driver<ScsiReservation> {
+): DefinedDriver<ScsiReservation> {
   /** Caches, for each resource, the disks that make up its volume group, array or pool. */
   const found = new WeakMap<ScsiReservation, readonly string[]>();
   const disksOf = async (
     resource: ScsiReservation,
-    context: DriverContext,
+    context: ActContext,
     fresh: boolean,
   ): Promise<readonly string[]> => {
     const known = resource.below.length === 0 ? resource.devices : found.get(resource);
@@ -46,18 +48,14 @@ export function createScsiReservationDriver(
     if (disks.join() !== known?.join()) host.relabelled?.();
     return disks;
   };
-  const workOf = (resource: ScsiReservation, context: DriverContext, fresh = false): Work => ({
+  const workOf = ({resource, context}: Act<ScsiReservation>, fresh = false): Work => ({
     resource,
     tree,
     disks: () => disksOf(resource, context, fresh),
     self: selfOf(host, resource, context.epoch),
-    budget: {
-      untilMs: performance.now() + context.deadlineMs,
-      signal: context.signal,
-      log: context.log,
-    },
+    budget: context,
   });
-  return {
+  return defineDriver(host, {
     type: 'disk.scsireserv',
     label: (resource) => label(resource, found.get(resource)),
     describe: (resource, action) =>
@@ -66,7 +64,7 @@ export function createScsiReservationDriver(
         action,
         resource.scheme.fixed.get(host.node) ?? 'KEY',
       ),
-    foresee: async (resource, action, context) => {
+    foresee: async ({resource, context}, action) => {
       const devices = await disksOf(resource, context, false).catch(() => namedOf(resource));
       return describe(
         {...resource, devices},
@@ -74,13 +72,11 @@ export function createScsiReservationDriver(
         keyOf(resource.scheme, host.node, context.epoch),
       );
     },
-    probe: (resource, context) => probe(workOf(resource, context)),
-    ready: (resource, context) =>
-      disksReady({host, resource, context}, workOf(resource, context), context.isElsewhere),
-    start: (resource, context) =>
-      timed(() => unbroken(() => start(workOf(resource, context, true)))),
-    stop: (resource, context) => timed(() => unbroken(() => stop(workOf(resource, context)))),
-  };
+    probe: (act) => probe(workOf(act)),
+    ready: (act) => disksReady(act, workOf(act), act.context.isElsewhere),
+    start: (act) => unbroken(() => start(workOf(act, true))),
+    stop: (act) => unbroken(() => stop(workOf(act))),
+  });
 }
 
 interface Work {
@@ -152,7 +148,7 @@ async function lunsOf({disks, tree}: Work): Promise<readonly Lun[]> {
 }
 
 /** The keys on the disks are read only after a start that was refused. */
-async function disksReady(asking: Asking, work: Work, isElsewhere: boolean): Promise<Readiness> {
+async function disksReady(asking: Act, work: Work, isElsewhere: boolean): Promise<Readiness> {
   const lunReady = (lun: Lun): Promise<Readiness> =>
     withTools(asking, [lun.program], async () => {
       const there = await pathReady(asking, lun.device, 'SCSI device');
@@ -171,7 +167,7 @@ async function disksReady(asking: Asking, work: Work, isElsewhere: boolean): Pro
   }
 }
 
-async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
+async function start(work: Work): Promise<Untimed> {
   const {self, budget, resource} = work;
   const luns = await lunsOf(work);
   // All disks are checked before the first one is changed, because the service can not work with
@@ -194,7 +190,7 @@ async function start(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
   return {kind: 'done', detail: [reserved, ...notes].join('; ')};
 }
 
-async function stop(work: Work): Promise<Omit<StepOutcome, 'durationMs'>> {
+async function stop(work: Work): Promise<Untimed> {
   const luns = await lunsOf(work);
   const said: string[] = [];
   const faults: string[] = [];

@@ -16,6 +16,7 @@ import {
   type ToolName,
 } from './text.ts';
 import type {LunSeen} from './rule.ts';
+import type {Deadline} from '../../../base/host/deadline.ts';
 
 /** A disk and its paths. */
 export interface Lun {
@@ -45,8 +46,7 @@ export type Order =
 
 /** The deadline, abort signal and log that all calls of one action share. */
 export interface Budget {
-  /** The time when the action must end, as a value of `performance.now()`. */
-  readonly untilMs: number;
+  readonly deadline: Deadline;
   readonly signal: AbortSignal;
   readonly log: (line: string) => void;
 }
@@ -117,15 +117,14 @@ async function callOnce(
   argv: readonly string[],
   budget: Budget,
 ): Promise<Omit<Answer, 'kind'> & {readonly kind: Ending | 'unknown'}> {
-  const restMs = budget.untilMs - performance.now();
-  const deadlineMs = Math.max(0, Math.min(callMsMax, restMs));
+  const deadlineMs = Math.min(callMsMax, budget.deadline.leftMs);
   const result = await run({
     argv,
     deadlineMs,
     signal: budget.signal,
     environment: environmentOf(argv),
   });
-  const says = sentence({program: argv.join(' '), result, deadlineMs});
+  const says = sentence(argv.join(' '), {...result, limitMs: deadlineMs});
   return {kind: kindOf(tool, result), stdout: result.stdout, says, lingering: !result.ended};
 }
 

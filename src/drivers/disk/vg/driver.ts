@@ -8,7 +8,7 @@
  */
 
 import type {VgResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
@@ -29,20 +29,19 @@ import {notReady} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
-import {actOf, defineDriver, type Act} from '../../kit/act.ts';
+import {defineDriver, runStep, runQuery, type Act, type DefinedDriver} from '../../kit/act.ts';
 
-export function createVgDriver(host: DriverHost): Driver<VgResource> {
+export function createVgDriver(host: DriverHost): DefinedDriver<VgResource> {
   const disks = new FoundDisks();
   return defineDriver(host, {
     type: 'disk.vg',
     label: ({name}) => name,
     describe: ({name}, action) => describe(host, name, action),
-    foresee: (resource, action, context) =>
-      foresee(actOf({host, resource, context}), action, disks),
+    foresee: (act, action) => foresee(act, action, disks),
     probe: (act) => probe(act, disks),
-    ready(resource, context) {
-      if (!context.isElsewhere) disks.forget(resource);
-      return groupReady(actOf({host, resource, context}), disks);
+    ready(act) {
+      if (!act.context.isElsewhere) disks.forget(act.resource);
+      return groupReady(act, disks);
     },
     start,
     stop,
@@ -83,9 +82,7 @@ function groupReady(act: Act<VgResource>, disks: FoundDisks): Promise<Readiness>
     const group = await readGroup(act);
     if (typeof group === 'string') return unreported(`vg ${name} not found: ${group}`);
     const orders = changesFor(judgeTags(group.tags, ownersOf(act)), 'start', act.host.node);
-    return typeof orders === 'string'
-      ? notReady(`${name} ${orders}`)
-      : disksOfGroup(act.rest(), name);
+    return typeof orders === 'string' ? notReady(`${name} ${orders}`) : disksOfGroup(act, name);
   };
   return withTools(act, ['vgs', 'vgchange'], () => disks.ready(act, `vg ${name}`, search));
 }
@@ -122,7 +119,7 @@ function ownersOf({host, context}: Act<VgResource>): {own: string; nodes: readon
 async function readGroup(act: Act<VgResource>): Promise<VolumeGroup | string> {
   const {name} = act.resource;
   const argv = reportCommand(name);
-  const result = await act.ask(argv);
+  const result = await runQuery(act, argv);
   if (typeof result === 'string') return result;
   return (
     parseReport(result.stdout, name) ??
@@ -136,7 +133,7 @@ async function start(act: Act<VgResource>): Promise<Untimed> {
   if (typeof group === 'string') return {kind: 'failed', detail: group, untouched: true};
   const orders = changesFor(judgeTags(group.tags, ownersOf(act)), 'start', act.host.node);
   if (typeof orders === 'string') return refused(`${name} ${orders}`, 'held-elsewhere');
-  return inTurn(orders, (words) => change(act, words));
+  return inTurn(orders, (words) => change(act, 'start', words));
 }
 
 /**
@@ -146,24 +143,28 @@ async function start(act: Act<VgResource>): Promise<Untimed> {
 async function findGroup(act: Act<VgResource>): Promise<VolumeGroup | string> {
   const first = await readGroup(act);
   if (typeof first !== 'string' || act.context.signal.aborted) return first;
-  await act.change(['pvscan', '--cache']);
+  await runStep(act, 'start', ['pvscan', '--cache']);
   const second = await readGroup(act);
   return typeof second === 'string' ? `vg ${act.resource.name} not found: ${second}` : second;
 }
 
 async function stop(act: Act<VgResource>): Promise<Untimed> {
   const {name} = act.resource;
-  await unmapPartitions(act.rest(), name);
-  const outcome = await untilFree(act.context, () => change(act, ['-a', 'n']));
+  await unmapPartitions(act, name);
+  const outcome = await untilFree(act.context, () => change(act, 'stop', ['-a', 'n']));
   if (outcome.kind !== 'done') {
     const why = 'some logical volumes could not be deactivated';
     return {...outcome, detail: `${name}: ${why}: ${outcome.detail}`};
   }
   const group = await readGroup(act);
   const isOurs = typeof group !== 'string' && judgeTags(group.tags, ownersOf(act)).isOurs;
-  return isOurs ? change(act, ['--deltag', `@${act.host.node}`]) : outcome;
+  return isOurs ? change(act, 'stop', ['--deltag', `@${act.host.node}`]) : outcome;
 }
 
-function change(act: Act<VgResource>, words: readonly string[]): Promise<Untimed> {
-  return act.change(['vgchange', ...words, act.resource.name]);
+function change(
+  act: Act<VgResource>,
+  action: 'start' | 'stop',
+  words: readonly string[],
+): Promise<Untimed> {
+  return runStep(act, action, ['vgchange', ...words, act.resource.name]);
 }

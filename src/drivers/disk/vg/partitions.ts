@@ -1,18 +1,18 @@
 /** Removes the partitions that kpartx has mapped on volumes. They would keep a volume open. */
 
-import {call, withRest, type Call} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
 import {partitionedVolumes} from '../volume-group.ts';
+import type {Caller} from '../../kit/act.ts';
 
 /** A failure is only logged: the deactivation that follows says whether the volume is free. */
 export async function unmapPartitions(
-  {host, resource, context}: Pick<Call, 'host' | 'resource' | 'context'>,
+  {host, resource, context}: Caller,
   group: string,
 ): Promise<void> {
-  const sinceMs = performance.now();
   const devices = await readMappedDevices();
   for (const volume of typeof devices === 'string' ? [] : partitionedVolumes(devices, group)) {
     const argv = ['kpartx', '-d', `/dev/${group}/${volume}`];
-    await call({host, resource, context: withRest(context, sinceMs), action: 'stop', argv});
+    await call({host, resource, context, action: 'stop', argv});
   }
 }

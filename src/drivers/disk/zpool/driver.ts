@@ -4,15 +4,15 @@
  */
 
 import type {ZpoolResource} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {system} from '../../../base/os/system.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {mountAnswers, readMounts} from '../../fs/read-mounts.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {exportCommand, exportPool, poolMounts} from './export-pool.ts';
-import {importCommand, importPool, within, type ImportOrder} from './import-pool.ts';
+import {importCommand, importPool, type PoolAct} from './import-pool.ts';
 import {judgePool} from './judge-pool.ts';
 import {askPool, lookPool, type PoolSeen} from './look-pool.ts';
 import {openDatasets} from './open-datasets.ts';
@@ -20,6 +20,7 @@ import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-m
 import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {poolReady} from './pool-ready.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /**
  * The property that stores the epoch of the last start that used the pool. It is set on the root
@@ -43,37 +44,34 @@ interface Wanted {
   readonly list: readonly PoolFs[];
 }
 
-export function createZpoolDriver(host: DriverHost): Driver<ZpoolResource> {
+export function createZpoolDriver(host: DriverHost): DefinedDriver<ZpoolResource> {
   const known = new Map<string, Details>();
   const wanted = new Map<string, Wanted>();
   const disks = new FoundDisks();
   const {poolStates} = system.zfs;
-  const order = (resource: ZpoolResource, context: DriverContext): ImportOrder => ({
-    host,
-    resource,
-    context,
+  const withStats = (act: Act<ZpoolResource>): PoolAct => ({
+    ...act,
     stats: poolStates === null ? null : `${host.root ?? ''}${poolStates}`,
-    sinceMs: performance.now(),
   });
-  return {
+  return defineDriver(host, {
     type: 'disk.zpool',
     label: ({name}) => name,
     describe,
-    foresee: async (resource, action, {service, epoch}) =>
+    foresee: async ({resource, context: {service, epoch}}, action) =>
       describe(resource, action, epochText(service.name, epoch)),
-    async probe(resource, context) {
-      const asked = order(resource, context);
+    async probe(act) {
+      const asked = withStats(act);
       const verdict = await probe(asked, known);
       return verdict.state === 'up' ? ((await probeMounts(asked, wanted)) ?? verdict) : verdict;
     },
-    ready: (resource, context) => poolReady({host, resource, context}, disks),
-    start: (resource, context) => timed(() => start(order(resource, context))),
-    stop: (resource, context) => {
-      known.delete(resource.name);
-      wanted.delete(resource.name);
-      return timed(() => stop(order(resource, context)));
+    ready: (act) => poolReady(act, disks),
+    start: (act) => start(withStats(act)),
+    stop: (act) => {
+      known.delete(act.resource.name);
+      wanted.delete(act.resource.name);
+      return stop(withStats(act));
     },
-  };
+  });
 }
 
 function describe(
@@ -108,12 +106,12 @@ function setMultihost(name: string, isOn: boolean): readonly string[] {
   return ['zpool', 'set', `multihost=${isOn ? 'on' : 'off'}`, name];
 }
 
-async function probe(order: ImportOrder, known: Map<string, Details>): Promise<ProbeOutcome> {
-  const {name, statMs} = order.resource;
-  const seen = await lookPool(order, order.stats);
+async function probe(act: PoolAct, known: Map<string, Details>): Promise<ProbeOutcome> {
+  const {name, statMs} = act.resource;
+  const seen = await lookPool(act, act.stats);
   if (seen.kind === 'unknown') return answer('unknown', seen.why);
   if (seen.kind === 'absent') return answer('down', seen.why);
-  const {status, multihost} = await detailsOf(order, seen, known);
+  const {status, multihost} = await detailsOf(act, seen, known);
   const verdict = judgePool({name, state: seen.state, status, multihost});
   if (verdict.state !== 'up') return verdict;
   // Detect a hung pool by accessing one of its file systems. One is enough, because a suspended
@@ -129,20 +127,20 @@ async function probe(order: ImportOrder, known: Map<string, Details>): Promise<P
  * Before a fault is reported, ZFS is asked again, because a file system may have been destroyed.
  */
 async function probeMounts(
-  order: ImportOrder,
+  act: PoolAct,
   wanted: Map<string, Wanted>,
 ): Promise<ProbeOutcome | null> {
-  const {name} = order.resource;
+  const {name} = act.resource;
   const atMs = performance.now();
   const before = wanted.get(name);
   if (before !== undefined && atMs - before.atMs < detailsMs) {
-    const absent = await absentOf(order, before.list);
+    const absent = await absentOf(act, before.list);
     if (absent.ok && absent.value.length === 0) return null;
   }
-  const listed = await listWanted(order);
+  const listed = await listWanted(act);
   if (!listed.ok) return answer('unknown', listed.error);
   wanted.set(name, {atMs, list: listed.value});
-  const fault = await mountFault(order, listed.value);
+  const fault = await mountFault(act, listed.value);
   if (!fault.ok) return answer('unknown', fault.error);
   return fault.value === null ? null : {...answer('unknown', fault.value), unfit: true};
 }
@@ -152,52 +150,50 @@ async function probeMounts(
  * might never end.
  */
 async function detailsOf(
-  order: ImportOrder,
+  act: PoolAct,
   seen: PoolSeen & {readonly kind: 'imported'},
   known: Map<string, Details>,
 ): Promise<Details> {
-  const {name} = order.resource;
+  const {name} = act.resource;
   const atMs = performance.now();
   if (seen.state === 'SUSPENDED') return {atMs, status: seen.status, multihost: ''};
   const before = known.get(name);
   const isFresh = before !== undefined && atMs - before.atMs < detailsMs;
   const isWell = seen.state === 'ONLINE';
   if (isFresh && isWell) return {...before, status: seen.status ?? before.status};
-  const asked = seen.status === null ? await askPool(within(order)) : seen;
+  const asked = seen.status === null ? await askPool(act) : seen;
   const details = {
     atMs,
     status: asked.kind === 'imported' ? asked.status : null,
-    multihost: isFresh ? before.multihost : await multihostOf(within(order)),
+    multihost: isFresh ? before.multihost : await multihostOf(act),
   };
   known.set(name, details);
   return details;
 }
 
-async function multihostOf(order: ImportOrder): Promise<string> {
-  const argv = ['zpool', 'get', '-H', '-o', 'value', 'multihost', order.resource.name];
-  const result = await call({...order, action: 'status', argv});
+async function multihostOf(act: PoolAct): Promise<string> {
+  const argv = ['zpool', 'get', '-H', '-o', 'value', 'multihost', act.resource.name];
+  const result = await call({...act, action: 'status', argv});
   const value = result.stdout.trim();
   return result.kind === 'exited' && result.code === 0 && /^(?:on|off)$/.test(value) ? value : '';
 }
 
-async function start(order: ImportOrder): Promise<Untimed> {
-  const {name, multihost} = order.resource;
-  const seen = await lookPool(order, order.stats);
+async function start(act: PoolAct): Promise<Untimed> {
+  const {name, multihost} = act.resource;
+  const seen = await lookPool(act, act.stats);
   if (seen.kind === 'unknown') return refused(seen.why);
   const imported: Untimed =
     seen.kind === 'imported'
       ? {kind: 'done', detail: `${name} is already imported`}
-      : await importPool(order);
+      : await importPool(act);
   if (imported.kind !== 'done') return imported;
-  const stale = await claim(order);
+  const stale = await claim(act);
   if (stale !== null) return {kind: 'failed', detail: stale};
-  const unmounted = (await mountRest(order)) ?? (await openDatasets(order, name));
+  const unmounted = (await mountRest(act)) ?? (await openDatasets(act, name));
   if (unmounted !== null) return {kind: 'failed', detail: unmounted};
   if (multihost === null) return imported;
   const argv = setMultihost(name, multihost);
-  const result = await call({...within(order), action: 'start', argv});
-  const {deadlineMs} = order.context;
-  const set = outcomeOf({program: argv.join(' '), result, deadlineMs});
+  const set = await runStep(act, 'start', argv);
   return set.kind === 'done' ? imported : set;
 }
 
@@ -206,11 +202,11 @@ async function start(order: ImportOrder): Promise<Untimed> {
  * higher than this start's epoch. Otherwise stores this start's epoch in the pool. If that write
  * fails, the failure is only logged.
  */
-async function claim(order: ImportOrder): Promise<string | null> {
-  const {resource, context} = order;
+async function claim(act: PoolAct): Promise<string | null> {
+  const {resource, context} = act;
   const {name} = resource;
   const own = context.service.name;
-  const read = await call({...within(order), action: 'status', argv: readEpoch(name)});
+  const read = await call({...act, action: 'status', argv: readEpoch(name)});
   const found = read.kind === 'exited' && read.code === 0 ? parseEpoch(read.stdout, own) : null;
   if (found !== null && found > context.epoch) {
     const hint = `zpool import ${name}; zfs inherit ${epochKey} ${name}; zpool export ${name}`;
@@ -223,7 +219,7 @@ async function claim(order: ImportOrder): Promise<string | null> {
   }
   if (found === context.epoch) return null;
   const argv = ['zfs', 'set', `${epochKey}=${epochText(own, context.epoch)}`, name];
-  const written = await call({...within(order), action: 'start', argv});
+  const written = await call({...act, action: 'start', argv});
   if (written.kind !== 'exited' || written.code !== 0) {
     context.log(
       `${name}: the epoch could not be stored in the pool; the start continues without it. ` +
@@ -234,8 +230,8 @@ async function claim(order: ImportOrder): Promise<string | null> {
   return null;
 }
 
-async function stop(order: ImportOrder): Promise<Untimed> {
-  const seen = await lookPool(order, order.stats);
-  if (seen.kind === 'absent') return {kind: 'done', detail: `${order.resource.name} is exported`};
-  return exportPool(order);
+async function stop(act: PoolAct): Promise<Untimed> {
+  const seen = await lookPool(act, act.stats);
+  if (seen.kind === 'absent') return {kind: 'done', detail: `${act.resource.name} is exported`};
+  return exportPool(act);
 }

@@ -16,27 +16,27 @@ import {readMounts} from '../../fs/read-mounts.ts';
 import {unmount} from '../../fs/unmount.ts';
 import {outcomeOf, sentence, type Untimed} from '../../kit/outcome.ts';
 import {system} from '../../../base/os/system.ts';
-import {within, type ImportOrder} from './import-pool.ts';
+import type {PoolAct} from './import-pool.ts';
 import {lookPool} from './look-pool.ts';
 
 export function exportCommand(name: string, force: 'plain' | 'forced'): readonly string[] {
   return ['zpool', 'export', ...(force === 'forced' ? ['-f'] : []), name];
 }
 
-export async function exportPool(order: ImportOrder): Promise<Untimed> {
-  const {name} = order.resource;
-  const first = await exportOnce(order, 'plain');
+export async function exportPool(act: PoolAct): Promise<Untimed> {
+  const {name} = act.resource;
+  const first = await exportOnce(act, 'plain');
   if (isFinal(first)) return first;
   const mounts = poolMounts(await readMounts(), name);
   const held = await heldBy(mounts);
-  order.context.log(`${name} is busy${held}: unmounting its file systems`);
+  act.context.log(`${name} is busy${held}: unmounting its file systems`);
   for (const {mountPoint} of mounts.toReversed()) {
-    const fault = await unmount({...within(order), mountPoint, isRemote: false, place: onHost});
-    if (fault !== null) order.context.log(fault.detail);
+    const fault = await unmount({...act, mountPoint, isRemote: false, place: onHost});
+    if (fault !== null) act.context.log(fault.detail);
   }
-  const second = await exportOnce(order, 'plain');
+  const second = await exportOnce(act, 'plain');
   if (isFinal(second)) return second;
-  const last = await exportOnce(order, 'forced');
+  const last = await exportOnce(act, 'forced');
   if (isFinal(last)) return last;
   const left = await heldBy(mounts);
   return {...last, detail: `${name} can not be exported${left || held}: ${last.detail}`};
@@ -47,18 +47,18 @@ function isFinal(outcome: Untimed): boolean {
   return outcome.kind !== 'failed';
 }
 
-async function exportOnce(order: ImportOrder, force: 'plain' | 'forced'): Promise<Untimed> {
-  const argv = exportCommand(order.resource.name, force);
-  const result = await call({...within(order), action: 'stop', argv});
-  const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
-  const outcome = outcomeOf(asked);
+async function exportOnce(act: PoolAct, force: 'plain' | 'forced'): Promise<Untimed> {
+  const argv = exportCommand(act.resource.name, force);
+  const result = await call({...act, action: 'stop', argv});
+
+  const outcome = outcomeOf(argv.join(' '), result);
   if (result.kind === 'timed-out') {
     const hint =
       "the pool's disks might not be responding. If so, only a reboot of this node helps";
-    return {...outcome, detail: `${sentence(asked)}: ${hint}`};
+    return {...outcome, detail: `${sentence(argv.join(' '), result)}: ${hint}`};
   }
   if (outcome.kind !== 'failed') return outcome;
-  const seen = await lookPool(within(order), order.stats);
+  const seen = await lookPool(act, act.stats);
   return seen.kind === 'absent' ? {kind: 'done', detail: seen.why} : outcome;
 }
 

@@ -8,24 +8,22 @@
 import {hostIdFault} from '../../../base/common/host-id.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {system, systemOf} from '../../../base/os/system.ts';
-import {call, withRest} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {hostIdHere} from '../../../base/host/host-id.ts';
 import {lastUser} from '../../../base/host/pool-label.ts';
-import type {PoolOrder} from './look-pool.ts';
+import {stepOf} from '../../kit/context.ts';
+import type {Act} from '../../kit/act.ts';
+import type {ZpoolResource} from './type.ts';
 
 /** Returns why the pool must not be imported here. Null if it may be imported. */
-export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
-  const {host, resource, context} = order;
+export async function hostIdRefusal(act: Act<ZpoolResource>): Promise<string | null> {
+  const {host, resource, context} = act;
   const own = await hostIdHere(host.root, host.platform);
-  const others = otherHostIds(order);
+  const others = otherHostIds(act);
   const known = hostIdFault(own, others);
   if (known === null && others.every(({hostId}) => hostId !== undefined)) return null;
-  const sinceMs = performance.now();
-  const ask = (argv: readonly string[], limitMs = Infinity) => {
-    const rest = withRest(context, sinceMs);
-    const limited = {...rest, deadlineMs: Math.min(rest.deadlineMs, limitMs)};
-    return call({...order, context: limited, action: 'status', argv});
-  };
+  const ask = (argv: readonly string[], limitMs = Infinity) =>
+    call({...stepOf(act, limitMs), action: 'status', argv});
   const last = await lastUser(resource, ask);
   const isOurs = last !== null && isSameHost(host.node, last.name);
   const fault = known ?? (isOurs || last === null ? null : hostIdFault(own, [last]));
@@ -44,7 +42,10 @@ export async function hostIdRefusal(order: PoolOrder): Promise<string | null> {
   return `${name} was not imported: ${fault}, so ${harm}. To correct this: ${remedy}`;
 }
 
-export function otherHostIds({host, context}: PoolOrder): Parameters<typeof hostIdFault>[1] {
+export function otherHostIds({
+  host,
+  context,
+}: Act<ZpoolResource>): Parameters<typeof hostIdFault>[1] {
   return context.service.nodes
     .filter((node) => node !== host.node)
     .map((name) => ({name, hostId: host.hostIds?.().get(name)}));

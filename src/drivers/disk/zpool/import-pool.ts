@@ -13,18 +13,16 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {ZpoolResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import type {RunResult} from '../../../base/host/run.ts';
-import {outcomeOf, refused, sentence, type Untimed} from '../../kit/outcome.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {outcomeOf, refused, sentence, type Untimed, type Ran} from '../../kit/outcome.ts';
 import {hostIdRefusal} from './host-id-guard.ts';
-import {lookPool, type PoolOrder} from './look-pool.ts';
+import {lookPool} from './look-pool.ts';
 import {importFault, type ImportFault} from './pool-text.ts';
+import type {ActContext} from '../../kit/context.ts';
+import type {Act} from '../../kit/act.ts';
 
-export interface ImportOrder extends PoolOrder {
-  /** The time when the action began, as a value of `performance.now()`. */
-  readonly sinceMs: number;
+export interface PoolAct extends Act<ZpoolResource> {
   /** Folder in which the kernel lists its pools. Null if it has none. */
   readonly stats: string | null;
 }
@@ -44,49 +42,45 @@ export function importCommand(
   return ['zpool', 'import', ...flag, '-o', 'cachefile=none', ...looked, name];
 }
 
-export function within<Order extends ImportOrder>(order: Order): Order {
-  return {...order, context: withRest(order.context, order.sinceMs)};
-}
-
 /** Returns `done` if the pool was imported. If the import is refused, nothing was changed. */
-export async function importPool(order: ImportOrder): Promise<Untimed> {
-  const unsafe = await hostIdRefusal(within(order));
+export async function importPool(act: PoolAct): Promise<Untimed> {
+  const unsafe = await hostIdRefusal(act);
   if (unsafe !== null) return refused(unsafe);
-  let tried = await importOnce(order, 'plain');
+  let tried = await importOnce(act, 'plain');
   for (let tries = 1; tries < missingTries && isMissing(tried); tries += 1) {
     await sleep(missingPauseMs);
-    if (order.context.signal.aborted) return refused('cancelled before the pool was imported');
-    tried = await importOnce(order, 'plain');
+    if (act.context.signal.aborted) return refused('cancelled before the pool was imported');
+    tried = await importOnce(act, 'plain');
   }
   const {fault} = tried;
-  if (fault?.kind !== 'foreign') return endOf(order, tried);
-  const why = forbidden(order, fault);
+  if (fault?.kind !== 'foreign') return endOf(act, tried);
+  const why = forbidden(act, fault);
   if (why !== null) return refused(why);
-  const {name} = order.resource;
-  order.context.log(
+  const {name} = act.resource;
+  act.context.log(
     `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
-      `${order.context.proof} that ${fault.host} is off, was reset or has shut down cleanly`,
+      `${act.context.proof} that ${fault.host} is off, was reset or has shut down cleanly`,
   );
-  return endOf(order, await importOnce(order, 'forced'));
+  return endOf(act, await importOnce(act, 'forced'));
 }
 
 interface Tried {
   readonly argv: readonly string[];
-  readonly result: RunResult;
+  readonly result: Ran;
   /** Why the import failed. Null if the pool was imported, or if the result is unknown. */
   readonly fault: ImportFault | null;
 }
 
-async function importOnce(order: ImportOrder, force: 'plain' | 'forced'): Promise<Tried> {
-  const argv = importCommand(order.resource, force);
-  const {name} = order.resource;
+async function importOnce(act: PoolAct, force: 'plain' | 'forced'): Promise<Tried> {
+  const argv = importCommand(act.resource, force);
+  const {name} = act.resource;
   const timer = setTimeout(() => {
-    order.context.log(
+    act.context.log(
       `the import of ${name} is still running: with multihost, ZFS first checks whether ` +
         'another host uses the pool, which takes at least 20 s',
     );
   }, announceMs);
-  const result = await call({...within(order), action: 'start', argv});
+  const result = await call({...act, action: 'start', argv});
   clearTimeout(timer);
   const failed = result.kind === 'exited' && result.code !== 0;
   return {argv, result, fault: failed ? importFault(result.stderr) : null};
@@ -100,12 +94,12 @@ function isMissing({fault}: Tried): boolean {
  * Converts the result of `zpool import` to the outcome of the start. After a failure it checks the
  * pool, because the command can fail with the pool imported and some file systems mounted.
  */
-async function endOf(order: ImportOrder, tried: Tried): Promise<Untimed> {
+async function endOf(act: PoolAct, tried: Tried): Promise<Untimed> {
   const {argv, result, fault} = tried;
-  const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
-  if (fault === null) return outcomeOf(asked);
-  const text = faultText(order.resource, fault) ?? sentence(asked);
-  const seen = await lookPool(within(order), order.stats);
+
+  if (fault === null) return outcomeOf(argv.join(' '), result);
+  const text = faultText(act.resource, fault) ?? sentence(argv.join(' '), result);
+  const seen = await lookPool(act, act.stats);
   if (seen.kind === 'absent') return refused(text);
   return {kind: 'failed', detail: `${text}; the pool may have been imported despite this error`};
 }
@@ -132,19 +126,19 @@ function faultText({name, devices}: ZpoolResource, fault: ImportFault): string |
 }
 
 /** Returns why the import must not be forced. Null if it may be forced. */
-function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): string | null {
-  const {resource, context} = order;
+function forbidden(act: PoolAct, fault: ImportFault & {kind: 'foreign'}): string | null {
+  const {resource, context} = act;
   const {host, hostId, at} = fault;
   const used = `${resource.name} was last used by ${host} (host id ${hostId}, last access ${at})`;
   const head = `${used} and was not exported`;
   const command = commandLine(importCommand(resource, 'forced'));
-  if (!isNode(host, order)) {
+  if (!isNode(host, act)) {
     const hint = `Export the pool on ${host}, or, if ${host} is off, type: ${command}`;
     return `${head}. ${host} is not a node of this service. ${hint}`;
   }
   const {proof} = context;
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
-  if (isSameHost(order.host.node, host)) {
+  if (isSameHost(act.host.node, host)) {
     return (
       `${head}. This host is also named ${host}, but has a different host id. ` +
       `If no other host is named ${host}, type: ${command}`
@@ -164,7 +158,7 @@ function forbidden(order: ImportOrder, fault: ImportFault & {kind: 'foreign'}): 
  * True if the host is a node of this service. A name without a domain matches the same name with
  * one, because the pool could record `node1.example.com` for a node that is named `node1`.
  */
-function isNode(host: string, order: {host: DriverHost; context: DriverContext}): boolean {
-  const names = [order.host.node, ...order.context.service.nodes];
+function isNode(host: string, act: {host: DriverHost; context: ActContext}): boolean {
+  const names = [act.host.node, ...act.context.service.nodes];
   return names.some((name) => isSameHost(name, host));
 }

@@ -7,18 +7,12 @@
 
 import {readdir, readFile} from 'node:fs/promises';
 import type {ZpoolResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import {call, type DriverHost} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {printable} from '../../../base/host/output.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {parseStatus, saysAbsent, type PoolStatus} from './pool-text.ts';
-
-export interface PoolOrder {
-  readonly host: DriverHost;
-  readonly resource: ZpoolResource;
-  readonly context: DriverContext;
-}
+import type {Act} from '../../kit/act.ts';
 
 export type PoolSeen =
   | {readonly kind: 'absent'; readonly why: string}
@@ -46,13 +40,13 @@ async function kernelState(folder: string, name: string): Promise<string | null 
   }
 }
 
-export async function lookPool(order: PoolOrder, folder: string | null): Promise<PoolSeen> {
-  if (folder === null) return askPool(order);
-  const {name} = order.resource;
+export async function lookPool(act: Act<ZpoolResource>, folder: string | null): Promise<PoolSeen> {
+  if (folder === null) return askPool(act);
+  const {name} = act.resource;
   const read = {name: `pool ${folder} ${name}`, deadlineMs: readMs, late: undefined};
   const state = await inTime(read, () => kernelState(folder, name));
   if (state === null) return {kind: 'absent', why: `${name} is not imported`};
-  if (state === undefined) return askPool(order);
+  if (state === undefined) return askPool(act);
   return {kind: 'imported', state, status: null};
 }
 
@@ -61,17 +55,17 @@ export function statusCommand(name: string): readonly string[] {
 }
 
 /** Runs `zpool status`. This command hangs if the pool is suspended. */
-export async function askPool(order: PoolOrder): Promise<PoolSeen> {
-  const {name} = order.resource;
+export async function askPool(act: Act<ZpoolResource>): Promise<PoolSeen> {
+  const {name} = act.resource;
   const argv = statusCommand(name);
-  const result = await call({...order, action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   const status = result.kind === 'exited' ? parseStatus(result.stdout, name) : null;
   if (status !== null) return {kind: 'imported', state: status.state, status};
   const text = `${result.stdout}\n${result.stderr}`;
   if (result.kind === 'exited' && result.code !== 0 && saysAbsent(text)) {
     return {kind: 'absent', why: `${name} is not imported`};
   }
-  const said = sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs});
+  const said = sentence(argv.join(' '), result);
   const hint = result.kind === 'timed-out' ? ": the pool's disks might not be responding" : '';
   return {kind: 'unknown', why: `${said}${hint}`};
 }

@@ -4,7 +4,7 @@
  */
 
 import type {ResourceConfig} from '../../../config/types.ts';
-import {call, withRest} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {volumeOf} from '../../share/iscsi/trial-names.ts';
 import {untilDevice} from '../../share/iscsi/volume-device.ts';
@@ -12,7 +12,7 @@ import type {PlaceJob} from '../../copy/place.ts';
 
 function run(job: PlaceJob, action: 'status' | 'start', argv: readonly string[]) {
   const {host, resource} = job;
-  return call({host, resource, context: withRest(job.context, job.sinceMs), action, argv});
+  return call({host, resource, context: job.context, action, argv});
 }
 
 /** Returns null if the dataset has its key now, or needs none. Otherwise a message. */
@@ -25,7 +25,7 @@ export async function loadKey(job: PlaceJob, dataset: string): Promise<string | 
   const argv = ['zfs', 'load-key', root];
   const result = await run(job, 'start', argv);
   if (result.kind === 'exited' && result.code === 0) return null;
-  const said = sentence({program: argv.join(' '), result, deadlineMs: job.context.deadlineMs});
+  const said = sentence(argv.join(' '), result);
   return `the key of ${dataset} can not be loaded from its keylocation: ${said}`;
 }
 
@@ -50,7 +50,7 @@ export async function openDatasets(job: PlaceJob, root: string): Promise<string 
       (await loadKey(job, dataset)) ?? (whole === dataset ? null : await loadKey(job, whole));
     if (fault !== null && needsKeyNow(one)) return fault;
     if (fault !== null) job.context.log(fault);
-    else if (volume !== null) await untilDevice(one.device, withRest(job.context, job.sinceMs));
+    else if (volume !== null) await untilDevice(one.device, job.context);
   }
   return null;
 }

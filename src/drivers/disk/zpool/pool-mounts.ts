@@ -15,7 +15,7 @@ import {readMounts} from '../../fs/read-mounts.ts';
 import {parseProperties} from '../../fs/zfs-dataset.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {poolMounts} from './export-pool.ts';
-import {within, type ImportOrder} from './import-pool.ts';
+import type {PoolAct} from './import-pool.ts';
 
 export interface PoolFs {
   readonly name: string;
@@ -27,23 +27,23 @@ interface Unmounted extends PoolFs {
 }
 
 async function output(
-  order: ImportOrder,
+  act: PoolAct,
   action: 'status' | 'start',
   argv: readonly string[],
 ): Promise<Result<string, string>> {
-  const result = await call({...within(order), action, argv, outputBytesMax: listBytesMax});
+  const result = await call({...act, action, argv, outputBytesMax: listBytesMax});
   if (result.kind === 'exited' && result.code === 0) return ok(result.stdout);
-  return err(sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs}));
+  return err(sentence(argv.join(' '), result));
 }
 
 /**
  * Lists the file systems that an import is meant to mount, outer ones first. Like ZFS, it leaves
  * out everything below a file system with `canmount=noauto`.
  */
-export async function listWanted(order: ImportOrder): Promise<Result<readonly PoolFs[], string>> {
+export async function listWanted(act: PoolAct): Promise<Result<readonly PoolFs[], string>> {
   const columns = ['-o', 'name,canmount,mountpoint'];
-  const argv = ['zfs', 'list', '-H', '-r', '-t', 'filesystem', ...columns, order.resource.name];
-  const listed = await output(order, 'status', argv);
+  const argv = ['zfs', 'list', '-H', '-r', '-t', 'filesystem', ...columns, act.resource.name];
+  const listed = await output(act, 'status', argv);
   if (!listed.ok) return listed;
   const wanted: PoolFs[] = [];
   const skipped = new Set<string>();
@@ -61,7 +61,7 @@ export async function listWanted(order: ImportOrder): Promise<Result<readonly Po
  * is left to that resource, and so is what lies inside it while it is stopped.
  */
 export async function absentOf(
-  {resource, context}: ImportOrder,
+  {resource, context}: PoolAct,
   wanted: readonly PoolFs[],
 ): Promise<Result<readonly PoolFs[], string>> {
   const mounts = await readMounts();
@@ -87,15 +87,15 @@ function isForOthers(properties: ReadonlyMap<string, string>): boolean {
 
 /** Returns the first file system that should be mounted and is not, or null. */
 async function firstUnmounted(
-  order: ImportOrder,
+  act: PoolAct,
   wanted: readonly PoolFs[],
 ): Promise<Result<Unmounted | null, string>> {
-  const absent = await absentOf(order, wanted);
+  const absent = await absentOf(act, wanted);
   if (!absent.ok) return absent;
   for (const one of absent.value) {
     // An older ZFS refuses the names of properties that it does not have, so ask for all.
     const argv = ['zfs', 'get', '-H', '-o', 'property,value', 'all', one.name];
-    const told = await output(order, 'status', argv);
+    const told = await output(act, 'status', argv);
     if (!told.ok) return told;
     const properties = parseProperties(told.value);
     if (properties.get('mounted') !== 'yes' && !isForOthers(properties)) {
@@ -107,10 +107,10 @@ async function firstUnmounted(
 
 /** Describes a file system that should be mounted and is not. Null if there is none. */
 export async function mountFault(
-  order: ImportOrder,
+  act: PoolAct,
   wanted: readonly PoolFs[],
 ): Promise<Result<string | null, string>> {
-  const found = await firstUnmounted(order, wanted);
+  const found = await firstUnmounted(act, wanted);
   return found.ok ? ok(found.value === null ? null : faultText(found.value, null)) : found;
 }
 
@@ -128,32 +128,32 @@ function faultText(one: Unmounted, why: string | null): string {
 }
 
 /** Mounts what the import has left out. Returns null if nothing is missing, or else a message. */
-export async function mountRest(order: ImportOrder): Promise<string | null> {
-  const wanted = await listWanted(order);
+export async function mountRest(act: PoolAct): Promise<string | null> {
+  const wanted = await listWanted(act);
   if (!wanted.ok) return wanted.error;
   const tried = new Set<string>();
   for (;;) {
-    const found = await firstUnmounted(order, wanted.value);
+    const found = await firstUnmounted(act, wanted.value);
     if (!found.ok) return found.error;
     if (found.value === null) return null;
     if (tried.has(found.value.name)) return faultText(found.value, null);
     tried.add(found.value.name);
-    const why = await mountOne(order, found.value);
+    const why = await mountOne(act, found.value);
     if (why !== null) return faultText(found.value, why);
   }
 }
 
-async function mountOne(order: ImportOrder, one: Unmounted): Promise<string | null> {
-  const inner = poolMounts(await readMounts(), order.resource.name).find(({mountPoint}) =>
+async function mountOne(act: PoolAct, one: Unmounted): Promise<string | null> {
+  const inner = poolMounts(await readMounts(), act.resource.name).find(({mountPoint}) =>
     isWithin(mountPoint, one.mountPoint),
   );
   if (inner !== undefined) return `a mount would now hide ${inner.source}`;
   if (isLocked(one)) {
     // The standard input is empty, so this fails at once if the key must be typed.
     const root = one.properties.get('encryptionroot') ?? one.name;
-    const loaded = await output(order, 'start', ['zfs', 'load-key', root]);
+    const loaded = await output(act, 'start', ['zfs', 'load-key', root]);
     if (!loaded.ok) return `its key can not be loaded from its keylocation: ${loaded.error}`;
   }
-  const mounted = await output(order, 'start', ['zfs', 'mount', one.name]);
+  const mounted = await output(act, 'start', ['zfs', 'mount', one.name]);
   return mounted.ok ? null : mounted.error;
 }

@@ -6,41 +6,36 @@
 
 import type {DirectoryResource} from './type.ts';
 import type {VolumeResource} from '../volume/type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {identify} from '../device-identity.ts';
 import {ownerCommands} from '../owner.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {ready, refusal} from '../../kit/ready/answers.ts';
 import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 /** The file system counts as hung if stat(2) of the folder takes longer than this many ms. */
 const statMs = 5_000;
 
 type Folder = DirectoryResource | VolumeResource;
 
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: Folder;
-  readonly context: DriverContext;
-}
-
-export function createDirectoryDriver(host: DriverHost): Driver<Folder> {
-  return {
+export function createDirectoryDriver(host: DriverHost): DefinedDriver<Folder> {
+  return defineDriver(host, {
     type: 'fs.directory',
     label: ({path}) => path,
     describe: (resource, action) =>
       action === 'stop' ? [] : commandsOf(resource).map((argv) => commandLine(argv)),
-    probe: (resource, context) => probe({host, resource, context}),
-    ready: (resource, context) => folderReady({host, resource, context}),
+    probe,
+    ready: folderReady,
     killTarget: async () => emptyKillTarget,
-    start: (resource, context) => timed(() => start({host, resource, context})),
-    stop: async () => ({kind: 'done', detail: 'nothing to stop', durationMs: 0}),
-  };
+    start,
+    stop: async () => ({kind: 'done', detail: 'nothing to stop'}),
+  });
 }
 
 function commandsOf(resource: Folder): readonly (readonly string[])[] {
@@ -54,8 +49,8 @@ function commandsOf(resource: Folder): readonly (readonly string[])[] {
  * link, and `chown` would follow it and change a folder on the host. Returns an error message if a
  * folder is a link or the check fails, otherwise null.
  */
-async function linkFault(order: Order): Promise<string | null> {
-  const {resource, context} = order;
+async function linkFault(act: Act<Folder>): Promise<string | null> {
+  const {resource} = act;
   if (resource.type !== 'fs.volume' || ownerCommands(resource, '').length === 0) return null;
   const paths = resource.folders.flatMap((folder) => {
     const names = folder.split('/');
@@ -63,17 +58,17 @@ async function linkFault(order: Order): Promise<string | null> {
   });
   if (paths.length === 0) return null;
   const argv = ['find', ...new Set(paths), '-prune', '-type', 'l'];
-  const result = await call({...order, action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   const [link = ''] = result.stdout.split('\n');
   if (link !== '') return `${link} must be a folder, but is a symbolic link`;
   if (result.kind === 'exited' && result.code === 0) return null;
-  return sentence({program: 'find', result, deadlineMs: context.deadlineMs});
+  return sentence('find', result);
 }
 
 /** Why the folder can not be used. Null if it can be used. */
-async function faultOf(order: Order): Promise<string | null> {
-  const {path, encap} = order.resource;
-  if (encap) return faultInside(order);
+async function faultOf(act: Act<Folder>): Promise<string | null> {
+  const {path, encap} = act.resource;
+  if (encap) return faultInside(act);
   const found = await identify(path, statMs);
   if (found === 'hung') return `${path} is not responding to stat`;
   if (found === 'missing' || found.kind === 'folder') return null;
@@ -84,44 +79,40 @@ async function faultOf(order: Order): Promise<string | null> {
  * Returns an error message if the path exists but is not a folder, or if the check fails. The check
  * runs inside the container, because symbolic links in the path refer to the container's files.
  */
-async function faultInside(order: Order): Promise<string | null> {
-  const {path} = order.resource;
+async function faultInside(act: Act<Folder>): Promise<string | null> {
+  const {path} = act.resource;
   const argv = ['test', '!', '-e', path, '-o', '-d', path];
-  const result = await call({...order, action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   if (result.kind === 'exited' && result.code === 0) return null;
   if (result.kind === 'exited' && result.code === 1) {
     return `${path} exists, but is not a folder`;
   }
-  return sentence({program: 'test -d', result, deadlineMs: order.context.deadlineMs});
+  return sentence('test -d', result);
 }
 
-async function folderReady(order: Order): Promise<Readiness> {
-  const {path} = order.resource;
-  const covered = onOwnStorage(order, path);
+async function folderReady(act: Act<Folder>): Promise<Readiness> {
+  const {path} = act.resource;
+  const covered = onOwnStorage(act, path);
   if (covered !== null) return covered;
-  const fault = await faultOf(order);
+  const fault = await faultOf(act);
   if (fault === null) return ready(`no other file is in the place of ${path}`);
-  return unlessProvided(order, refusal(fault), {path});
+  return unlessProvided(act, refusal(fault), {path});
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {resource} = order;
-  const fault = await faultOf(order);
+async function probe(act: Act<Folder>): Promise<ProbeOutcome> {
+  const {resource} = act;
+  const fault = await faultOf(act);
   return fault === null ? neutral(resource.path) : {...neutral(fault), impaired: true};
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const fault = await faultOf(order);
+async function start(act: Act<Folder>): Promise<Untimed> {
+  const fault = await faultOf(act);
   if (fault !== null) return refused(fault);
-  const rest = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  for (const argv of commandsOf(order.resource)) {
-    const result = await call({...rest(), action: 'start', argv});
-    const {deadlineMs} = order.context;
-    const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
+  for (const argv of commandsOf(act.resource)) {
+    const outcome = await runStep(act, 'start', argv, commandLine(argv));
     if (outcome.kind !== 'done') return outcome;
-    const link = argv[0] === 'mkdir' ? await linkFault(rest()) : null;
+    const link = argv[0] === 'mkdir' ? await linkFault(act) : null;
     if (link !== null) return {kind: 'failed', code: 'unsafe', detail: link};
   }
-  return {kind: 'done', detail: `${order.resource.path} exists`};
+  return {kind: 'done', detail: `${act.resource.path} exists`};
 }

@@ -7,29 +7,30 @@
 
 import {mkdir, readdir, rename, rm, stat, writeFile} from 'node:fs/promises';
 import type {FlagResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {BootFolder, faultOf} from '../../../base/host/boot-folder.ts';
-import {timed, type Untimed} from '../../kit/outcome.ts';
+import type {Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {unmeasured} from '../../kit/ready/answers.ts';
+import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 
-export function createFlagDriver(host: DriverHost): Driver<FlagResource> {
+export function createFlagDriver(host: DriverHost): DefinedDriver<FlagResource> {
   const flags = new Flags(host.environment ?? {});
   const pathOf = ({name}: FlagResource): string => flags.pathOf(name);
-  return {
+  return defineDriver(host, {
     type: 'fs.flag',
     label: pathOf,
     describe: (resource, action) => [
       `# the file ${pathOf(resource)} is ${action === 'start' ? 'made' : 'removed'}`,
     ],
-    probe: (resource) => probe(flags, resource.name),
+    probe: ({resource}) => probe(flags, resource.name),
     ready: async () => unmeasured('a flag needs nothing'),
     killTarget: async () => emptyKillTarget,
-    start: ({name}) => timed(() => done(flags.pathOf(name), () => flags.make(name))),
-    stop: ({name}) => timed(() => done(flags.pathOf(name), () => flags.remove(name))),
-  };
+    start: ({resource: {name}}) => done(flags.pathOf(name), () => flags.make(name)),
+    stop: ({resource: {name}}) => done(flags.pathOf(name), () => flags.remove(name)),
+  });
 }
 
 class Flags {

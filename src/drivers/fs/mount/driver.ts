@@ -5,17 +5,24 @@
 
 import {mkdir} from 'node:fs/promises';
 import type {FsResource} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {system} from '../../../base/os/system.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {mountCommand, unmountCommand} from '../commands.ts';
 import {presentPath, type Identity} from '../device-identity.ts';
 import {diskAnswers} from '../../../base/os/linux/disk-answers.ts';
-import {hasDevice, inspectMount, keyOf, type Kept, type Order, type Seen} from './inspect-mount.ts';
+import {
+  hasDevice,
+  inspectMount,
+  keyOf,
+  type Kept,
+  type MountAct,
+  type Seen,
+} from './inspect-mount.ts';
 import type {Mount} from '../mount-table.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from '../zfs-dataset.ts';
 import {ownerCommands} from '../owner.ts';
@@ -23,18 +30,19 @@ import {askMount} from '../read-mounts.ts';
 import {unmount} from '../unmount.ts';
 import {isOnDisk} from './judge-mount.ts';
 import {lookAtPoint, mountReady, occupiedFault} from './ready.ts';
+import {defineDriver, runStep, type DefinedDriver} from '../../kit/act.ts';
 
-export function createFsDriver(host: DriverHost): Driver<FsResource> {
-  const known: Order['known'] = new Map();
-  return {
+export function createFsDriver(host: DriverHost): DefinedDriver<FsResource> {
+  const known: MountAct['known'] = new Map();
+  return defineDriver(host, {
     type: 'fs',
     label: ({device, mountPoint}) => `${device}@${mountPoint}`,
     describe,
-    probe: (resource, context) => probe({host, known, resource, context}),
-    ready: (resource, context) => mountReady({host, resource, context}),
-    start: (resource, context) => timed(() => start({host, known, resource, context})),
-    stop: (resource, context) => timed(() => stop({host, known, resource, context})),
-  };
+    probe: (act) => probe({...act, known}),
+    ready: mountReady,
+    start: (act) => start({...act, known}),
+    stop: (act) => stop({...act, known}),
+  });
 }
 
 function describe(resource: FsResource, action: 'start' | 'stop'): readonly string[] {
@@ -49,10 +57,10 @@ function describe(resource: FsResource, action: 'start' | 'stop'): readonly stri
   ];
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {resource} = order;
+async function probe(act: MountAct): Promise<ProbeOutcome> {
+  const {resource} = act;
   const {device, mountPoint} = resource;
-  const seen = await inspectMount(order);
+  const seen = await inspectMount(act);
   if (typeof seen === 'string') return answer('unknown', seen);
   const {verdict} = seen;
   switch (verdict.kind) {
@@ -122,35 +130,32 @@ async function judgeHealth(
   );
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const {resource} = order;
-  const seen = await inspectMount(order);
+async function start(act: MountAct): Promise<Untimed> {
+  const {resource} = act;
+  const seen = await inspectMount(act);
   if (typeof seen === 'string') return refused(seen);
   const hindrance = hindranceOf(resource, seen.verdict);
   if (hindrance !== null) return hindrance;
   const fault = deviceFault(resource, seen.identity);
   if (fault !== null) return refused(fault);
-  const within = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  const dataset = resource.fsType === 'zfs' ? await lookDataset(within()) : null;
+  const dataset = resource.fsType === 'zfs' ? await lookDataset(act) : null;
   if (typeof dataset === 'string') return refused(dataset);
   // ZFS creates the mount points of its own file systems.
-  const point = dataset?.isLegacy === false ? null : await makeMountPoint(order);
+  const point = dataset?.isLegacy === false ? null : await makeMountPoint(act);
   if (point !== null) return refused(point);
   const {device, loop} = deviceToMount(resource, seen.identity);
-  const broken = await check(within(), `${seen.place.root}${device}`);
+  const broken = await check(act, `${seen.place.root}${device}`);
   if (broken !== null) return broken;
   const argv =
     dataset?.isLegacy === false
       ? datasetMountCommand(resource)
       : mountCommand(resource, device, {loop});
-  order.known.delete(keyOf(order));
-  const result = await call({...within(), action: 'start', argv});
-  const {deadlineMs} = order.context;
-  const outcome = outcomeOf({program: argv.join(' '), result, deadlineMs});
+  act.known.delete(keyOf(act));
+  const result = await call({...act, action: 'start', argv});
+  const outcome = outcomeOf(argv.join(' '), result);
   const isProtected = !resource.options.includes('ro') && protectedPattern.test(result.stderr);
   if (outcome.kind !== 'done') return outcome;
-  if (!isProtected) return setOwner(within, outcome);
+  if (!isProtected) return setOwner(act, outcome);
   const detail = `${resource.device} is write-protected, so it was mounted read-only`;
   return {kind: 'failed', detail};
 }
@@ -163,12 +168,9 @@ function ownerSteps({owner, mountPoint, options}: FsResource): readonly (readonl
  * Sets the owner of the mount point. This must be done after mounting, because the mounted file
  * system has its own root folder with its own owner.
  */
-async function setOwner(within: () => Order, mounted: Untimed): Promise<Untimed> {
-  for (const argv of ownerSteps(within().resource)) {
-    const order = within();
-    const result = await call({...order, action: 'start', argv});
-    const {deadlineMs} = order.context;
-    const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
+async function setOwner(act: MountAct, mounted: Untimed): Promise<Untimed> {
+  for (const argv of ownerSteps(act.resource)) {
+    const outcome = await runStep(act, 'start', argv, commandLine(argv));
     if (outcome.kind !== 'done') return outcome;
   }
   return mounted;
@@ -228,10 +230,10 @@ function deviceToMount(
  * Creates the mount point if it is missing. Returns an error message, or null on success. A new
  * folder is not removed later, because it is empty and does no harm.
  */
-async function makeMountPoint(order: Order): Promise<string | null> {
-  const {resource, context} = order;
+async function makeMountPoint(act: MountAct): Promise<string | null> {
+  const {resource, context} = act;
   const {mountPoint} = resource;
-  if (resource.encap) return makeInside(order);
+  if (resource.encap) return makeInside(act);
   const {fault, isThere} = await lookAtPoint(resource);
   if (fault !== null || isThere === true) return fault;
   try {
@@ -244,11 +246,10 @@ async function makeMountPoint(order: Order): Promise<string | null> {
   }
 }
 
-async function makeInside(order: Order): Promise<string | null> {
-  const argv = ['mkdir', '-p', order.resource.mountPoint];
-  const result = await call({...order, action: 'start', argv});
-  if (result.kind === 'exited' && result.code === 0) return null;
-  return sentence({program: argv.join(' '), result, deadlineMs: order.context.deadlineMs});
+async function makeInside(act: MountAct): Promise<string | null> {
+  const argv = ['mkdir', '-p', act.resource.mountPoint];
+  const {kind, detail} = await runStep(act, 'start', argv);
+  return kind === 'done' ? null : detail;
 }
 
 /**
@@ -256,25 +257,24 @@ async function makeInside(order: Order): Promise<string | null> {
  * check succeeded, or if there is nothing to check. The check always runs on the host, because a
  * container may lack the programs.
  */
-async function check(order: Order, device: string): Promise<Untimed | null> {
-  const {fsType} = order.resource;
+async function check(act: MountAct, device: string): Promise<Untimed | null> {
+  const {fsType} = act.resource;
   const argv = system.storage.checkCommand(fsType, device);
   if (argv === null) return null;
-  const resource = {...order.resource, encap: false};
-  const result = await call({...order, resource, action: 'start', argv});
+  const resource = {...act.resource, encap: false};
+  const result = await call({...act, resource, action: 'start', argv});
   if (result.kind === 'exited' && system.storage.checkPassed(fsType, result.code)) return null;
   // A file system check fails if the disk is write-protected. Accept this failure if the file
   // system is going to be mounted read-only.
   const isShut = /not permitted|read-only/i.test(result.stderr);
-  if (result.kind === 'exited' && isShut && order.resource.options.includes('ro')) return null;
-  const asked = {program: argv.join(' '), result, deadlineMs: order.context.deadlineMs};
-  return {...outcomeOf(asked), kind: result.ended ? 'failed' : 'unknown', detail: sentence(asked)};
+  if (result.kind === 'exited' && isShut && act.resource.options.includes('ro')) return null;
+  return {...outcomeOf(argv.join(' '), result), kind: result.ended ? 'failed' : 'unknown'};
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const {resource} = order;
+async function stop(act: MountAct): Promise<Untimed> {
+  const {resource} = act;
   const {device, mountPoint} = resource;
-  const seen = await inspectMount(order);
+  const seen = await inspectMount(act);
   if (typeof seen === 'string') return {kind: 'failed', detail: seen};
   const {verdict} = seen;
   switch (verdict.kind) {
@@ -297,16 +297,16 @@ async function stop(order: Order): Promise<Untimed> {
     case 'in-use':
       return {kind: 'done', detail: `fs(${device} ${mountPoint}) is already umounted`};
     case 'mounted':
-      return takeOff(order, seen);
+      return takeOff(act, seen);
   }
 }
 
-async function takeOff(order: Order, {place}: Seen): Promise<Untimed> {
-  const {resource} = order;
+async function takeOff(act: MountAct, {place}: Seen): Promise<Untimed> {
+  const {resource} = act;
   const isRemote = resource.fsType.startsWith('nfs');
-  const fault = await unmount({...order, mountPoint: resource.mountPoint, isRemote, place});
+  const fault = await unmount({...act, mountPoint: resource.mountPoint, isRemote, place});
   if (fault !== null) return {kind: fault.lingering ? 'unknown' : 'failed', ...fault};
-  const left = await inspectMount(order);
+  const left = await inspectMount(act);
   if (typeof left !== 'string' && left.verdict.kind === 'kept') {
     return {kind: 'failed', code: 'busy', detail: keptText(resource, left.verdict)};
   }

@@ -4,8 +4,6 @@
  */
 
 import type {FsResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
-import type {DriverHost} from '../../kit/call.ts';
 import {btrfsSources} from './btrfs-sources.ts';
 import {identify, identifyInside, type Identity, type IdentityRead} from '../device-identity.ts';
 import {usedByKernel} from '../../../base/os/linux/in-kernel.ts';
@@ -20,17 +18,15 @@ import {mountAt, type Mount} from '../mount-table.ts';
 import {placeOf, type MountPlace} from '../place.ts';
 import {keptElsewhere} from '../../../base/os/linux/mounts.ts';
 import {system} from '../../../base/os/system.ts';
+import type {Act} from '../../kit/act.ts';
 
-export interface Order {
-  readonly host: DriverHost;
+export interface MountAct extends Act<FsResource> {
   /**
    * The mount that the last probe found for each resource. The key consists of the service, the
    * device and the mount point. `free` means that the file system is unmounted and no longer in use
    * on this host.
    */
   readonly known: Map<string, Mount | 'free'>;
-  readonly resource: FsResource;
-  readonly context: DriverContext;
 }
 
 /** What was found out about the device and the mount point. */
@@ -49,17 +45,17 @@ export interface Kept {
   readonly how: string;
 }
 
-export async function inspectMount(order: Order): Promise<Seen | string> {
-  const {resource} = order;
-  const place = await placeOf(order);
+export async function inspectMount(act: MountAct): Promise<Seen | string> {
+  const {resource} = act;
+  const place = await placeOf(act);
   if (typeof place === 'string') return place;
   const mounts = await place.mounts();
   if (typeof mounts === 'string') return mounts;
   const identity = await identityOf(resource, mounts, place);
   if (identity === 'hung') return `${resource.device} is not responding to stat`;
-  const beside = subvolumesBeside(resource, order.context.service.resources);
+  const beside = subvolumesBeside(resource, act.context.service.resources);
   const judged = judgeMount(resource, mounts, identity, beside);
-  return {verdict: await recall(order, {mounts, judged, identity, place}), identity, place};
+  return {verdict: await recall(act, {mounts, judged, identity, place}), identity, place};
 }
 
 /**
@@ -72,16 +68,16 @@ export async function inspectMount(order: Order): Promise<Seen | string> {
  *   Every probe repeats this check until the file system is free.
  */
 async function recall(
-  order: Order,
+  act: MountAct,
   found: Pick<Seen, 'identity' | 'place'> & {
     readonly mounts: readonly Mount[];
     readonly judged: MountVerdict;
   },
 ): Promise<MountVerdict | Kept> {
   const {mounts, judged} = found;
-  const {known, resource} = order;
+  const {known, resource} = act;
   const {mountPoint} = resource;
-  const key = keyOf(order);
+  const key = keyOf(act);
   if (judged.kind === 'mounted') {
     known.set(key, judged.mount);
     return judged;
@@ -128,7 +124,7 @@ async function heldHow(
 }
 
 /** The key of the resource in `known`. */
-export function keyOf({context, resource: {device, mountPoint}}: Order): string {
+export function keyOf({context, resource: {device, mountPoint}}: MountAct): string {
   return JSON.stringify([context.service.name, device, mountPoint]);
 }
 

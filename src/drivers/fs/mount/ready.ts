@@ -4,7 +4,7 @@ import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import type {FsResource} from './type.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, ready, refusal, unknown, unmeasured, type Asking} from '../../kit/ready/answers.ts';
+import {allOf, ready, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {judgePath} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../../kit/ready/provided.ts';
@@ -17,13 +17,14 @@ import {onHost} from '../place.ts';
 import {readMounts} from '../read-mounts.ts';
 import {lookDataset} from '../zfs-dataset.ts';
 import {inTime} from '../../../base/host/in-time.ts';
+import type {Act} from '../../kit/act.ts';
 
 const recentMounts = recentReads(readMounts);
 
-export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
-  const {resource, context} = asking;
+export function mountReady(act: Act<FsResource>): Promise<Readiness> {
+  const {resource, context} = act;
   const {device, mountPoint} = resource;
-  return withTools(asking, toolsOf(resource), async () => {
+  return withTools(act, toolsOf(resource), async () => {
     const mounts = await recentMounts();
     if (typeof mounts === 'string') return unknown(mounts);
     const disk = await plainDisk(resource);
@@ -33,8 +34,8 @@ export function mountReady(asking: Asking<FsResource>): Promise<Readiness> {
     const verdict = judgeMount(resource, mounts, identity, beside);
     if (verdict.kind === 'mounted') return ready(`${device} is mounted on ${mountPoint}`);
     const isFree = disk !== null && verdict.kind === 'absent';
-    const point = isFree ? ready(`${mountPoint} is free`) : pointReady(asking, verdict);
-    return allOf(sourceReady(asking, identity), point);
+    const point = isFree ? ready(`${mountPoint} is free`) : pointReady(act, verdict);
+    return allOf(sourceReady(act, identity), point);
   });
 }
 
@@ -66,33 +67,33 @@ async function plainDisk(resource: FsResource): Promise<Identity | 'hung' | null
   });
 }
 
-async function sourceReady(asking: Asking<FsResource>, found: Identity | null): Promise<Readiness> {
-  const {device, fsType} = asking.resource;
+async function sourceReady(act: Act<FsResource>, found: Identity | null): Promise<Readiness> {
+  const {device, fsType} = act.resource;
   if (fsType === 'zfs') {
-    return unlessStacked(asking, async () => {
-      const dataset = await lookDataset(asking);
+    return unlessStacked(act, async () => {
+      const dataset = await lookDataset(act);
       return typeof dataset === 'string' ? refusal(dataset) : ready(`${device} is there`);
     });
   }
   if (fsType === 'tmpfs') return ready('it needs no device');
-  if (!hasDevice(asking.resource)) return unmeasured(`the server of ${device} is not asked`);
+  if (!hasDevice(act.resource)) return unmeasured(`the server of ${device} is not asked`);
   const isBind = fsType === 'bind';
   const disk = system.storage.mountsImages ? 'device or file' : 'device';
   const judged = judgePath(device, found ?? 'missing', isBind ? 'folder' : disk);
   const need = {path: device, ...(!isBind && {isDevice: true as const})};
-  return onOwnStorage(asking, device) ?? unlessProvided(asking, judged, need);
+  return onOwnStorage(act, device) ?? unlessProvided(act, judged, need);
 }
 
-async function pointReady(asking: Asking<FsResource>, verdict: MountVerdict): Promise<Readiness> {
-  const {resource} = asking;
+async function pointReady(act: Act<FsResource>, verdict: MountVerdict): Promise<Readiness> {
+  const {resource} = act;
   const {mountPoint: path, fsType} = resource;
-  const covered = verdict.kind === 'absent' ? onOwnStorage(asking, path) : null;
+  const covered = verdict.kind === 'absent' ? onOwnStorage(act, path) : null;
   if (covered !== null) return covered;
   // ZFS makes the mount points of its own file systems.
   const fault =
     occupiedFault(resource, verdict) ??
     (fsType === 'zfs' ? null : (await lookAtPoint(resource)).fault);
-  return unlessProvided(asking, fault === null ? ready(`${path} is free`) : refusal(fault), {
+  return unlessProvided(act, fault === null ? ready(`${path} is free`) : refusal(fault), {
     path,
   });
 }

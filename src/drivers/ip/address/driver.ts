@@ -5,18 +5,12 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from './type.ts';
-import type {
-  Driver,
-  DriverContext,
-  Expectation,
-  ReadyContext,
-  ProbeOutcome,
-} from '../../../failover/types.ts';
+import type {Expectation, ReadyContext, ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
-import {withRest, type DriverHost} from '../../kit/call.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import type {DriverHost} from '../../kit/call.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {recentReads} from '../../kit/shared-read.ts';
 import {answer} from '../../kit/verdict.ts';
 import {Announcer} from '../announce.ts';
@@ -41,6 +35,9 @@ import {Names} from '../resolve.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
 import {interfaceReady, plainlyReady} from '../ready.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** Pause between two checks of a tentative IPv6 address, or of an interface that is down, ms. */
 const lookMs = 50;
@@ -50,21 +47,21 @@ const interfaceMsMax = 60_000;
 const earlyNameMs = 2_000;
 const ofServicesMax = 16_384;
 
-export function createIpDriver(host: DriverHost): Driver<IpResource> {
+export function createIpDriver(host: DriverHost): DefinedDriver<IpResource> {
   const driver = new IpDriver(host);
-  return {
+  return defineDriver<IpResource>(host, {
     type: 'ip',
     label: (resource) => `${resource.name}@${resource.label ?? resource.device}`,
     describe,
-    foresee: (...asked) => driver.foresee(...asked),
-    probe: (resource, context) => driver.probe(resource, context),
+    foresee: ({resource, context}, action) => driver.foresee(resource, action, context),
+    probe: ({resource, context}) => driver.probe(resource, context),
     heed: concernsAddress,
     expect: (resource, expectation) => driver.expect(resource, expectation),
-    ready: (resource, context) => driver.ready(resource, context),
-    killTarget: (resource, context) => driver.killTarget(resource, context),
-    start: (resource, context) => timed(() => driver.start(resource, context)),
-    stop: (resource, context) => timed(() => driver.stop(resource, context)),
-  };
+    ready: ({resource, context}) => driver.ready(resource, context),
+    killTarget: ({resource, context}) => driver.killTarget(resource, context),
+    start: ({resource, context}) => driver.start(resource, context),
+    stop: ({resource, context}) => driver.stop(resource, context),
+  });
 }
 
 interface Found {
@@ -87,9 +84,10 @@ class IpDriver {
     this.#announcer = host.announcer ?? new Announcer();
     const state = host.environment?.['HA_STATE'];
     this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
-    const patience = {deadlineMs: earlyNameMs, signal: new AbortController().signal};
+    const {signal} = new AbortController();
     this.#monitor = new AddressMonitor({
-      addressOf: async ({address, name}) => address ?? this.#names.recall(name, patience),
+      addressOf: async ({address, name}) =>
+        address ?? this.#names.recall(name, {deadline: Deadline.in(earlyNameMs), signal}),
       hardwareOf: recentReads(async (node) => host.hardwareOn?.(nodeName(node)) ?? null),
     });
     this.#searches = new Searches((...asked) => this.#addressOf(...asked), this.#monitor);
@@ -99,7 +97,7 @@ class IpDriver {
     if (!resource.encap) this.#monitor.expect(resource, expectation);
   }
 
-  async probe(resource: IpResource, context: DriverContext): Promise<ProbeOutcome> {
+  async probe(resource: IpResource, context: ActContext): Promise<ProbeOutcome> {
     const address = await this.#addressOf(resource, context);
     if (resource.encap) return probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
@@ -110,7 +108,7 @@ class IpDriver {
   async foresee(
     resource: IpResource,
     action: 'start' | 'stop',
-    context: DriverContext,
+    context: ActContext,
   ): Promise<readonly string[]> {
     const address = await this.#addressOf(resource, context);
     const interfaces = await readInterfaces();
@@ -131,9 +129,8 @@ class IpDriver {
     return commandsFor({address, prefix, device, label, isCovered}, action);
   }
 
-  async start(resource: IpResource, context: DriverContext): Promise<Untimed> {
+  async start(resource: IpResource, context: ActContext): Promise<Untimed> {
     if (resource.encap) return this.#startInside(resource, context);
-    const sinceMs = performance.now();
     if (context.patient === true) await untilUsable(resource, context);
     const found = await this.#find(resource, context);
     if (typeof found === 'string') return refused(found);
@@ -148,30 +145,30 @@ class IpDriver {
     const {on, prefix} = seat;
     const conflict = resumes ? null : await this.#searches.beforeStart(resource, context);
     if (conflict !== null) return {...refused(conflict.detail), brief: conflict.brief};
-    if (held !== null) await this.#remove(resource, withRest(context, sinceMs), held);
+    if (held !== null) await this.#remove(resource, context, held);
     if (resource.address === null) await this.#names.take(resource.name, address);
     const {device, label} = resource;
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
     const isAlone =
       resumes || (await this.#monitor.isFree(resource, address, {...context, waits: false}));
-    const order = {host: this.#host, resource, context: withRest(context, sinceMs)};
-    const added = await addAddress(order, on, {address, prefix, device, label, isCovered, isAlone});
+    const act = {host: this.#host, resource, context};
+    const added = await addAddress(act, on, {address, prefix, device, label, isCovered, isAlone});
     if (added.kind !== 'done') return added;
-    return this.#settle(resource, {address, on, prefix}, withRest(context, sinceMs));
+    return this.#settle(resource, {address, on, prefix}, context);
   }
 
   /** While another node may have the addresses, only a planned move asks the network. */
-  async ready(resource: IpResource, context: ReadyContext): Promise<Readiness> {
-    const asking = {host: this.#host, resource, context};
+  async ready(resource: IpResource, context: ActContext<ReadyContext>): Promise<Readiness> {
+    const act = {host: this.#host, resource, context};
     const stranger = context.isForMove ? await this.#monitor.stranger(resource, context) : null;
     if (stranger !== null) {
       const where = `${stranger} answered on ${resource.device}`;
       return notReady(`${resource.name} is also up on another host: ${where}`);
     }
-    const plain = context.isElsewhere ? await plainlyReady(asking) : null;
+    const plain = context.isElsewhere ? await plainlyReady(act) : null;
     return (
       plain ??
-      interfaceReady(asking, async (interfaces) => {
+      interfaceReady(act, async (interfaces) => {
         const address = await (context.isElsewhere
           ? (resource.address ?? this.#names.recall(resource.name, context))
           : this.#addressOf(resource, context));
@@ -194,30 +191,23 @@ class IpDriver {
     );
   }
 
-  async killTarget(resource: IpResource, context: DriverContext): Promise<KillTarget> {
+  async killTarget(resource: IpResource, context: ActContext): Promise<KillTarget> {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return noKillTarget;
     return {addresses: [{address: address.text}], isWhole: true, suspend: 'end'};
   }
 
-  async stop(resource: IpResource, context: DriverContext): Promise<Untimed> {
-    const sinceMs = performance.now();
+  async stop(resource: IpResource, context: ActContext): Promise<Untimed> {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return {kind: 'failed', detail: address};
-    const rest = withRest(context, sinceMs);
     const ended = await (resource.encap
-      ? actInside({host: this.#host, resource: {...resource, address}, context: rest}, 'stop')
-      : this.#takeDown(resource, address, rest));
+      ? actInside({host: this.#host, resource: {...resource, address}, context}, 'stop')
+      : this.#takeDown(resource, address, context));
     if (ended.kind === 'done') this.#names.release(resource.name);
     return ended;
   }
 
-  async #takeDown(
-    resource: IpResource,
-    address: IpAddress,
-    context: DriverContext,
-  ): Promise<Untimed> {
-    const sinceMs = performance.now();
+  async #takeDown(resource: IpResource, address: IpAddress, context: ActContext): Promise<Untimed> {
     this.#announcer.cancel(address);
     const interfaces = await readInterfaces();
     if (typeof interfaces === 'string') return {kind: 'failed', detail: interfaces};
@@ -225,15 +215,15 @@ class IpDriver {
     if (found === null) {
       return {kind: 'done', detail: `${address.text} is already down on ${resource.device}`};
     }
-    return this.#remove(resource, withRest(context, sinceMs), found);
+    return this.#remove(resource, context, found);
   }
 
-  async #addressOf(resource: IpResource, context: DriverContext): Promise<IpAddress | string> {
+  async #addressOf(resource: IpResource, context: ActContext): Promise<IpAddress | string> {
     return resource.address ?? this.#names.resolve(resource.name, context);
   }
 
   /** The address to add, and the interface of this host that already has it, if any. */
-  async #find(resource: IpResource, context: DriverContext): Promise<Found | string> {
+  async #find(resource: IpResource, context: ActContext): Promise<Found | string> {
     const interfaces = await readInterfaces();
     if (typeof interfaces === 'string') return interfaces;
     const address = await this.#addressToTake(resource, interfaces, context);
@@ -249,7 +239,7 @@ class IpDriver {
   async #addressToTake(
     resource: IpResource,
     interfaces: readonly Interface[],
-    context: DriverContext,
+    context: ActContext,
   ): Promise<IpAddress | string> {
     const address = await this.#addressOf(resource, context);
     const isGone = typeof address !== 'string' && findAddress(interfaces, address) === null;
@@ -257,16 +247,14 @@ class IpDriver {
     return isOld ? this.#addressOf(resource, context) : address;
   }
 
-  async #startInside(resource: IpResource, context: DriverContext): Promise<Untimed> {
-    const sinceMs = performance.now();
+  async #startInside(resource: IpResource, context: ActContext): Promise<Untimed> {
     const address = await this.#addressOf(resource, context);
     if (typeof address === 'string') return refused(address);
     if (resource.address === null) await this.#names.take(resource.name, address);
-    const rest = withRest(context, sinceMs);
-    return actInside({host: this.#host, resource: {...resource, address}, context: rest}, 'start');
+    return actInside({host: this.#host, resource: {...resource, address}, context}, 'start');
   }
 
-  #remove(resource: IpResource, context: DriverContext, found: Held): Promise<Untimed> {
+  #remove(resource: IpResource, context: ActContext, found: Held): Promise<Untimed> {
     return removeHeld({host: this.#host, resource, context}, found);
   }
 
@@ -277,7 +265,7 @@ class IpDriver {
   async #settle(
     resource: IpResource,
     added: {readonly address: IpAddress; readonly on: Interface; readonly prefix: number},
-    context: DriverContext,
+    context: ActContext,
   ): Promise<Untimed> {
     const {address, on, prefix} = added;
     const state = address.family === 6 ? await untilSettled(address, context) : 'ok';
@@ -323,9 +311,9 @@ function seatOf(
 }
 
 /** A restart of the network takes the address away, and the interface for a moment too. */
-async function untilUsable(resource: IpResource, context: DriverContext): Promise<void> {
-  const dueMs = performance.now() + Math.min(interfaceMsMax, context.deadlineMs / 2);
-  for (let looks = 0; performance.now() < dueMs && !context.signal.aborted; looks += 1) {
+async function untilUsable(resource: IpResource, context: ActContext): Promise<void> {
+  const wait = Deadline.in(Math.min(interfaceMsMax, context.deadline.leftMs / 2));
+  for (let looks = 0; !wait.isOver && !context.signal.aborted; looks += 1) {
     const interfaces = await readInterfaces();
     if (typeof interfaces === 'string') return;
     const on = interfaces.find((one) => one.name === resource.device);
@@ -337,14 +325,13 @@ async function untilUsable(resource: IpResource, context: DriverContext): Promis
 
 async function untilSettled(
   address: IpAddress,
-  context: DriverContext,
+  context: ActContext,
 ): Promise<'ok' | 'tentative' | 'duplicate'> {
-  const dueMs = performance.now() + context.deadlineMs;
   for (;;) {
     // If the state of the address can not be read, the address counts as `ok`.
     const state = (await ipv6State(address))?.state ?? 'ok';
     if (state !== 'tentative') return state;
-    if (performance.now() >= dueMs || context.signal.aborted) return state;
+    if (context.deadline.isOver || context.signal.aborted) return state;
     await sleep(lookMs);
   }
 }

@@ -8,7 +8,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from './type.ts';
-import type {DriverContext, Expectation} from '../../../failover/types.ts';
+import type {Expectation} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
@@ -18,6 +18,7 @@ import {neighboursOn} from '../neighbours.ts';
 import {openQuestions, type Questions} from './questions.ts';
 import {kernelAddresses} from '../read-interfaces.ts';
 import {searchMs, Tally, type Excuse, type Finding} from './tally.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 const turnMs = 20;
 /** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */
@@ -82,11 +83,11 @@ export class AddressMonitor {
    * Before a planned move: the hardware address of a host other than the present node that answers
    * for the address. Null if there is none, or if the two can not be told apart.
    */
-  async stranger(resource: IpResource, context: DriverContext): Promise<string | null> {
+  async stranger(resource: IpResource, context: ActContext): Promise<string | null> {
     const watch = this.#watches.get(resource.name);
     const holder = watch?.holder ?? null;
     if (watch === undefined || holder === null) return null;
-    const endMs = performance.now() + context.deadlineMs / 2;
+    const endMs = performance.now() + context.deadline.leftMs / 2;
     await holder.told;
     if (holder.hardware === null) return null;
     const found = await this.#await(watch, excuseOf(holder), {...context, endMs});
@@ -100,7 +101,7 @@ export class AddressMonitor {
   async isFree(
     {name, device}: IpResource,
     address: IpAddress,
-    context: DriverContext & {readonly waits: boolean},
+    context: ActContext & {readonly waits: boolean},
   ): Promise<boolean> {
     const watch = this.#watches.get(name);
     if (watch?.resource.device !== device || watch.address === null) return false;
@@ -227,7 +228,7 @@ function senderOn(on: Interface, address: IpAddress): IpAddress | null {
 }
 
 /** True if the start rests on the node's own word that it has stopped the service. */
-function hasLetGo(node: NodeName, {proof, gone = [], left = [], forced}: DriverContext): boolean {
+function hasLetGo(node: NodeName, {proof, gone = [], left = [], forced}: ActContext): boolean {
   return proof !== undefined && forced !== true && (!gone.includes(node) || left.includes(node));
 }
 

@@ -1,12 +1,12 @@
 /** Searches for other hosts that have one of the addresses of a service. */
 
 import type {IpResource} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {findConflict} from './conflict.ts';
 import {findAddress, guessPrefix, type Interface} from '../interfaces.ts';
 import type {AddressMonitor} from './monitor.ts';
 import {readInterfaces} from '../read-interfaces.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /**
  * How long the result of an address conflict check is cached, ms. The start of a service's first
@@ -29,7 +29,7 @@ interface Refusal {
   readonly brief: string;
 }
 
-type AddressOf = (resource: IpResource, context: DriverContext) => Promise<IpAddress | string>;
+type AddressOf = (resource: IpResource, context: ActContext) => Promise<IpAddress | string>;
 
 export class Searches {
   readonly #addressOf: AddressOf;
@@ -46,7 +46,7 @@ export class Searches {
    * Checks all addresses of the service before the first one is started. So if one of them has a
    * conflict, none is started.
    */
-  async beforeStart(resource: IpResource, context: DriverContext): Promise<Refusal | null> {
+  async beforeStart(resource: IpResource, context: ActContext): Promise<Refusal | null> {
     const {service, epoch} = context;
     const known = this.#checked.get(service.name);
     const isFresh =
@@ -60,10 +60,7 @@ export class Searches {
     return fault;
   }
 
-  async ofAll(
-    context: DriverContext,
-    {isLook}: {readonly isLook: boolean},
-  ): Promise<Refusal | null> {
+  async ofAll(context: ActContext, {isLook}: {readonly isLook: boolean}): Promise<Refusal | null> {
     const interfaces = await readInterfaces();
     if (typeof interfaces === 'string') return plainly(interfaces);
     const faults = await Promise.all(
@@ -80,7 +77,7 @@ export class Searches {
   }: {
     readonly resource: IpResource;
     readonly interfaces: readonly Interface[];
-    readonly context: DriverContext;
+    readonly context: ActContext;
     readonly isLook: boolean;
   }): Promise<Refusal | null> {
     const address = await this.#addressOf(resource, context);
@@ -105,12 +102,12 @@ function plainly(text: string): Refusal {
   return {detail: text, brief: text};
 }
 
-function ipsOf({service}: DriverContext): readonly IpResource[] {
+function ipsOf({service}: ActContext): readonly IpResource[] {
   return service.resources.filter(
     (one): one is IpResource => one.type === 'ip' && !one.disabled && !one.encap,
   );
 }
 
-export function firstIp(context: DriverContext): IpResource | undefined {
+export function firstIp(context: ActContext): IpResource | undefined {
   return ipsOf(context)[0];
 }

@@ -5,22 +5,22 @@
  */
 
 import type {CarpResource} from './type.ts';
-import type {Driver} from '../../../failover/types.ts';
 import type {Hint} from '../../../base/common/hint.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {concernsAddress} from '../interfaces.ts';
 import {platformHere} from '../commands.ts';
 import {createKernelCarp} from './kernel-carp.ts';
 import {createUcarp} from './ucarp.ts';
+import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 
-export function createCarpDriver(host: DriverHost): Driver<CarpResource> {
+export function createCarpDriver(host: DriverHost): DefinedDriver<CarpResource> {
   const isFreebsd = (host.platform ?? platformHere()) === 'freebsd';
-  return {
+  return defineDriver(host, {
     type: 'ip.carp',
     label: ({address, vhid, device}) => `${address.text} vhid ${vhid}@${device}`,
     heed: concerns,
     ...(isFreebsd ? createKernelCarp(host) : createUcarp(host)),
-  };
+  });
 }
 
 /**

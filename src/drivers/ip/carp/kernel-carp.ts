@@ -14,43 +14,28 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {CarpResource} from './type.ts';
-import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import type {DriverHost} from '../../kit/call.ts';
 import {isWhole, parseCarpLines} from '../../../base/host/carp/ifconfig-text.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {judgeCarp, passiveSkew, type CarpVerdict} from './judge.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
-
-interface Order {
-  readonly host: DriverHost;
-  readonly resource: CarpResource;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
-}
+import {runStep, runQuery, type Act} from '../../kit/act.ts';
 
 /** The polling interval while waiting for the group's state to change, ms. */
 const pauseMs = 100;
 
 export function createKernelCarp(host: DriverHost): CarpWays {
-  const order = (resource: CarpResource, context: DriverContext): Order => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
   return {
     describe: (resource, action) => [argvFor(resource, action).join(' ')],
-    probe: (resource, context) => probe(order(resource, context)),
-    async ready(resource, context) {
-      const asked = order(resource, context);
-      return unlessProvided(asked, await groupReady(asked));
-    },
-    async killTarget(resource) {
+    probe,
+    ready: async (act) => unlessProvided(act, await groupReady(act)),
+    async killTarget({resource}) {
       const [program = '', ...words] = argvFor(resource, 'stop');
       return {
         commands: [[host.programs?.[program] ?? program, ...words]],
@@ -58,8 +43,8 @@ export function createKernelCarp(host: DriverHost): CarpWays {
         suspend: 'end',
       };
     },
-    start: (resource, context) => timed(() => turn(order(resource, context), 'start')),
-    stop: (resource, context) => timed(() => turn(order(resource, context), 'stop')),
+    start: (act) => turn(act, 'start'),
+    stop: (act) => turn(act, 'stop'),
   };
 }
 
@@ -80,31 +65,30 @@ function argvFor(resource: CarpResource, action: 'start' | 'stop'): readonly str
 }
 
 async function ask(
-  order: Order,
+  act: Act<CarpResource>,
   argv: readonly string[],
 ): Promise<{readonly text: string} | {readonly fault: string}> {
-  const context = withRest(order.context, order.sinceMs);
-  const result = await call({...order, context, action: 'status', argv});
-  if (result.kind === 'exited' && result.code === 0) return {text: result.stdout};
-  const {deadlineMs} = context;
-  return {fault: sentence({program: argv.join(' '), result, deadlineMs})};
+  const result = await runQuery(act, argv);
+  return typeof result === 'string' ? {fault: result} : {text: result.stdout};
 }
 
 const linkless = 'its interface is down or has no carrier';
 
 /** `isLinkless`: the group is INIT, in which the kernel ignores each requested state. */
-async function look(order: Order): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
-  const {resource} = order;
-  const seen = await ask(order, ['ifconfig', resource.device]);
+async function look(
+  act: Act<CarpResource>,
+): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
+  const {resource} = act;
+  const seen = await ask(act, ['ifconfig', resource.device]);
   if ('fault' in seen) return {state: 'unknown', detail: seen.fault, adrift: false};
   const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
   return {...judgeCarp(resource, {line, text: seen.text}), isLinkless: line?.state === 'INIT'};
 }
 
 /** A start only changes the advskew of a group that rc.conf has made. */
-async function groupReady(order: Order): Promise<Readiness> {
-  const {resource} = order;
-  const seen = await ask(order, ['ifconfig', resource.device]);
+async function groupReady(act: Act<CarpResource>): Promise<Readiness> {
+  const {resource} = act;
+  const seen = await ask(act, ['ifconfig', resource.device]);
   if ('fault' in seen) return (/does not exist/.test(seen.fault) ? notReady : unknown)(seen.fault);
   const line = parseCarpLines(seen.text).find(({vhid}) => vhid === resource.vhid) ?? null;
   const {state, detail} = judgeCarp(resource, {line, text: seen.text});
@@ -119,14 +103,14 @@ const noPreemption =
   'after a short loss of the link a passive node would keep the address. On all nodes type: ' +
   'sysctl net.inet.carp.preempt=1; echo net.inet.carp.preempt=1 >>/etc/sysctl.conf';
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {state, detail, adrift, elected, isLinkless} = await look(order);
+async function probe(act: Act<CarpResource>): Promise<ProbeOutcome> {
+  const {state, detail, adrift, elected, isLinkless} = await look(act);
   const told = {...answer(state, detail), ...(adrift && {adrift}), ...(elected && {elected})};
   if (state !== 'up') return told;
   if (isLinkless === true) return {...told, impaired: true, detail: `${detail}: ${linkless}`};
-  const demotion = await demotionOf(order);
+  const demotion = await demotionOf(act);
   if (demotion <= 0) {
-    const preempt = await ask(order, ['sysctl', '-n', 'net.inet.carp.preempt']);
+    const preempt = await ask(act, ['sysctl', '-n', 'net.inet.carp.preempt']);
     if (!('text' in preempt) || preempt.text.trim() !== '0') return told;
     return {...told, impaired: true, detail: `${detail}; ${noPreemption}`};
   }
@@ -139,16 +123,16 @@ async function probe(order: Order): Promise<ProbeOutcome> {
  * Returns 0 if `net.inet.carp.demotion` can not be read. Before FreeBSD 10, this value does not
  * exist.
  */
-async function demotionOf(order: Order): Promise<number> {
-  if (isOld(order.resource)) return 0;
-  const seen = await ask(order, ['sysctl', '-n', 'net.inet.carp.demotion']);
+async function demotionOf(act: Act<CarpResource>): Promise<number> {
+  if (isOld(act.resource)) return 0;
+  const seen = await ask(act, ['sysctl', '-n', 'net.inet.carp.demotion']);
   return 'text' in seen ? Number(seen.text.trim()) || 0 : 0;
 }
 
-async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
-  const {resource, context} = order;
+async function turn(act: Act<CarpResource>, action: 'start' | 'stop'): Promise<Untimed> {
+  const {resource, context} = act;
   const wanted = action === 'start' ? 'up' : 'down';
-  const before = await look(order);
+  const before = await look(act);
   if (before.state === 'unknown') {
     return action === 'start' ? refused(before.detail) : {kind: 'failed', detail: before.detail};
   }
@@ -156,29 +140,27 @@ async function turn(order: Order, action: 'start' | 'stop'): Promise<Untimed> {
   if (isStart && before.isLinkless === true) return refused(`${before.detail}: ${linkless}`);
   if (before.state === wanted && !before.adrift) return {kind: 'done', detail: before.detail};
   const argv = argvFor(resource, action);
-  const rest = withRest(context, order.sinceMs);
-  const result = await call({...order, context: rest, action, argv});
-  const told = outcomeOf({program: argv.join(' '), result, deadlineMs: rest.deadlineMs});
+  const told = await runStep(act, action, argv);
   if (told.kind !== 'done') return told;
   for (;;) {
-    const now = await look(order);
+    const now = await look(act);
     if (isStart && now.isLinkless === true) {
       return {kind: 'failed', detail: `${now.detail}: ${linkless}`};
     }
     if (now.state === wanted && !now.adrift) return {kind: 'done', detail: now.detail};
     if (context.signal.aborted)
       return {kind: 'unknown', code: 'cancelled', detail: `cancelled: ${now.detail}`};
-    if (context.deadlineMs - (performance.now() - order.sinceMs) <= pauseMs) {
-      return {kind: 'failed', code: 'timed-out', detail: lateText(order, now)};
+    if (context.deadline.leftMs <= pauseMs) {
+      return {kind: 'failed', code: 'timed-out', detail: lateText(act, now)};
     }
     await sleep(pauseMs);
   }
 }
 
-function lateText({resource, context}: Order, {detail}: CarpVerdict): string {
+function lateText({resource, context}: Act<CarpResource>, {detail}: CarpVerdict): string {
   const within =
     'the CARP group did not reach the requested state within ' +
-    `${formatDuration(context.deadlineMs)}: ${detail}`;
+    `${formatDuration(context.deadline.limitMs)}: ${detail}`;
   return isOld(resource)
     ? `${within}; check the sysctl net.inet.carp.preempt: it must be 1 on all nodes`
     : `${within}; either CARP prefers another host, or the interface has no carrier`;

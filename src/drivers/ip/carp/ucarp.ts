@@ -9,26 +9,28 @@ import {fileURLToPath} from 'node:url';
 import type {SimpleAppResource} from '../../app/simple/type.ts';
 import type {CarpResource} from './type.ts';
 import type {IpResource} from '../address/type.ts';
-import type {DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {joinKillTargets, noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {sameNetwork} from '../../../base/common/ip-address.ts';
 import {createSimpleAppDriver} from '../../app/simple/driver.ts';
-import {withRest, type DriverHost} from '../../kit/call.ts';
+import type {DriverHost} from '../../kit/call.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {interfaceFault, type Interface} from '../interfaces.ts';
 import {createIpDriver} from '../address/driver.ts';
 import {glimpse, readInterfaces} from '../read-interfaces.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import type {CarpWays} from './ways.ts';
 import {HeardHosts} from './heard-hosts.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {allOf, notReady, ready, statMs, unknown, type Asking} from '../../kit/ready/answers.ts';
+import {allOf, notReady, ready, statMs, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {interfaceReady} from '../ready.ts';
+import type {Act} from '../../kit/act.ts';
+import {restOf, stepOf, type ActContext} from '../../kit/context.ts';
 
 /** The polling interval while waiting for ucarp to become the master, ms. */
 const pauseMs = 100;
@@ -59,11 +61,11 @@ export function createUcarp(host: DriverHost): CarpWays {
       action === 'start'
         ? [argvFor(resource, 'ADDRESS').join(' ')]
         : ['send SIGTERM to ucarp, which then removes the address'],
-    probe: (resource, context) => ucarp.probe(resource, context),
-    ready: (resource, context) => ucarpReady({host, resource, context}),
-    killTarget: (resource, context) => ucarp.killTarget(resource, context),
-    start: (resource, context) => timed(() => ucarp.start(resource, context)),
-    stop: (resource, context) => timed(() => ucarp.stop(resource, context)),
+    probe: ({resource, context}) => ucarp.probe(resource, context),
+    ready: ucarpReady,
+    killTarget: ({resource, context}) => ucarp.killTarget(resource, context),
+    start: ({resource, context}) => ucarp.start(resource, context),
+    stop: ({resource, context}) => ucarp.stop(resource, context),
   };
 }
 
@@ -99,7 +101,7 @@ class Ucarp {
     this.#addresses = createIpDriver(host);
   }
 
-  async probe(resource: CarpResource, context: DriverContext): Promise<ProbeOutcome> {
+  async probe(resource: CarpResource, context: ActContext): Promise<ProbeOutcome> {
     const {program, held} = await this.#look(resource, context);
     const unclear = [program, held].find(({state}) => state === 'unknown');
     if (unclear !== undefined) return unclear;
@@ -121,17 +123,16 @@ class Ucarp {
     return {...answer('up', `${rivals} (${detail})`), impaired: true};
   }
 
-  async killTarget(resource: CarpResource, context: DriverContext): Promise<KillTarget> {
+  async killTarget(resource: CarpResource, context: ActContext): Promise<KillTarget> {
     const both = joinKillTargets([
-      (await this.#addresses.killTarget?.(addressOf(resource), context)) ?? noKillTarget,
-      (await this.#program.killTarget?.(programOf(resource, ''), context)) ?? noKillTarget,
+      (await this.#addresses.killTarget?.(addressOf(resource), restOf(context))) ?? noKillTarget,
+      (await this.#program.killTarget?.(programOf(resource, ''), restOf(context))) ?? noKillTarget,
     ]);
     // A ucarp that was thawed would still take itself for the master, and not add the address.
     return both.isWhole ? {...both, suspend: 'end'} : both;
   }
 
-  async start(resource: CarpResource, context: DriverContext): Promise<Untimed> {
-    const sinceMs = performance.now();
+  async start(resource: CarpResource, context: ActContext): Promise<Untimed> {
     const before = await this.#look(resource, context);
     if (before.program.state === 'up' && before.held.state === 'up') {
       return {kind: 'done', detail: before.held.detail};
@@ -147,14 +148,13 @@ class Ucarp {
     const secret = await readSecret(resource.passwordFile);
     if (!secret.ok) return refused(secret.fault);
     await this.#ears.learn(resource);
-    const rest = withRest(context, sinceMs);
-    const begun = await this.#program.start(programOf(resource, source.text), rest);
-    if (begun.kind !== 'done') return begun;
+    const started = await this.#program.start(programOf(resource, source.text), restOf(context));
+    if (started.kind !== 'done') return started;
     for (;;) {
       const seen = glimpse(resource.address);
       const named = `${resource.address.text} on ${seen?.device ?? ''}`;
       if (seen !== null) return {kind: 'done', detail: named};
-      const program = await this.#program.probe(programOf(resource, ''), context);
+      const program = await this.#program.probe(programOf(resource, ''), restOf(context));
       if (program.state === 'down')
         return {kind: 'failed', code: 'exited', detail: 'ucarp exited; see syslog'};
       if (context.signal.aborted)
@@ -163,8 +163,8 @@ class Ucarp {
           code: 'cancelled',
           detail: 'cancelled before ucarp became the master',
         };
-      if (context.deadlineMs - (performance.now() - sinceMs) <= pauseMs) {
-        const within = formatDuration(context.deadlineMs);
+      if (context.deadline.leftMs <= pauseMs) {
+        const within = formatDuration(context.deadline.limitMs);
         const why =
           `either another host answers for ${resource.address.text}, ` +
           'or the interface has no carrier';
@@ -178,23 +178,22 @@ class Ucarp {
     }
   }
 
-  async stop(resource: CarpResource, context: DriverContext): Promise<Untimed> {
-    const sinceMs = performance.now();
-    const deadlineMs = Math.min(endMs, context.deadlineMs);
-    const ended = await this.#program.stop(programOf(resource, ''), {...context, deadlineMs});
+  async stop(resource: CarpResource, context: ActContext): Promise<Untimed> {
+    const soon = restOf(stepOf({context}, endMs).context);
+    const ended = await this.#program.stop(programOf(resource, ''), soon);
     if (ended.kind !== 'done') return ended;
     // If ucarp was killed, the address is still on the interface. It must be removed.
-    const left = await this.#addresses.stop(addressOf(resource), withRest(context, sinceMs));
+    const left = await this.#addresses.stop(addressOf(resource), restOf(context));
     return left.kind === 'done' ? {kind: 'done', detail: ended.detail} : left;
   }
 
   async #look(
     resource: CarpResource,
-    context: DriverContext,
+    context: ActContext,
   ): Promise<{readonly program: ProbeOutcome; readonly held: ProbeOutcome}> {
     const [program, held] = await Promise.all([
-      this.#program.probe(programOf(resource, ''), context),
-      this.#addresses.probe(addressOf(resource), context),
+      this.#program.probe(programOf(resource, ''), restOf(context)),
+      this.#addresses.probe(addressOf(resource), restOf(context)),
     ]);
     return {program, held};
   }
@@ -235,26 +234,24 @@ function sourceIn(interfaces: readonly Interface[], {address, device}: CarpResou
   return near === undefined ? {fault: lacks} : {text: near.address.text};
 }
 
-function ucarpReady(asking: Asking<CarpResource>): Promise<Readiness> {
-  const {resource} = asking;
+function ucarpReady(act: Act<CarpResource>): Promise<Readiness> {
+  const {resource} = act;
   const judge = (interfaces: readonly Interface[]): Readiness => {
     const source = sourceIn(interfaces, resource);
     return 'fault' in source
       ? notReady(source.fault)
       : ready(`${resource.device} is up with ${source.text}`);
   };
-  return withTools(asking, ['ucarp'], () =>
-    allOf(interfaceReady(asking, judge), passwordReady(asking)),
-  );
+  return withTools(act, ['ucarp'], () => allOf(interfaceReady(act, judge), passwordReady(act)));
 }
 
-async function passwordReady(asking: Asking<CarpResource>): Promise<Readiness> {
-  const path = asking.resource.passwordFile;
+async function passwordReady(act: Act<CarpResource>): Promise<Readiness> {
+  const path = act.resource.passwordFile;
   if (path === null) return notReady('the section has no key "password_file"');
   const what = {name: `password ${path}`, deadlineMs: statMs, late: null};
   const secret = await inTime(what, () => readSecret(path));
   if (secret === null) return unknown(`${path}: its file system does not answer`);
   return secret.ok
     ? ready(`${path} can be read`)
-    : unlessProvided(asking, notReady(secret.fault), {path});
+    : unlessProvided(act, notReady(secret.fault), {path});
 }

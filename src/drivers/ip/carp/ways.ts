@@ -1,9 +1,9 @@
 /** The interface that both CARP backends implement: the FreeBSD kernel and ucarp. */
 
 import type {CarpResource} from './type.ts';
-import type {Driver} from '../../../failover/types.ts';
+import type {Ways} from '../../kit/act.ts';
 
 export type CarpWays = Pick<
-  Driver<CarpResource>,
+  Ways<CarpResource>,
   'describe' | 'probe' | 'ready' | 'killTarget' | 'start' | 'stop'
 >;

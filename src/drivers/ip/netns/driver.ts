@@ -6,14 +6,14 @@
 
 import type {ContainerAddress, Plug} from './type.ts';
 import type {IpResource} from '../address/type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {digestText} from '../../../base/common/hash.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {processOf} from '../../container/first-process.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {actInside, hasAddress} from '../inside.ts';
 import {guessPrefix, noPrefix} from '../interfaces.ts';
@@ -24,36 +24,30 @@ import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {interfaceReady} from '../ready.ts';
 import {enterNetwork} from '../../../base/os/linux/network-files.ts';
+import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {ActContext} from '../../kit/context.ts';
 
-interface Order {
-  readonly host: DriverHost;
+interface PlugAct extends Act<ContainerAddress> {
   readonly names: Names;
-  readonly resource: ContainerAddress;
-  readonly context: DriverContext;
 }
 
-export function createContainerAddressDriver(host: DriverHost): Driver<ContainerAddress> {
+export function createContainerAddressDriver(host: DriverHost): DefinedDriver<ContainerAddress> {
   const names = new Names();
-  const order = (resource: ContainerAddress, context: DriverContext): Order => ({
-    host,
-    names,
-    resource,
-    context,
-  });
-  return {
+
+  return defineDriver(host, {
     type: 'ip.netns',
     label: ({container, joined, plug}) => `${plug?.name ?? joined?.network}@${container}`,
     describe,
-    probe: (resource, context) => probe(order(resource, context)),
-    ready: (resource, context) => plugReady(order(resource, context)),
-    killTarget: async (resource, context) => killTarget(resource, context),
-    start: (resource, context) => timed(() => start(order(resource, context))),
-    stop: (resource, context) => timed(() => stop(order(resource, context))),
-  };
+    probe: (act) => probe({...act, names}),
+    ready: (act) => plugReady({...act, names}),
+    killTarget: async ({resource, context}) => killTarget(resource, context),
+    start: (act) => start({...act, names}),
+    stop: (act) => stop({...act, names}),
+  });
 }
 
 /** The address ends with its container, unless the network is that of something that stays. */
-function killTarget({container}: ContainerAddress, {service}: DriverContext): KillTarget {
+function killTarget({container}: ContainerAddress, {service}: ActContext): KillTarget {
   const seen = new Set<string>();
   for (let rid: string | undefined = container; rid !== undefined && !seen.has(rid);) {
     seen.add(rid);
@@ -80,13 +74,13 @@ function describe({plug, container}: ContainerAddress, action: 'start' | 'stop')
   ];
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const {container, joined, plug} = order.resource;
-  const pid = await processOf(order, container);
+async function probe(act: PlugAct): Promise<ProbeOutcome> {
+  const {container, joined, plug} = act.resource;
+  const pid = await processOf(act, container);
   if (typeof pid === 'string') return answer('unknown', pid);
   if (pid === 0) return answer('down', `${container} does not run`);
   if (plug === null) return answer('up', `${container} is in the network ${joined?.network}`);
-  const address = await addressOf(order, plug);
+  const address = await addressOf(act, plug);
   if (typeof address === 'string') return answer('unknown', address);
   const found = await hasAddress(pid, address);
   if (typeof found === 'string') return answer('unknown', found);
@@ -98,14 +92,14 @@ async function probe(order: Order): Promise<ProbeOutcome> {
 const madeOnDemand = /^(?:cni-)?podman\d+$/;
 
 /** Carrier is not needed: a bridge has none until its first port is plugged in. */
-async function plugReady(order: Order): Promise<Readiness> {
-  const {plug, container} = order.resource;
+async function plugReady(act: PlugAct): Promise<Readiness> {
+  const {plug, container} = act.resource;
   if (plug === null || madeOnDemand.test(plug.device)) {
     return unmeasured(`its network comes with ${container}`);
   }
   const {device} = plug;
-  return withTools(order, ['nsenter'], () =>
-    interfaceReady(order, (interfaces) =>
+  return withTools(act, ['nsenter'], () =>
+    interfaceReady(act, (interfaces) =>
       interfaces.some(({name}) => name === device)
         ? ready(`${device} is there`)
         : notReady(`interface ${device} not found`),
@@ -113,44 +107,42 @@ async function plugReady(order: Order): Promise<Readiness> {
   );
 }
 
-async function addressOf({names, context}: Order, {name, address}: Plug) {
+async function addressOf({names, context}: PlugAct, {name, address}: Plug) {
   return address ?? names.resolve(name, context);
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const within = (): Order => ({...order, context: withRest(order.context, sinceMs)});
-  const {container, joined, plug} = order.resource;
-  const pid = await processOf(order, container);
+async function start(act: PlugAct): Promise<Untimed> {
+  const {container, joined, plug} = act.resource;
+  const pid = await processOf(act, container);
   if (typeof pid === 'string') return refused(pid);
   if (pid === 0) return refused(`${container} does not run`, 'absent');
   if (plug === null)
     return {kind: 'done', detail: `${container} is in the network ${joined?.network}`};
-  const address = await addressOf(within(), plug);
+  const address = await addressOf(act, plug);
   if (typeof address === 'string') return refused(address);
   if ((await hasAddress(pid, address)) === true) {
     return {kind: 'done', detail: `${address.text} is already in ${container}`};
   }
   const prefix = plug.prefix ?? (await prefixFor(address, plug));
   if (typeof prefix === 'string') return refused(prefix, 'absent');
-  const name = await freeName(within(), {plug, pid});
+  const name = await freeName(act, {plug, pid});
   if (typeof name !== 'string') return name;
-  const made = await makeLink(within, {plug, pid, name});
+  const made = await makeLink(act, {plug, pid, name});
   if (made.kind !== 'done') return made;
   const added = await actInside(
-    {...within(), resource: asOwn(order, {plug, address, prefix, name})},
+    {...act, resource: asOwn(act, {plug, address, prefix, name})},
     'start',
     pid,
   );
   const routed =
     added.kind === 'done' && plug.gateway !== null
-      ? await act(within(), [...enter(pid), ...routeCommand(plug.gateway, name)])
+      ? await change(act, [...enter(pid), ...routeCommand(plug.gateway, name)])
       : added;
   if (routed.kind === 'done') return added;
   // Adding the address or its route has failed, so roll back by removing the interface. If the
   // address stayed without its route, the next start could take the resource for already started,
   // and would never add the route.
-  await act(within(), [...enter(pid), 'ip', 'link', 'del', name]);
+  await change(act, [...enter(pid), 'ip', 'link', 'del', name]);
   return {...routed, untouched: false};
 }
 
@@ -170,7 +162,7 @@ async function prefixFor(address: IpAddress, {device}: Plug): Promise<number | s
  * That process already runs in the container's network namespace.
  */
 function asOwn(
-  {resource}: Order,
+  {resource}: PlugAct,
   found: {
     readonly plug: Plug;
     readonly address: IpAddress;
@@ -201,11 +193,10 @@ interface Link {
 }
 
 /** The interfaces in the container. */
-async function linksOf(order: Order, pid: number): Promise<readonly Link[] | Untimed> {
+async function linksOf(act: PlugAct, pid: number): Promise<readonly Link[] | Untimed> {
   const argv = [...enter(pid), 'ip', '-j', 'link', 'show'];
-  const result = await call({...order, action: 'status', argv});
-  const {deadlineMs} = order.context;
-  const outcome = outcomeOf({program: 'ip link', result, deadlineMs});
+  const result = await call({...act, action: 'status', argv});
+  const outcome = outcomeOf('ip link', result);
   if (outcome.kind !== 'done') return refused(outcome.detail);
   try {
     const links = JSON.parse(result.stdout) as readonly {ifname?: string; ifalias?: string}[];
@@ -219,21 +210,21 @@ async function linksOf(order: Order, pid: number): Promise<readonly Link[] | Unt
 }
 
 async function freeName(
-  order: Order,
+  act: PlugAct,
   {plug, pid}: {readonly plug: Plug; readonly pid: number},
 ): Promise<string | Untimed> {
-  const links = await linksOf(order, pid);
+  const links = await linksOf(act, pid);
   if ('kind' in links) return links;
   const has = (name: string): boolean => links.some((link) => link.name === name);
-  const left = links.find(({alias}) => alias === markOf(order));
+  const left = links.find(({alias}) => alias === markOf(act));
   if (left !== undefined) {
-    const removed = await act(order, [...enter(pid), 'ip', 'link', 'del', left.name]);
+    const removed = await change(act, [...enter(pid), 'ip', 'link', 'del', left.name]);
     if (removed.kind !== 'done') return removed;
   }
   const {inside} = plug;
   if (inside !== null) {
     return has(inside) && left?.name !== inside
-      ? refused(`${order.resource.container} already has an interface named ${inside}`, 'busy')
+      ? refused(`${act.resource.container} already has an interface named ${inside}`, 'busy')
       : inside;
   }
   let number = 0;
@@ -245,19 +236,19 @@ async function freeName(
  * Returns the mark that identifies this resource's network interface. Starting the resource puts
  * the mark on the interface, so that stopping it removes only that interface.
  */
-function markOf({resource, context}: Order): string {
+function markOf({resource, context}: PlugAct): string {
   return `ha:${context.service.name}/${resource.rid}`;
 }
 
 async function makeLink(
-  within: () => Order,
+  act: PlugAct,
   {plug, pid, name}: {readonly plug: Plug; readonly pid: number; readonly name: string},
 ): Promise<Untimed> {
-  const mark = markOf(within());
+  const mark = markOf(act);
   // The interface name must be unique per resource, and at most 15 characters long.
   const made = `ha${digestText(mark).slice(0, 10)}`;
   const isBridge =
-    plug.mode === 'bridge' || (plug.mode === 'auto' && (await isBridgeHere(within(), plug)));
+    plug.mode === 'bridge' || (plug.mode === 'auto' && (await isBridgeHere(act, plug)));
   const kinds = {'ipvlan-l2': ['ipvlan', 'mode', 'l2'], 'macvlan': ['macvlan', 'mode', 'bridge']};
   const kind = plug.mode === 'ipvlan-l2' ? kinds['ipvlan-l2'] : kinds.macvlan;
   const add = ['ip', 'link', 'add', made];
@@ -277,12 +268,12 @@ async function makeLink(
   // Removes interfaces that an interrupted start has left on the host. If there are none, the
   // commands fail, which is ignored.
   for (const left of isBridge ? [made, `${made}h`] : [made]) {
-    await call({...within(), action: 'status', argv: ['ip', 'link', 'del', left]});
+    await call({...act, action: 'status', argv: ['ip', 'link', 'del', left]});
   }
   for (const [index, argv] of all.entries()) {
-    const outcome = await act(within(), argv);
+    const outcome = await change(act, argv);
     if (outcome.kind === 'done') continue;
-    if (index > 0) await act(within(), ['ip', 'link', 'del', made]);
+    if (index > 0) await change(act, ['ip', 'link', 'del', made]);
     return outcome;
   }
   return {kind: 'done', detail: name};
@@ -292,31 +283,29 @@ async function makeLink(
  * Asks the program `ip` whether the interface is a bridge, because /sys may show the interfaces of
  * another network namespace.
  */
-async function isBridgeHere(order: Order, {device}: Plug): Promise<boolean> {
+async function isBridgeHere(act: PlugAct, {device}: Plug): Promise<boolean> {
   const argv = ['ip', '-d', 'link', 'show', 'dev', device];
-  const {stdout} = await call({...order, action: 'status', argv});
+  const {stdout} = await call({...act, action: 'status', argv});
   return /^\s+bridge\b/m.test(stdout);
 }
 
-async function act(
-  order: Order,
+async function change(
+  act: PlugAct,
   argv: readonly string[],
   action: 'start' | 'stop' = 'start',
 ): Promise<Untimed> {
-  const result = await call({...order, action, argv});
-  const {deadlineMs} = order.context;
-  return outcomeOf({program: argv.slice(0, 3).join(' '), result, deadlineMs});
+  return runStep(act, action, argv, argv.slice(0, 3).join(' '));
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const {container, plug} = order.resource;
-  const pid = await processOf(order, container);
+async function stop(act: PlugAct): Promise<Untimed> {
+  const {container, plug} = act.resource;
+  const pid = await processOf(act, container);
   if (typeof pid === 'string') return {kind: 'failed', detail: pid};
   if (pid === 0 || plug === null)
     return {kind: 'done', detail: `nothing to do: the address exists only while ${container} runs`};
-  const links = await linksOf(order, pid);
+  const links = await linksOf(act, pid);
   if ('kind' in links) return links;
-  const own = links.find(({alias}) => alias === markOf(order));
+  const own = links.find(({alias}) => alias === markOf(act));
   if (own === undefined) return {kind: 'done', detail: `${plug.name} is not in ${container}`};
-  return act(order, [...enter(pid), 'ip', 'link', 'del', own.name], 'stop');
+  return change(act, [...enter(pid), 'ip', 'link', 'del', own.name], 'stop');
 }

@@ -1,15 +1,6 @@
 /** What the checks of readiness of all drivers have in common. */
 
-import type {ResourceConfig} from '../../../config/types.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {weakestOf, type Readiness} from '../../../base/common/readiness.ts';
-import type {DriverHost} from '../call.ts';
-
-export interface Asking<Config extends ResourceConfig = ResourceConfig> {
-  readonly host: DriverHost;
-  readonly resource: Config;
-  readonly context: DriverContext;
-}
 
 /** A file system counts as hung if stat(2) takes longer than this many ms. */
 export const statMs = 5_000;

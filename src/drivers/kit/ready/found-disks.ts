@@ -6,9 +6,10 @@
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {identify} from '../../fs/device-identity.ts';
-import {isFault, ready, statMs, type Asking} from './answers.ts';
+import {isFault, ready, statMs} from './answers.ts';
 import {judgePath} from './paths.ts';
 import {unlessStacked} from './provided.ts';
+import type {Act} from '../act.ts';
 
 /** Returns the disks, or the answer if there are none to use. */
 type Search = () => Promise<readonly string[] | Readiness>;
@@ -21,9 +22,9 @@ export class FoundDisks {
     this.#found.delete(resource);
   }
 
-  ready(asking: Asking, name: string, search: Search): Promise<Readiness> {
-    const {resource} = asking;
-    return unlessStacked(asking, async () => {
+  ready(act: Act, name: string, search: Search): Promise<Readiness> {
+    const {resource} = act;
+    return unlessStacked(act, async () => {
       const known = this.#found.get(resource) ?? [];
       const disks = known.length > 0 && (await areThere(known)) ? known : await search();
       if ('word' in disks) {

@@ -3,8 +3,9 @@
 import {diskFault} from '../../../base/os/linux/disk-facts.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {identify, type Identity, type IdentityRead} from '../../fs/device-identity.ts';
-import {notReady, ready, statMs, unknown, type Asking} from './answers.ts';
+import {notReady, ready, statMs, unknown} from './answers.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
+import type {Act} from '../act.ts';
 
 const sorts = {
   'device': ['block', 'character'],
@@ -17,11 +18,11 @@ const sorts = {
 
 type Sort = keyof typeof sorts;
 
-export async function pathReady(asking: Asking, path: string, sort: Sort): Promise<Readiness> {
-  const covered = onOwnStorage(asking, path);
+export async function pathReady(act: Act, path: string, sort: Sort): Promise<Readiness> {
+  const covered = onOwnStorage(act, path);
   if (covered !== null) return covered;
   const found = judgePath(path, await identify(path, statMs), sort);
-  return unlessProvided(asking, found, {path, ...(sort.includes('device') && {isDevice: true})});
+  return unlessProvided(act, found, {path, ...(sort.includes('device') && {isDevice: true})});
 }
 
 export function judgePath(path: string, found: IdentityRead, sort: Sort): Readiness {

@@ -10,10 +10,12 @@ import {inTime} from '../../../base/host/in-time.ts';
 import {launchRefusal} from '../../../base/host/run-as.ts';
 import {recentReads} from '../shared-read.ts';
 import {storedVariables} from '../stored.ts';
-import {allOf, isFault, notReady, ready, refusal, statMs, unknown, type Asking} from './answers.ts';
+import {allOf, isFault, notReady, ready, refusal, statMs, unknown} from './answers.ts';
 import {pathReady} from './paths.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
+import type {Act} from '../act.ts';
+import {restOf} from '../context.ts';
 
 interface Passed {
   /** The files that would change if the check gave another result. */
@@ -55,9 +57,9 @@ async function notePassed(key: string, files: readonly string[]): Promise<void> 
   passed.set(key, {files, stamp, atMs: performance.now()});
 }
 
-export async function programReady(asking: Asking, name: string): Promise<Readiness> {
-  const path = asking.host.programs?.[name] ?? name;
-  const covered = onOwnStorage(asking, path);
+export async function programReady(act: Act, name: string): Promise<Readiness> {
+  const path = act.host.programs?.[name] ?? name;
+  const covered = onOwnStorage(act, path);
   if (covered !== null) return covered;
   if (!(await hasPassed(path, path.includes('/') ? recentStamp : toolStamp))) {
     const checked = await Deadline.in(statMs).race(checkProgram(path), null);
@@ -65,7 +67,7 @@ export async function programReady(asking: Asking, name: string): Promise<Readin
       const found = checked
         ? notReady(checked.fault)
         : unknown(`${path} is not responding to stat`);
-      return unlessProvided(asking, found, {path});
+      return unlessProvided(act, found, {path});
     }
     await notePassed(path, [checked.path]);
   }
@@ -74,51 +76,51 @@ export async function programReady(asking: Asking, name: string): Promise<Readin
 
 /** Runs `check` if the programs of the system that the driver calls are installed. */
 export async function withTools(
-  asking: Asking,
+  act: Act,
   names: readonly string[],
   check: () => Promise<Readiness>,
 ): Promise<Readiness> {
-  const tools = await Promise.all(names.map((name) => programReady(asking, name)));
+  const tools = await Promise.all(names.map((name) => programReady(act, name)));
   return tools.find(isFault) ?? check();
 }
 
 /** Checks the start command of an application, with its user, its folder and its variables. */
 export function commandReady(
-  asking: Asking,
+  act: Act,
   program: string,
   {runAs, ...stored}: WithStored & {readonly runAs: RunAs},
 ): Promise<Readiness> {
   return allOf(
-    programReady(asking, program),
-    userReady(asking, runAs),
-    runAs.cwd === null ? null : pathReady(asking, runAs.cwd, 'folder'),
-    variablesReady(asking, stored),
+    programReady(act, program),
+    userReady(act, runAs),
+    runAs.cwd === null ? null : pathReady(act, runAs.cwd, 'folder'),
+    variablesReady(act, stored),
   );
 }
 
 /** Starts a harmless program with the user and the limits, once for all that share them. */
-async function userReady(asking: Asking, runAs: RunAs): Promise<Readiness | null> {
+async function userReady(act: Act, runAs: RunAs): Promise<Readiness | null> {
   const {user, group, limits} = runAs;
   if (user === null && group === null && limits.size === 0) return null;
   const launch = {runAs: {...runAs, cwd: null}, program: '/bin/sh'};
   const key = launchKey(launch.runAs, launch.program);
   if (!(await hasPassed(key))) {
-    const why = await launchRefusal(launch, asking.context);
-    if (why !== null) return unlessProvided(asking, refusal(why), {path: launch.program});
+    const why = await launchRefusal(launch, restOf(act.context));
+    if (why !== null) return unlessProvided(act, refusal(why), {path: launch.program});
     await notePassed(key, ['/etc/passwd', '/etc/group']);
   }
   return ready(user === null ? 'its group and limits can be set' : `the user ${user} exists`);
 }
 
 export async function variablesReady(
-  asking: Asking,
+  act: Act,
   {stored = []}: WithStored,
 ): Promise<Readiness | null> {
   if (stored.length === 0) return null;
   const answers = stored.map(async (value) => {
-    const {fault} = await storedVariables({stored: [value]}, asking.context);
+    const {fault} = await storedVariables({stored: [value]}, act.context);
     const found = fault === null ? ready(`${storedPath(value)} can be read`) : refusal(fault);
-    return unlessProvided(asking, found, {path: storedPath(value)});
+    return unlessProvided(act, found, {path: storedPath(value)});
   });
   return allOf(...answers);
 }

@@ -12,9 +12,10 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {isWithin} from '../../fs/mount-table.ts';
 import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {inTime} from '../../../base/host/in-time.ts';
-import {isFault, statMs, unmeasured, type Asking} from './answers.ts';
+import {isFault, statMs, unmeasured} from './answers.ts';
 import type {Provided} from '../../../config/resources/traits.ts';
 import {kindOf} from '../../types.ts';
+import type {Act} from '../act.ts';
 
 export interface Need {
   /** A name without a folder is that of a program in our PATH. */
@@ -40,18 +41,18 @@ function madeBy(resource: ResourceConfig): Provided | null {
   return family === 'disk' || family === 'sync' ? 'devices' : 'anything';
 }
 
-function earlierOf({resource, context: {service}}: Asking): readonly ResourceConfig[] {
+function earlierOf({resource, context: {service}}: Act): readonly ResourceConfig[] {
   const at = service.resources.findIndex(({rid}) => rid === resource.rid);
   return service.resources.slice(0, Math.max(0, at)).filter(({disabled}) => !disabled);
 }
 
 /** All that runs before the resource starts. A command does not provide its own program. */
-function providersOf(asking: Asking, {path}: Need): readonly Provider[] {
-  const {triggers = [], placement} = asking.context.service;
-  const earlier = earlierOf(asking);
+function providersOf(act: Act, {path}: Need): readonly Provider[] {
+  const {triggers = [], placement} = act.context.service;
+  const earlier = earlierOf(act);
   const isBefore = ({moment}: Trigger): boolean => moment.endsWith('pre');
   const commands = [
-    ...[...triggers, ...asking.resource.triggers].filter(isBefore),
+    ...[...triggers, ...act.resource.triggers].filter(isBefore),
     ...earlier.flatMap((one) => one.triggers),
   ].filter(({action, command}) => action === 'start' && command[0] !== path);
   const others = [...placement.parents, ...placement.hardAffinity];
@@ -74,8 +75,8 @@ async function destination(path: string, linksLeft = linksMax): Promise<string> 
   return target === null ? here : destination(resolve(dirname(here), target), linksLeft - 1);
 }
 
-async function providerOf(asking: Asking, need: Need): Promise<Provider | undefined> {
-  const providers = providersOf(asking, need);
+async function providerOf(act: Act, need: Need): Promise<Provider | undefined> {
+  const providers = providersOf(act, need);
   if (providers.length === 0) return undefined;
   const places = await Promise.all(
     pathsOf(need).map((path) =>
@@ -100,33 +101,33 @@ function pathsOf({path}: Need): readonly string[] {
 
 /** Turns a fault into `n/a` if the start itself may remove it. */
 export async function unlessProvided(
-  asking: Asking,
+  act: Act,
   found: Readiness,
   need: Need = {},
 ): Promise<Readiness> {
-  const by = isFault(found) ? await providerOf(asking, need) : undefined;
+  const by = isFault(found) ? await providerOf(act, need) : undefined;
   return by === undefined ? found : unmeasured(`${found.detail}; ${by.name} may provide it`);
 }
 
 /** The answer for a path on a file system that the start mounts. What is there now is covered. */
-export function onOwnStorage(asking: Asking, path: string): Readiness | null {
+export function onOwnStorage(act: Act, path: string): Readiness | null {
   const isAround = (one: ResourceConfig): boolean => {
     const mount = kindOf(one).mount?.(one);
     return mount !== undefined && !one.standby && !one.encap && isWithin(path, mount.path);
   };
-  const by = earlierOf(asking).findLast(isAround);
+  const by = earlierOf(act).findLast(isAround);
   return by === undefined ? null : unmeasured(`${path} is on ${by.rid}, which the start mounts`);
 }
 
 /** Runs a search for disks, unless a resource of another type may have to make them first. */
 export async function unlessStacked(
-  asking: Asking,
+  act: Act,
   search: () => Promise<Readiness>,
 ): Promise<Readiness> {
   const need = {isDevice: true} as const;
-  const by = providersOf(asking, need).find(
-    ({type, makes}) => type !== asking.resource.type && typeof makes === 'string',
+  const by = providersOf(act, need).find(
+    ({type, makes}) => type !== act.resource.type && typeof makes === 'string',
   );
   if (by !== undefined) return unmeasured(`its disks may appear only after ${by.name}`);
-  return unlessProvided(asking, await search(), need);
+  return unlessProvided(act, await search(), need);
 }

@@ -11,23 +11,25 @@
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IscsiShare, LunIdentity} from './type.ts';
-import type {Driver, DriverContext, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {Places} from '../../../base/common/places.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readSecret} from './chap-file.ts';
 import {inquire} from './inquiry.ts';
 import {keepIdentity, readKept} from './kept-identity.ts';
 import {guestStem, type Seen, type Target, type TargetServer} from './server-types.ts';
 import {serverFor} from './servers.ts';
-import {lookOf, runAll, type CommandFault, type Order} from './share-order.ts';
+import {lookOf, runAll, type CommandFault} from './share-order.ts';
 import {isOfTrial} from './trial-names.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, notReady, ready, refusal} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
 
 /**
  * Time limit for asking the iSCSI server for the identity of a disk, ms. The answer usually comes
@@ -43,37 +45,30 @@ const goneMsMax = 5_000;
  */
 const changing = new Places(1);
 
-export function createIscsiShareDriver(host: DriverHost): Driver<IscsiShare> {
-  const order = (resource: IscsiShare, context: DriverContext): Order => ({
-    host,
-    resource,
-    context,
-    sinceMs: performance.now(),
-  });
-  const change = (work: () => Promise<Untimed>) => timed(() => changing.within(work));
+export function createIscsiShareDriver(host: DriverHost): DefinedDriver<IscsiShare> {
   // The targets that should exist: they were up, and this daemon has not removed them. With this
   // set, a probe can report that a target has disappeared unexpectedly.
   const served = new Set<string>();
-  return {
+  return defineDriver(host, {
     type: 'share.iscsi',
     label: ({iqn, lun}) => `${iqn} lun ${lun}`,
     describe: ({device, iqn}, action) =>
       action === 'start' ? [`serve ${device} as ${iqn}`] : [`remove the target ${iqn}`],
-    foresee: (resource, action, context) => foresee(order(resource, context), action),
-    async probe(resource, context) {
-      const {iqn} = resource;
-      const found = await probe(order(resource, context), served.has(iqn));
+    foresee,
+    async probe(act) {
+      const {iqn} = act.resource;
+      const found = await probe(act, served.has(iqn));
       if (found.state === 'up') served.add(iqn);
       return found;
     },
-    ready: (resource, context) => shareReady(order(resource, context)),
-    start: (resource, context) => change(() => start(order(resource, context))),
-    async stop(resource, context) {
-      const outcome = await change(() => stop(order(resource, context)));
-      if (outcome.kind === 'done') served.delete(resource.iqn);
+    ready: shareReady,
+    start: (act) => changing.within(() => start(act)),
+    async stop(act) {
+      const outcome = await changing.within(() => stop(act));
+      if (outcome.kind === 'done') served.delete(act.resource.iqn);
       return outcome;
     },
-  };
+  });
 }
 
 interface Found {
@@ -84,12 +79,12 @@ interface Found {
 }
 
 /** Reads the target's state. Returns an error message if this fails. */
-async function look(order: Order): Promise<Found | string> {
-  const {host, resource} = order;
+async function look(act: Act<IscsiShare>): Promise<Found | string> {
+  const {host, resource} = act;
   const server = await serverFor(resource, host);
   if (typeof server === 'string') return server;
   try {
-    const seen = await server.look(lookOf(order), resource);
+    const seen = await server.look(lookOf(act), resource);
     return {server, seen, there: seen.targets.find(({iqn}) => iqn === resource.iqn) ?? null};
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -130,10 +125,10 @@ function isTried({device}: IscsiShare, {units}: Target): boolean {
   return units.some((unit) => unit.device !== device && isOfTrial(unit.device));
 }
 
-async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
-  const {resource} = order;
+async function probe(act: Act<IscsiShare>, wasServed: boolean): Promise<ProbeOutcome> {
+  const {resource} = act;
   const {iqn, device, identity} = resource;
-  const found = await look(order);
+  const found = await look(act);
   if (typeof found === 'string') return answer('unknown', found);
   const {there} = found;
   if (there === null) {
@@ -149,21 +144,21 @@ async function probe(order: Order, wasServed: boolean): Promise<ProbeOutcome> {
   return answer('up', `${device} is served as naa.${identity.naa}`);
 }
 
-async function shareReady(order: Order): Promise<Readiness> {
-  const {resource} = order;
+async function shareReady(act: Act<IscsiShare>): Promise<Readiness> {
+  const {resource} = act;
   const secret = await readSecret(resource);
   const fault = typeof secret === 'object' ? secret?.fault : undefined;
   return allOf(
-    unlessProvided(order, await serverReady(order)),
-    pathReady(order, resource.device, 'device or file'),
-    fault === undefined ? null : unlessProvided(order, refusal(fault), {path: resource.chap!.file}),
+    unlessProvided(act, await serverReady(act)),
+    pathReady(act, resource.device, 'device or file'),
+    fault === undefined ? null : unlessProvided(act, refusal(fault), {path: resource.chap!.file}),
   );
 }
 
-async function serverReady(order: Order): Promise<Readiness> {
-  const found = await look(order);
+async function serverReady(act: Act<IscsiShare>): Promise<Readiness> {
+  const found = await look(act);
   if (typeof found === 'string') return refusal(found);
-  const {resource} = order;
+  const {resource} = act;
   const {server, seen, there} = found;
   const difference =
     there === null || isTried(resource, there) ? null : differenceOf(resource, there);
@@ -174,10 +169,10 @@ async function serverReady(order: Order): Promise<Readiness> {
     : notReady(`the iSCSI server does not support ${lacks}`);
 }
 
-async function start(order: Order): Promise<Untimed> {
-  const {resource, context} = order;
+async function start(act: Act<IscsiShare>): Promise<Untimed> {
+  const {resource, context} = act;
   const {iqn, device, identity} = resource;
-  let found = await look(order);
+  let found = await look(act);
   if (typeof found === 'string') return refused(found);
   // If a disaster recovery test (`ha dr test`) is serving a clone through this iSCSI target, remove
   // the test's target. A real start has priority over a test.
@@ -186,8 +181,8 @@ async function start(order: Order): Promise<Untimed> {
       `${iqn} serves a test clone made by "ha dr test". ` +
         'Removing this target so that the service can start',
     );
-    await runAll(order, 'start', found.server.drop(resource, found.seen));
-    found = await look(order);
+    await runAll(act, 'start', found.server.drop(resource, found.seen));
+    found = await look(act);
     if (typeof found === 'string') return refused(found);
   }
   const {server, there} = found;
@@ -204,37 +199,37 @@ async function start(order: Order): Promise<Untimed> {
     return refused(`this host's iSCSI server does not support ${lacks}`, 'unsupported');
   const secret = await readSecret(resource);
   if (typeof secret === 'object' && secret !== null) return refused(secret.fault);
-  const kept = await readKept(order);
+  const kept = await readKept(act);
   if (kept?.fault != null) return refused(kept.fault);
-  const fault = await open(order, found, secret);
+  const fault = await open(act, found, secret);
   if (fault === null) {
-    await keepIdentity(order, kept);
+    await keepIdentity(act, kept);
     return {kind: 'done', detail: `${device} is served as naa.${identity.naa}`};
   }
   // The start has failed before all clients had access. An incomplete target is of no use, so it is
   // removed.
-  const dropped = await drop(order, 'start');
+  const dropped = await drop(act, 'start');
   return {kind: 'failed', detail: fault, ...(dropped === null ? {untouched: true} : {})};
 }
 
 /** Creates the target. The clients get access LAST, after the identity of the disk was checked. */
 async function open(
-  order: Order,
+  act: Act<IscsiShare>,
   {server, seen}: Found,
   secret: string | null,
 ): Promise<string | null> {
-  const {resource} = order;
+  const {resource} = act;
   const {iqn, lun, identity} = resource;
   // The target has no CHAP secret during the identity check. To keep others out, it admits only one
   // initiator, whose name is random.
   const guest = `${guestStem}${randomBytes(8).toString('hex')}`;
-  const begun = await runAll(order, 'start', server.setUp(resource, seen, guest));
+  const begun = await runAll(act, 'start', server.setUp(resource, seen, guest));
   if (begun !== null) return begun.text;
-  const found = await ask(order, server, guest);
+  const found = await ask(act, server, guest);
   const difference = typeof found === 'string' ? found : otherThan(identity, found, server);
   if (difference !== null)
     return `${iqn} lun ${lun} failed the identity check, so no client gets access: ${difference}`;
-  const opened = await runAll(order, 'start', server.open(resource, seen, {guest, secret}));
+  const opened = await runAll(act, 'start', server.open(resource, seen, {guest, secret}));
   return opened?.text ?? null;
 }
 
@@ -242,17 +237,17 @@ async function open(
  * Reads the disk's identity, with retries, because some servers need a moment to serve a new disk.
  */
 async function ask(
-  order: Order,
+  act: Act<IscsiShare>,
   server: TargetServer,
   guest: string,
 ): Promise<LunIdentity | string> {
-  const {iqn, lun} = order.resource;
-  const {deadlineMs, signal} = order.context;
-  const dueMs = Math.min(performance.now() + inquiryMsMax, order.sinceMs + deadlineMs);
+  const {iqn, lun} = act.resource;
+  const {deadline, signal} = act.context;
+  const wait = deadline.atMost(inquiryMsMax);
   try {
-    const portal = await server.portal(lookOf(order), order.resource);
+    const portal = await server.portal(lookOf(act), act.resource);
     for (;;) {
-      const restMs = dueMs - performance.now();
+      const restMs = wait.leftMs;
       const found = await inquire({...portal, iqn, lun, initiator: guest}, restMs);
       if (typeof found !== 'string' || restMs < 2 * againMs) return found;
       if (signal.aborted) return found;
@@ -277,21 +272,21 @@ function otherThan(
 }
 
 /** Removes the target. Returns null if it is completely gone, otherwise the error. */
-async function drop(order: Order, action: 'start' | 'stop'): Promise<CommandFault | null> {
-  const found = await look(order);
+async function drop(act: Act<IscsiShare>, action: 'start' | 'stop'): Promise<CommandFault | null> {
+  const found = await look(act);
   if (typeof found === 'string') return {text: found, isUnknown: true};
   const {server, seen, there} = found;
   if (there === null) return null;
-  const fault = await runAll(order, action, server.drop(order.resource, seen));
+  const fault = await runAll(act, action, server.drop(act.resource, seen));
   if (fault !== null) return fault;
-  const dueMs = performance.now() + goneMsMax;
+  const wait = Deadline.in(goneMsMax);
   for (;;) {
-    const left = await look(order);
+    const left = await look(act);
     if (typeof left === 'string') return {text: left, isUnknown: true};
     if (left.there === null) return null;
-    if (performance.now() > dueMs) {
+    if (wait.isOver) {
       return {
-        text: `${order.resource.iqn} still exists, although its removal was requested`,
+        text: `${act.resource.iqn} still exists, although its removal was requested`,
         isUnknown: false,
       };
     }
@@ -299,10 +294,10 @@ async function drop(order: Order, action: 'start' | 'stop'): Promise<CommandFaul
   }
 }
 
-async function stop(order: Order): Promise<Untimed> {
-  const {resource} = order;
+async function stop(act: Act<IscsiShare>): Promise<Untimed> {
+  const {resource} = act;
   const {iqn, device} = resource;
-  const found = await look(order);
+  const found = await look(act);
   if (typeof found === 'string') return {kind: 'unknown', detail: found};
   if (found.there === null) return {kind: 'done', detail: `${iqn} is not served`};
   if (isForeign(resource, found.there)) {
@@ -316,15 +311,15 @@ async function stop(order: Order): Promise<Untimed> {
       'mismatch',
     );
   }
-  const fault = await drop(order, 'stop');
+  const fault = await drop(act, 'stop');
   if (fault === null) return {kind: 'done', detail: `${iqn} is no longer served`};
   return {kind: fault.isUnknown ? 'unknown' : 'failed', detail: fault.text};
 }
 
 /** The commands that a start or stop would run now. */
-async function foresee(order: Order, action: 'start' | 'stop'): Promise<readonly string[]> {
-  const {resource} = order;
-  const found = await look(order);
+async function foresee(act: Act<IscsiShare>, action: 'start' | 'stop'): Promise<readonly string[]> {
+  const {resource} = act;
+  const found = await look(act);
   if (typeof found === 'string') return [`(${found})`];
   const {server, seen, there} = found;
   if ((there === null) === (action === 'stop')) return [];

@@ -6,10 +6,10 @@
  */
 
 import type {IscsiShare} from './type.ts';
-import {call, withRest} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
-import type {Order} from './share-order.ts';
 import {volumeOf} from './trial-names.ts';
+import type {Act} from '../../kit/act.ts';
 
 export interface Kept {
   readonly dataset: string;
@@ -31,23 +31,22 @@ const valueOf = ({iqn, lun, identity}: IscsiShare): string =>
  * Reads the disk's identity from a property of its ZFS dataset. The disk must be a ZFS volume, or
  * an image file on ZFS in a service that uses ZFS replication. Otherwise returns null.
  */
-export async function readKept(order: Order, from?: string): Promise<Kept | null> {
-  const {resource, context} = order;
+export async function readKept(act: Act<IscsiShare>, from?: string): Promise<Kept | null> {
+  const {resource, context} = act;
   const {device} = resource;
   const isCopied = context.service.resources.some(({type}) => type === 'task.zfs');
   const asked = from ?? volumeOf(device) ?? (isCopied ? device : null);
   if (asked === null) return null;
   const property = propertyOf(resource);
   const argv = ['zfs', 'get', '-H', '-o', 'name,value', property, asked];
-  const within = withRest(context, order.sinceMs);
-  const result = await call({...order, context: within, action: 'status', argv});
+  const result = await call({...act, action: 'status', argv});
   const isExited = result.kind === 'exited';
   // The disk is not on ZFS, or this version of ZFS can not find the dataset of a path.
   const isElsewhere = /not a ZFS filesystem|invalid dataset name/.test(result.stderr);
   if (isExited && isElsewhere) return null;
   const [, dataset, value] = /^([^\t]+)\t(.*)$/m.exec(result.stdout) ?? [];
   if (!isExited || result.code !== 0 || dataset === undefined || value === undefined) {
-    const why = sentence({program: 'zfs get', result, deadlineMs: within.deadlineMs});
+    const why = sentence('zfs get', result);
     const fault = `the stored identity of ${asked} can not be read: ${why}`;
     return {dataset: asked, value: null, fault};
   }
@@ -65,13 +64,13 @@ export async function readKept(order: Order, from?: string): Promise<Kept | null
  * Stores the disk's identity in its ZFS dataset, if none is stored there yet. A failure is only
  * logged: clients already see the right identity, and the next start tries again.
  */
-export async function keepIdentity(order: Order, kept: Kept | null): Promise<void> {
+export async function keepIdentity(act: Act<IscsiShare>, kept: Kept | null): Promise<void> {
   if (kept?.value !== '-') return;
-  const context = withRest(order.context, order.sinceMs);
-  const argv = ['zfs', 'set', `${propertyOf(order.resource)}=${valueOf(order.resource)}`];
-  const result = await call({...order, context, action: 'start', argv: [...argv, kept.dataset]});
+  const {context} = act;
+  const argv = ['zfs', 'set', `${propertyOf(act.resource)}=${valueOf(act.resource)}`];
+  const result = await call({...act, action: 'start', argv: [...argv, kept.dataset]});
   if (result.kind === 'exited' && result.code === 0) return;
-  const why = sentence({program: 'zfs set', result, deadlineMs: context.deadlineMs});
+  const why = sentence('zfs set', result);
   context.log(
     `the identity of the disk was not stored in ${kept.dataset}: ${why}. ` +
       'ha will retry when the service next starts',

@@ -1,20 +1,13 @@
 /** Runs the commands for one start, stop or probe of an iSCSI disk. */
 
 import type {IscsiShare} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call} from '../../kit/call.ts';
 import type {RunResult} from '../../../base/host/run.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {sentence, type Ran} from '../../kit/outcome.ts';
 import type {Command, Look} from './server-types.ts';
-
-export interface Order {
-  readonly host: DriverHost;
-  readonly resource: IscsiShare;
-  readonly context: DriverContext;
-  readonly sinceMs: number;
-}
+import type {Act} from '../../kit/act.ts';
 
 const isDone = ({kind, code}: RunResult): boolean => kind === 'exited' && code === 0;
 
@@ -26,14 +19,14 @@ export interface CommandFault {
   readonly isUnknown: boolean;
 }
 
-export function lookOf(order: Order): Look {
+export function lookOf(act: Act<IscsiShare>): Look {
   return {
-    root: order.host.root ?? '',
+    root: act.host.root ?? '',
     async ask(argv, nothing) {
-      const result = await run(order, 'status', {argv});
+      const result = await run(act, 'status', {argv});
       if (isDone(result)) return result.stdout;
       if (nothing?.test(`${result.stderr}${result.stdout}`) === true) return '';
-      throw new Error(said(order, argv, result));
+      throw new Error(said(argv, result));
     },
   };
 }
@@ -43,12 +36,11 @@ export function lookOf(order: Order): Look {
  * not. So a command with a secret in its arguments is run as a `status` action, to keep the secret
  * out of the log.
  */
-function run(order: Order, action: 'start' | 'stop' | 'status', command: Command) {
+function run(act: Act<IscsiShare>, action: 'start' | 'stop' | 'status', command: Command) {
   const {argv, input, isSecret} = command;
-  const context = withRest(order.context, order.sinceMs);
   const how = isSecret === true ? 'status' : action;
   const about = {argv, outputBytesMax: listBytesMax, ...(input === undefined ? {} : {input})};
-  return call({...order, context, action: how, ...about});
+  return call({...act, action: how, ...about});
 }
 
 const hints: readonly (readonly [RegExp, string])[] = [
@@ -63,29 +55,29 @@ const hints: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-function said({context}: Order, argv: readonly string[], result: RunResult): string {
+function said(argv: readonly string[], result: Ran): string {
   const hint = hints.find(([pattern]) => pattern.test(result.stderr))?.[1];
   const program = commandLine(argv.slice(0, 7));
-  const text = sentence({program, result, deadlineMs: context.deadlineMs});
+  const text = sentence(program, result);
   return hint === undefined ? text : `${text}: ${hint}`;
 }
 
 /** Runs the commands. Returns null if all of them succeeded, otherwise the first error. */
 export async function runAll(
-  order: Order,
+  act: Act<IscsiShare>,
   action: 'start' | 'stop',
   commands: readonly Command[],
 ): Promise<CommandFault | null> {
   for (const command of commands) {
     let {argv} = command;
-    let result = await run(order, action, command);
+    let result = await run(act, action, command);
     if (command.orElse !== undefined && result.kind === 'exited' && result.code !== 0) {
       argv = command.orElse;
-      result = await run(order, action, {argv});
+      result = await run(act, action, {argv});
     }
     if (isDone(result) || (command.mayFail === true && result.kind === 'exited')) continue;
     const words = command.isSecret === true ? argv.slice(0, 7) : argv;
-    return {text: said(order, words, result), isUnknown: result.began && result.kind !== 'exited'};
+    return {text: said(words, result), isUnknown: result.began && result.kind !== 'exited'};
   }
   return null;
 }

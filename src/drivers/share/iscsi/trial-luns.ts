@@ -7,13 +7,13 @@
 
 import type {IscsiShare} from './type.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {createIscsiShareDriver} from './driver.ts';
 import {readKept} from './kept-identity.ts';
 import {volumeOf} from './trial-names.ts';
 import {untilDevice} from './volume-device.ts';
+import {restOf, type ActContext} from '../../kit/context.ts';
 
 export interface TrialPlace {
   /** The name of the replicated dataset on the node that runs the service (the key `src`). */
@@ -27,7 +27,7 @@ export interface TrialPlace {
 
 interface TrialContext {
   readonly host: DriverHost;
-  readonly context: DriverContext;
+  readonly context: ActContext;
   readonly place: TrialPlace;
 }
 
@@ -42,11 +42,10 @@ export async function showLuns(at: TrialContext): Promise<readonly string[] | st
       lines.push(rivals);
       continue;
     }
-    const sinceMs = performance.now();
-    const kept = await readKept({host, resource: share, context, sinceMs}, copy);
+    const kept = await readKept({host, resource: share, context}, copy);
     if (kept?.fault != null) return kept.fault;
     await untilDevice(trial.device, context);
-    const outcome = await driver.start(trial, context);
+    const outcome = await driver.start(trial, restOf(context));
     if (outcome.kind !== 'done') return `${share.rid}: ${outcome.detail}`;
     const {iqn, lun, clients, identity} = share;
     const login = ['iscsiadm', '-m', 'node', '-T', iqn, '-p', host.node, '-o', 'new', '-l'];
@@ -86,7 +85,7 @@ function rivalsOf({rid, clients, clientsElsewhere}: IscsiShare, {node}: DriverHo
 export async function hideLuns({host, context, place}: TrialContext): Promise<string | null> {
   const driver = createIscsiShareDriver(host);
   for (const {trial} of lunsOf(context.service, place)) {
-    const {kind, untouched, detail} = await driver.stop(trial, context);
+    const {kind, untouched, detail} = await driver.stop(trial, restOf(context));
     if (kind !== 'done' && untouched !== true) return `${trial.rid}: ${detail}`;
   }
   return null;

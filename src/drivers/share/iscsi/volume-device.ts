@@ -1,8 +1,9 @@
 /** The device of a ZFS volume appears only after the command that has imported or cloned it. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {DriverContext} from '../../../failover/types.ts';
 import {identify} from '../../fs/device-identity.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 /** How long to wait for it, ms. */
 const deviceMsMax = 30_000;
@@ -11,12 +12,11 @@ const againMs = 100;
 /** Waits for at most half of the time that is left. What needs the device reports its absence. */
 export async function untilDevice(
   path: string,
-  {signal, deadlineMs}: Pick<DriverContext, 'signal' | 'deadlineMs'>,
+  {signal, deadline}: Pick<ActContext, 'signal' | 'deadline'>,
 ): Promise<void> {
-  const waitMs = Math.min(deviceMsMax, deadlineMs / 2);
-  const dueMs = performance.now() + waitMs;
-  while (!signal.aborted && performance.now() < dueMs) {
-    if ((await identify(path, waitMs)) !== 'missing') return;
+  const wait = Deadline.in(Math.min(deviceMsMax, deadline.leftMs / 2));
+  while (!signal.aborted && !wait.isOver) {
+    if ((await identify(path, wait.limitMs)) !== 'missing') return;
     await sleep(againMs);
   }
 }

@@ -5,14 +5,14 @@
  */
 
 import type {NfsClient, NfsShare} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {identify} from '../../fs/device-identity.ts';
-import {outcomeOf, refused, timed, type Untimed} from '../../kit/outcome.ts';
+import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {clientWord} from './nfs-client.ts';
-import {readExports, statMs, type Order} from './nfs-table.ts';
+import {readExports, statMs} from './nfs-table.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, ready, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
@@ -20,17 +20,18 @@ import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import {servesNfs} from '../../../base/os/linux/share-servers.ts';
+import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
 
-export function createNfsShareDriver(host: DriverHost): Driver<NfsShare> {
-  return {
+export function createNfsShareDriver(host: DriverHost): DefinedDriver<NfsShare> {
+  return defineDriver(host, {
     type: 'share.nfs',
     label: ({path}) => path,
     describe: (resource, action) => commandsOf(resource, action).map((argv) => commandLine(argv)),
-    probe: (resource, context) => probe({host, resource, context}),
-    ready: (resource, context) => shareReady({host, resource, context}),
-    start: (resource, context) => timed(() => start({host, resource, context})),
-    stop: (resource, context) => timed(() => stop({host, resource, context})),
-  };
+    probe,
+    ready: shareReady,
+    start,
+    stop,
+  });
 }
 
 function commandsOf(
@@ -51,10 +52,10 @@ function takeCommand({client}: NfsClient, path: string): readonly string[] {
   return ['exportfs', '-u', `${clientWord(client)}:${path}`];
 }
 
-async function probe(order: Order): Promise<ProbeOutcome> {
-  const seen = await readExports(order);
+async function probe(act: Act<NfsShare>): Promise<ProbeOutcome> {
+  const seen = await readExports(act);
   if (typeof seen === 'string') return answer('unknown', seen);
-  const {path} = order.resource;
+  const {path} = act.resource;
   const {given, missing, otherwise} = seen;
   if (given.length === 0 && otherwise.length === 0)
     return answer('down', `${path} is not exported`);
@@ -69,7 +70,7 @@ async function probe(order: Order): Promise<ProbeOutcome> {
       'mismatch',
     );
   }
-  return upWith(path, given, await serves(order.host));
+  return upWith(path, given, await serves(act.host));
 }
 
 /** The answer of a probe that has found the export. */
@@ -84,35 +85,31 @@ export function upWith(path: string, clients: readonly string[], isServed: boole
   };
 }
 
-function shareReady(order: Order): Promise<Readiness> {
-  return withTools(order, ['exportfs'], async () =>
-    allOf(
-      pathReady(order, order.resource.path, 'folder'),
-      serverReady(order, await serves(order.host)),
-    ),
+function shareReady(act: Act<NfsShare>): Promise<Readiness> {
+  return withTools(act, ['exportfs'], async () =>
+    allOf(pathReady(act, act.resource.path, 'folder'), serverReady(act, await serves(act.host))),
   );
 }
 
 /** A start succeeds without a server, but no client gets the folder. */
-export async function serverReady(order: Order, isServed: boolean): Promise<Readiness> {
+export async function serverReady(act: Act<NfsShare>, isServed: boolean): Promise<Readiness> {
   if (isServed) return ready('an NFS server runs');
-  const app = order.context.service.resources.find(
+  const app = act.context.service.resources.find(
     ({type, disabled}) => !disabled && familyOf(type) === 'app',
   );
   if (app !== undefined) return unmeasured(`${app.rid} may start the NFS server`);
-  return unlessProvided(order, unknown('no NFS server runs'));
+  return unlessProvided(act, unknown('no NFS server runs'));
 }
 
 const serves = (host: DriverHost): Promise<boolean> => servesNfs(host.root ?? '');
 
-async function start(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const {path} = order.resource;
+async function start(act: Act<NfsShare>): Promise<Untimed> {
+  const {path} = act.resource;
   const found = await identify(path, statMs);
   if (found === 'hung') return refused(`${path} is not responding to stat`, 'unreachable');
   if (found === 'missing') return refused(`${path}: no such folder`, 'absent');
   if (found.kind !== 'folder') return refused(`${path} is not a folder`, 'mismatch');
-  return callAll(order, {action: 'start', sinceMs, path: found.path});
+  return callAll(act, {action: 'start', path: found.path});
 }
 
 /**
@@ -122,16 +119,15 @@ async function start(order: Order): Promise<Untimed> {
  * The first attempt uses the path with symbolic links resolved. If that fails, the path is tried as
  * configured, because older versions of exportfs store paths without resolving them.
  */
-async function stop(order: Order): Promise<Untimed> {
-  const sinceMs = performance.now();
-  const {path} = order.resource;
+async function stop(act: Act<NfsShare>): Promise<Untimed> {
+  const {path} = act.resource;
   const found = await identify(path, statMs);
   const real = typeof found === 'string' ? path : found.path;
   let outcome: Untimed = {kind: 'done', detail: `${path} is not exported`};
   for (const one of new Set([real, path])) {
-    outcome = await callAll(order, {action: 'stop', sinceMs, path: one});
+    outcome = await callAll(act, {action: 'stop', path: one});
     if (outcome.kind !== 'failed') return outcome;
-    const seen = await readExports({...order, context: withRest(order.context, sinceMs)});
+    const seen = await readExports(act);
     if (typeof seen !== 'string' && seen.given.length + seen.otherwise.length === 0) {
       return {kind: 'done', detail: `${path} is not exported`};
     }
@@ -141,7 +137,6 @@ async function stop(order: Order): Promise<Untimed> {
 
 interface Calls {
   readonly action: 'start' | 'stop';
-  readonly sinceMs: number;
   /** The folder's path, with symbolic links resolved. */
   readonly path: string;
 }
@@ -150,14 +145,12 @@ interface Calls {
  * Runs exportfs for each client. A start ends at the first failure. A stop continues with the other
  * clients, unless a command's result is unknown.
  */
-async function callAll(order: Order, {action, sinceMs, path}: Calls): Promise<Untimed> {
-  let worst: Untimed = {kind: 'done', detail: `${order.resource.path}: ${action} done`};
+async function callAll(act: Act<NfsShare>, {action, path}: Calls): Promise<Untimed> {
+  let worst: Untimed = {kind: 'done', detail: `${act.resource.path}: ${action} done`};
   let hasEffect = false;
-  for (const argv of commandsOf({...order.resource, path}, action)) {
-    const context = withRest(order.context, sinceMs);
-    const result = await call({...order, context, action, argv});
-    const {deadlineMs} = order.context;
-    const outcome = outcomeOf({program: commandLine(argv), result, deadlineMs});
+  for (const argv of commandsOf({...act.resource, path}, action)) {
+    const result = await call({...act, action, argv});
+    const outcome = outcomeOf(commandLine(argv), result);
     // If the address of a host is unknown, exportfs skips the host and prints a message, but exits
     // with 0.
     const isLeftOut = action === 'start' && result.stderr.includes('Failed to resolve');

@@ -6,40 +6,41 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NfsShare} from './type.ts';
-import type {Driver, ProbeOutcome} from '../../../failover/types.ts';
+import type {ProbeOutcome} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {everyone, exportLines, type ExportLine} from '../../../base/common/mountd-exports.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import * as mountd from '../../../base/os/freebsd/mountd.ts';
 import type {Query} from '../../../base/os/parts/storage.ts';
-import {call, withRest, type DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {identify} from '../../fs/device-identity.ts';
-import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
+import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {allOf, notReady, unknown} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {answer} from '../../kit/verdict.ts';
 import {linesOf, setLines} from './exports-file.ts';
 import {isSameClient} from './nfs-client.ts';
-import {statMs, type Order} from './nfs-table.ts';
+import {statMs} from './nfs-table.ts';
 import {serverReady, upWith} from './driver.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
+import {defineDriver, runStep, type DefinedDriver, type Act} from '../../kit/act.ts';
 
 const pauseMs = 100;
 /** How long mountd may take to read its files. It looks up host names meanwhile. */
 const reloadMsMax = 15_000;
 
-export function createMountdDriver(host: DriverHost): Driver<NfsShare> {
-  return {
+export function createMountdDriver(host: DriverHost): DefinedDriver<NfsShare> {
+  return defineDriver(host, {
     type: 'share.nfs',
     label: ({path}) => path,
     describe,
-    probe: (resource, context) => new Share({host, resource, context}).probe(),
-    ready: (resource, context) => new Share({host, resource, context}).ready(),
-    start: (resource, context) => timed(() => new Share({host, resource, context}).start()),
-    stop: (resource, context) => timed(() => new Share({host, resource, context}).stop()),
-  };
+    probe: (act) => new Share(act).probe(),
+    ready: (act) => new Share(act).ready(),
+    start: (act) => new Share(act).start(),
+    stop: (act) => new Share(act).stop(),
+  });
 }
 
 function describe(resource: NfsShare, action: 'start' | 'stop'): readonly string[] {
@@ -63,19 +64,19 @@ const isListed = (listed: readonly string[], line: ExportLine): boolean =>
 
 /** One action on a share. All its commands share one time limit. */
 class Share {
-  readonly #order: Order;
-  readonly #sinceMs = performance.now();
+  readonly #act: Act<NfsShare>;
+
   readonly #path: string;
   readonly #root: string;
   readonly #lines: readonly ExportLine[];
   /** Why the share has no lines. */
   readonly #fault: string | null;
 
-  constructor(order: Order) {
-    const lines = exportLines(order.resource);
-    this.#order = order;
-    this.#path = order.resource.path;
-    this.#root = order.host.root ?? '';
+  constructor(act: Act<NfsShare>) {
+    const lines = exportLines(act.resource);
+    this.#act = act;
+    this.#path = act.resource.path;
+    this.#root = act.host.root ?? '';
     this.#lines = lines.ok ? lines.value : [];
     this.#fault = lines.ok ? null : lines.error;
   }
@@ -106,15 +107,15 @@ class Share {
   }
 
   ready(): Promise<Readiness> {
-    const order = this.#order;
-    return withTools(order, ['showmount'], async () => {
+    const act = this.#act;
+    return withTools(act, ['showmount'], async () => {
       if (this.#fault !== null) return notReady(this.#fault);
       const daemons = await this.#daemons();
       if (typeof daemons === 'string') return unknown(daemons);
       if (daemons.fault !== null) return notReady(daemons.fault, mountd.mountdRemedy);
       const listed = await this.#listed();
       if (typeof listed === 'string') return unknown(listed);
-      return allOf(pathReady(order, this.#path, 'folder'), serverReady(order, daemons.hasNfsd));
+      return allOf(pathReady(act, this.#path, 'folder'), serverReady(act, daemons.hasNfsd));
     });
   }
 
@@ -195,25 +196,23 @@ class Share {
    */
   async #tell(lines: readonly ExportLine[], mayStart: boolean): Promise<Untimed | null> {
     const texts = lines.map(({text}) => text);
-    for (const text of texts) this.#order.context.log(`${mountd.exportsFile}: ${text}`);
+    for (const text of texts) this.#act.context.log(`${mountd.exportsFile}: ${text}`);
     const daemons = (await setLines(this.#root, this.#path, texts)) ?? (await this.#daemons());
     if (typeof daemons === 'string') return {kind: 'failed', detail: daemons};
     if (daemons.pid === null && !mayStart) return null;
     const argv = daemons.pid === null ? mountd.startCommand : mountd.reloadCommand(daemons.pid);
-    const order = this.#within();
-    const result = await call({...order, action: lines.length > 0 ? 'start' : 'stop', argv});
-    const {deadlineMs} = order.context;
-    const {kind, detail} = outcomeOf({program: commandLine(argv), result, deadlineMs});
+    const action = lines.length > 0 ? 'start' : 'stop';
+    const {kind, detail} = await runStep(this.#act, action, argv, commandLine(argv));
     return kind === 'done' ? null : {kind, detail};
   }
 
   /** Repeats `check` until it finds no fault. Half of the time is left for the last look. */
   async #until(check: () => Promise<string | null>): Promise<string | null> {
-    const {deadlineMs, signal} = this.#within().context;
-    const dueMs = performance.now() + Math.min(reloadMsMax, deadlineMs / 2);
+    const {deadline, signal} = this.#act.context;
+    const wait = Deadline.in(Math.min(reloadMsMax, deadline.leftMs / 2));
     for (;;) {
       const fault = await check();
-      if (fault === null || signal.aborted || performance.now() >= dueMs) return fault;
+      if (fault === null || signal.aborted || wait.isOver) return fault;
       await sleep(pauseMs);
     }
   }
@@ -250,23 +249,19 @@ class Share {
   }
 
   #daemons(): Promise<mountd.Daemons | string> {
-    return Deadline.in(this.#order.context.deadlineMs).race(
+    return this.#act.context.deadline.race(
       mountd.readDaemons(this.#query, this.#root),
       'mountd does not answer',
     );
   }
 
   readonly #query: Query = async (argv) => {
-    const order = this.#within();
-    const result = await call({...order, action: 'status', argv, outputBytesMax: listBytesMax});
-    const asked = {program: commandLine(argv), result, deadlineMs: order.context.deadlineMs};
-    const isDone = result.kind === 'exited' && result.code === 0;
-    return {stdout: result.stdout, fault: isDone ? '' : sentence(asked)};
-  };
+    const act = this.#act;
+    const result = await call({...act, action: 'status', argv, outputBytesMax: listBytesMax});
 
-  #within(): Order {
-    return {...this.#order, context: withRest(this.#order.context, this.#sinceMs)};
-  }
+    const isDone = result.kind === 'exited' && result.code === 0;
+    return {stdout: result.stdout, fault: isDone ? '' : sentence(commandLine(argv), result)};
+  };
 }
 
 function foreign(path: string): string {

@@ -6,18 +6,13 @@
 
 import {readFile} from 'node:fs/promises';
 import type {NfsShare} from './type.ts';
-import type {DriverContext} from '../../../failover/types.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {identify} from '../../fs/device-identity.ts';
 import {judgeShare, parseEtab, type Export, type ShareVerdict} from './etab.ts';
 import {isHostName, isSameClient} from './nfs-client.ts';
 import {hostLookup} from '../../../base/os/linux/network-files.ts';
-
-export interface Order {
-  readonly host: DriverHost;
-  readonly resource: NfsShare;
-  readonly context: DriverContext;
-}
+import type {Act} from '../../kit/act.ts';
+import {stepOf} from '../../kit/context.ts';
 
 const etab = '/var/lib/nfs/etab';
 /**
@@ -32,19 +27,19 @@ const resolveMs = 2_000;
  * Finds out to which clients the folder is exported. Returns an error message if the export table
  * can not be read. A missing table means that nothing is exported.
  */
-export async function readExports(order: Order): Promise<ShareVerdict | string> {
-  const exports = await readTable(order.host);
+export async function readExports(act: Act<NfsShare>): Promise<ShareVerdict | string> {
+  const exports = await readTable(act.host);
   if (typeof exports === 'string') return exports;
-  const path = await entryPath(order.resource, exports);
-  if (path === null) return `${order.resource.path} is not responding to stat`;
-  const verdict = judgeShare({...order.resource, path}, exports);
+  const path = await entryPath(act.resource, exports);
+  if (path === null) return `${act.resource.path} is not responding to stat`;
+  const verdict = judgeShare({...act.resource, path}, exports);
   const odd = verdict.missing.filter(isHostName);
   const isAnyoneElse = exports.some(
-    (one) => one.path === path && !order.resource.clients.some(isEnteredAs(one)),
+    (one) => one.path === path && !act.resource.clients.some(isEnteredAs(one)),
   );
   if (odd.length === 0 || !isAnyoneElse) return verdict;
-  const names = new Map(await Promise.all(odd.map((name) => entryName(order, name))));
-  const clients = order.resource.clients.map((one) => ({
+  const names = new Map(await Promise.all(odd.map((name) => entryName(act, name))));
+  const clients = act.resource.clients.map((one) => ({
     ...one,
     client: names.get(one.client) ?? one.client,
   }));
@@ -76,9 +71,8 @@ async function entryPath({path}: NfsShare, exports: readonly Export[]): Promise<
   return found === 'missing' ? path : found.path;
 }
 
-async function entryName(order: Order, name: string): Promise<readonly [string, string]> {
-  const context = {...order.context, deadlineMs: Math.min(order.context.deadlineMs, resolveMs)};
+async function entryName(act: Act<NfsShare>, name: string): Promise<readonly [string, string]> {
   const argv = hostLookup(name);
-  const {stdout} = await call({...order, context, action: 'status', argv});
+  const {stdout} = await call({...stepOf(act, resolveMs), action: 'status', argv});
   return [name, /^\S+\s+STREAM\s+(\S+)$/m.exec(stdout)?.[1] ?? name];
 }

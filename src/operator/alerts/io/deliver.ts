@@ -49,7 +49,7 @@ async function asUser({user}: CommandWay, deadlineMs: number): Promise<readonly 
   if (user === undefined) return [];
   const words = await wordsBefore(
     {user, group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()},
-    {deadlineMs, signal: AbortSignal.timeout(deadlineMs)},
+    {deadline: Deadline.in(deadlineMs), signal: AbortSignal.timeout(deadlineMs)},
   );
   if (!words.ok) throw new Error(words.error);
   return words.value;

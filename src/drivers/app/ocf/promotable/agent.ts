@@ -7,27 +7,22 @@ import type {AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import {readBootId} from '../../../../base/host/boot-id.ts';
-import type {RunResult} from '../../../../base/host/run.ts';
-import type {DriverContext} from '../../../../failover/types.ts';
-import {withRest, type DriverHost} from '../../../kit/call.ts';
+import type {DriverHost} from '../../../kit/call.ts';
 import type {OcfResource} from '../type.ts';
 import type {Variables} from '../variables.ts';
 import {Board, type Role} from './board.ts';
 import {AgentFiles} from './files.ts';
 import {Deadline} from '../../../../base/host/deadline.ts';
+import type {Act} from '../../../kit/act.ts';
+import type {Ran} from '../../../kit/outcome.ts';
 
 export type Action = AgentNotice['operation'] | 'monitor' | 'notify' | 'meta-data';
 
-export interface Order {
-  readonly resource: OcfResource;
-  readonly context: DriverContext;
-}
-
 export interface AgentPorts {
   readonly host: DriverHost;
-  call(order: Order, action: Action, variables: Variables): Promise<RunResult>;
+  call(act: Act<OcfResource>, action: Action, variables: Variables): Promise<Ran>;
   pathOf(resource: OcfResource): string;
-  hasAction(order: Order, action: Action): Promise<boolean>;
+  hasAction(act: Act<OcfResource>, action: Action): Promise<boolean>;
 }
 
 /** No call waits longer for the disk. The values are then saved later. */
@@ -64,30 +59,28 @@ export class Agent {
   }
 
   /** What the daemon knows now, which may be newer than the order. */
-  cluster({context}: Order): Pick<Roles, 'living' | 'out' | 'primary' | 'promoting'> {
+  cluster({context}: Act<OcfResource>): Pick<Roles, 'living' | 'out' | 'primary' | 'promoting'> {
     const {agents, node} = this.#ports.host;
     const alone = {living: [node], out: [], primary: null, promoting: null};
     return agents?.roles(context.service.name) ?? alone;
   }
 
   /** The instance of a node that is not heard counts as stopped. */
-  roles(order: Order): ReadonlyMap<NodeName, Role> {
-    const {living} = this.cluster(order);
+  roles(act: Act<OcfResource>): ReadonlyMap<NodeName, Role> {
+    const {living} = this.cluster(act);
     const roleOf = (node: NodeName) =>
       living.includes(node) ? this.board.roleOf(node) : 'Stopped';
-    return new Map(order.context.service.nodes.map((node) => [node, roleOf(node)]));
+    return new Map(act.context.service.nodes.map((node) => [node, roleOf(node)]));
   }
 
   /** Null if earlier calls have used up the time. */
-  call(order: Order, action: Action, variables: Variables): Promise<RunResult | null> {
-    const sinceMs = performance.now();
+  call(act: Act<OcfResource>, action: Action, variables: Variables): Promise<Ran | null> {
     const before = this.#last;
-    const run = async (): Promise<RunResult | null> => {
-      if ((await Deadline.in(order.context.deadlineMs).race(before, null)) === null) return null;
-      const tools = await this.#files.begin(this.#view(order));
-      const context = withRest(order.context, sinceMs);
-      const result = await this.#ports.call({...order, context}, action, {...variables, ...tools});
-      await this.#noteResult(order, action, result);
+    const run = async (): Promise<Ran | null> => {
+      if ((await act.context.deadline.race(before, null)) === null) return null;
+      const tools = await this.#files.begin(this.#view(act));
+      const result = await this.#ports.call(act, action, {...variables, ...tools});
+      await this.#noteResult(act, action, result);
       return result;
     };
     const running = run();
@@ -95,57 +88,57 @@ export class Agent {
     return running;
   }
 
-  async #noteResult(order: Order, action: Action, {code}: RunResult): Promise<void> {
+  async #noteResult(act: Act<OcfResource>, action: Action, {code}: Ran): Promise<void> {
     const {node} = this.#ports.host;
     const role = rolesAfter[action]?.[code ?? -1];
-    const {primary, promoting} = this.cluster(order);
+    const {primary, promoting} = this.cluster(act);
     // An agent that finds itself promoted may announce that. Only the owner is to be followed.
     const isStray = action === 'monitor' && role === 'Promoted' && (promoting ?? primary) !== node;
     for (const [key, value] of await this.#files.changes()) {
       if (isStray && key.startsWith('cluster ') && this.board.get(key) !== null) continue;
-      if (!this.board.set(key, value)) order.context.log(`no room for the attribute ${key}`);
+      if (!this.board.set(key, value)) act.context.log(`no room for the attribute ${key}`);
     }
     if (role !== undefined) this.board.set(`reboot ${node} #role`, role);
-    await this.#save(order);
+    await this.#save(act);
   }
 
   /** Takes the values of another node. A call that runs sees them too. */
-  async merge(order: Order, lines: unknown): Promise<void> {
+  async merge(act: Act<OcfResource>, lines: unknown): Promise<void> {
     const before = this.board.lines().join();
     this.board.merge(lines);
     if (this.board.lines().join() === before) return;
-    await this.#files.show(this.#view(order));
-    await this.#save(order);
+    await this.#files.show(this.#view(act));
+    await this.#save(act);
   }
 
   /** Exchanges the values with the living nodes. Returns those that have not answered. */
-  async tell(order: Order, notice?: AgentNotice): Promise<readonly NodeName[]> {
+  async tell(act: Act<OcfResource>, notice?: AgentNotice): Promise<readonly NodeName[]> {
     const {agents, node: own} = this.#ports.host;
-    const {service} = order.context;
-    const about = {service: (service.current ?? service).name, rid: order.resource.rid};
+    const {service} = act.context;
+    const about = {service: (service.current ?? service).name, rid: act.resource.rid};
     const news = {...about, lines: this.board.lines(), ...(notice && {notice})};
-    const untilMs = performance.now() + order.context.deadlineMs;
+
     const tellOne = async (node: NodeName): Promise<NodeName[]> => {
       const isWanted = (): boolean =>
-        performance.now() < untilMs && this.cluster(order).living.includes(node);
-      const lines = await asLongAs(order, isWanted, (signal) => agents!.tell(node, news, signal));
-      await this.merge(order, lines);
+        !act.context.deadline.isOver && this.cluster(act).living.includes(node);
+      const lines = await asLongAs(act, isWanted, (signal) => agents!.tell(node, news, signal));
+      await this.merge(act, lines);
       return lines === null ? [node] : [];
     };
-    const others = this.cluster(order).living.filter((node) => node !== own);
+    const others = this.cluster(act).living.filter((node) => node !== own);
     return (await Promise.all(others.map(tellOne))).flat();
   }
 
-  #view(order: Order): readonly string[] {
-    const {living, out} = this.cluster(order);
-    const nodes = [...this.roles(order)].map(([node, role]) => {
+  #view(act: Act<OcfResource>): readonly string[] {
+    const {living, out} = this.cluster(act);
+    const nodes = [...this.roles(act)].map(([node, role]) => {
       const state = living.includes(node) ? 'online' : out.includes(node) ? 'offline' : 'unclean';
       return `node ${node} ${state} ${role}`;
     });
     return [...nodes, ...this.board.visible(living)];
   }
 
-  async #save({context}: Order): Promise<void> {
+  async #save({context}: Act<OcfResource>): Promise<void> {
     const saving = this.#files.save(() => this.board.lines()).then(() => '', String);
     const fault = await Deadline.in(diskMs).race(saving, this.#saveFault);
     if (fault !== '' && fault !== this.#saveFault)
@@ -156,7 +149,7 @@ export class Agent {
 
 /** Gives `work` a signal that fires with that of the order, or when it is no longer wanted. */
 export function asLongAs<Value>(
-  {context}: Order,
+  {context}: Act<OcfResource>,
   isWanted: () => boolean,
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {

@@ -11,14 +11,15 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Readiness} from '../../../../base/common/readiness.ts';
 import {isVacant} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
-import type {RunResult} from '../../../../base/host/run.ts';
-import type {ProbeOutcome, StepOutcome} from '../../../../failover/types.ts';
-import {withRest} from '../../../kit/call.ts';
-import {outcomeOf} from '../../../kit/outcome.ts';
+import type {ProbeOutcome} from '../../../../failover/types.ts';
+import {outcomeOf, type Untimed} from '../../../kit/outcome.ts';
 import {answer} from '../../../kit/verdict.ts';
 import {ocfSentence, ocfVerdict} from '../codes.ts';
 import {meta, noticeVariables, type Variables} from '../variables.ts';
-import {Agent, asLongAs, type Action, type AgentPorts, type Order} from './agent.ts';
+import {Agent, asLongAs, type Action, type AgentPorts} from './agent.ts';
+import {actOf, type Act} from '../../../kit/act.ts';
+import {stepOf} from '../../../kit/context.ts';
+import type {OcfResource} from '../type.ts';
 
 /** The time for an exchange of values without a notification. */
 const exchangeMs = 2_000;
@@ -54,30 +55,29 @@ export class Instance {
     this.#closed.abort();
   }
 
-  async probe(order: Order): Promise<ProbeOutcome> {
-    const seen = await this.#monitor(order);
-    if (order.resource.part === 'primary')
+  async probe(act: Act<OcfResource>): Promise<ProbeOutcome> {
+    const seen = await this.#monitor(act);
+    if (act.resource.part === 'primary')
       return seen.role === 'standby' ? {...seen, state: 'down'} : seen;
-    apart('an exchange with the other instances', () => this.#keepUp(this.unasked(order)));
+    apart('an exchange with the other instances', () => this.#keepUp(this.unasked(act)));
     return seen;
   }
 
-  async ready(order: Order): Promise<Readiness> {
-    const sinceMs = performance.now();
-    const {roles, deadlineMs} = order.context;
+  async ready(act: Act<OcfResource>): Promise<Readiness> {
+    const {roles, deadline} = act.context;
     await this.#agent.loaded;
-    await this.#agent.tell(within(order, Math.min(exchangeMs, deadlineMs * noticeShare)));
+    await this.#agent.tell(stepOf(act, Math.min(exchangeMs, deadline.limitMs * noticeShare)));
     // Agents work out their scores in `monitor`.
     if (roles !== undefined && isVacant(roles)) {
-      const seen = await this.#monitor(restOf(order, sinceMs));
+      const seen = await this.#monitor(act);
       if (seen.state !== 'up') return {word: 'not-ready', detail: seen.detail, bars: true};
     }
-    const primary = this.#unfollowed(order);
-    if (primary === null) return this.#scored(order);
+    const primary = this.#unfollowed(act);
+    if (primary === null) return this.#scored(act);
     return {word: 'behind', detail: `its agent has not yet turned to the new primary ${primary}`};
   }
 
-  #scored({context, resource}: Order): Readiness {
+  #scored({context, resource}: Act<OcfResource>): Readiness {
     const own = (kind: string, name: string) =>
       this.#agent.board.get(`${kind} ${this.#node} ${name}`);
     const barred = {word: 'not-ready', bars: true} as const;
@@ -95,53 +95,50 @@ export class Instance {
       : {...barred, detail};
   }
 
-  async act(order: Order, operation: AgentNotice['operation']): Promise<StepOutcome> {
-    const sinceMs = performance.now();
+  async act(act: Act<OcfResource>, operation: AgentNotice['operation']): Promise<Untimed> {
     this.#isActing = true;
     try {
       await this.#agent.loaded;
-      return {...(await this.#act(order, operation)), durationMs: performance.now() - sinceMs};
+      return await this.#act(act, operation);
     } finally {
       this.#isActing = false;
     }
   }
 
-  async #act(order: Order, operation: AgentNotice['operation']): Promise<StepOutcome> {
-    const sinceMs = performance.now();
+  async #act(act: Act<OcfResource>, operation: AgentNotice['operation']): Promise<Untimed> {
     const {board} = this.#agent;
     const node = this.#node;
-    const share = (): Order =>
-      within(restOf(order, sinceMs), order.context.deadlineMs * noticeShare);
+    const share = (): Act<OcfResource> => stepOf(act, act.context.deadline.limitMs * noticeShare);
     if (operation === 'promote') await this.#tellLosses(share());
     await this.#announce(share(), {moment: 'pre', operation, node});
     if (operation === 'promote' && board.get(`forever ${node} #ban`) !== null) {
-      return {kind: 'failed', detail: this.#scored(order).detail, durationMs: 0, untouched: true};
+      return {kind: 'failed', detail: this.#scored(act).detail, untouched: true};
     }
     const known = board.get(promotionKey);
-    const seesPrimary = [...this.#agent.roles(order).values()].includes('Promoted');
-    const lists = this.#lists(order, {operation, node});
-    const result = await this.#agent.call(restOf(order, sinceMs), operation, lists);
-    if (result === null) return {kind: 'unknown', code: 'timed-out', detail: busy, durationMs: 0};
+    const seesPrimary = [...this.#agent.roles(act).values()].includes('Promoted');
+    const lists = this.#lists(act, {operation, node});
+    const result = await this.#agent.call(act, operation, lists);
+    if (result === null) return {kind: 'unknown', code: 'timed-out', detail: busy};
     if (result.code === 0) {
       if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
       if (operation === 'promote')
-        board.set(promotionKey, `${node} ${order.context.epoch} ${Date.now()}`);
+        board.set(promotionKey, `${node} ${act.context.epoch} ${Date.now()}`);
       if (operation === 'stop') board.set(`forever ${node} #ban`, null);
       this.#wasUp = operation !== 'stop';
       await this.#announce(share(), {moment: 'post', operation, node});
     }
-    const called = this.#called(order, operation, result);
-    return {...outcomeOf(called), detail: ocfSentence(called)};
+    const program = this.#program(act, operation);
+    return {...outcomeOf(program, result), detail: ocfSentence(program, result)};
   }
 
   /** Answers another node. */
-  async hear(order: Order, {lines, notice}: AgentNews): Promise<readonly string[]> {
+  async hear(act: Act<OcfResource>, {lines, notice}: AgentNews): Promise<readonly string[]> {
     await this.#agent.loaded;
-    await this.#agent.merge(order, lines);
-    if (notice === undefined) apart('a notification', () => this.#follow(order));
+    await this.#agent.merge(act, lines);
+    if (notice === undefined) apart('a notification', () => this.#follow(act));
     else {
-      const isHeard = (): boolean => this.#agent.cluster(order).living.includes(notice.node);
-      await this.#notify(within(order, order.context.deadlineMs * noticeShare), notice, isHeard);
+      const isHeard = (): boolean => this.#agent.cluster(act).living.includes(notice.node);
+      await this.#notify(stepOf(act, act.context.deadline.limitMs * noticeShare), notice, isHeard);
     }
     return this.#agent.board.lines();
   }
@@ -151,25 +148,26 @@ export class Instance {
     resource,
     context: {service},
   }: {
-    resource: Order['resource'];
-    context: Pick<Order['context'], 'service'>;
-  }): Order {
+    resource: Act<OcfResource>['resource'];
+    context: Pick<Act<OcfResource>['context'], 'service'>;
+  }): Act<OcfResource> {
     const log = (line: string): void =>
       this.#ports.host.agents?.log(service.name, resource.rid, line);
     const {signal} = this.#closed;
-    return {resource, context: {service, epoch: 0, deadlineMs: resource.startMs, signal, log}};
+    const context = {service, epoch: 0, deadlineMs: resource.startMs, signal, log};
+    return actOf(this.#ports.host, resource, context);
   }
 
   /** The probes of the instance and of the primary share one call. */
-  #monitor(order: Order): Promise<ProbeOutcome> {
+  #monitor(act: Act<OcfResource>): Promise<ProbeOutcome> {
     const look = async (): Promise<ProbeOutcome> => {
       await this.#agent.loaded;
       const wasUp = this.#wasUp;
-      const interval = Math.max(1, order.context.service.monitorMs);
+      const interval = Math.max(1, act.context.service.monitorMs);
       const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
-      const result = await this.#agent.call(order, 'monitor', recurring);
+      const result = await this.#agent.call(act, 'monitor', recurring);
       if (result === null) return answer('unknown', busy, 'timed-out');
-      const seen = ocfVerdict({...this.#called(order, 'monitor', result), wasUp});
+      const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
       if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';
       if (seen.state !== 'up') return seen;
       return {...seen, role: result.code === 8 || result.code === 191 ? 'primary' : 'standby'};
@@ -177,37 +175,37 @@ export class Instance {
     return (this.#monitoring ??= look().finally(() => (this.#monitoring = null)));
   }
 
-  async #keepUp(order: Order): Promise<void> {
+  async #keepUp(act: Act<OcfResource>): Promise<void> {
     if (this.#isExchanging) return;
     this.#isExchanging = true;
-    await this.#agent.tell(within(order, exchangeMs)).finally(() => (this.#isExchanging = false));
-    await this.#tellLosses(within(order, order.context.deadlineMs * noticeShare));
-    await this.#follow(order);
+    await this.#agent.tell(stepOf(act, exchangeMs)).finally(() => (this.#isExchanging = false));
+    await this.#tellLosses(stepOf(act, act.context.deadline.limitMs * noticeShare));
+    await this.#follow(this.unasked(act));
   }
 
   /** The primary of whose promotion this instance has yet to be notified. */
-  #unfollowed(order: Order): NodeName | null {
+  #unfollowed(act: Act<OcfResource>): NodeName | null {
     const {board} = this.#agent;
     const promotion = board.get(promotionKey);
     if (promotion === null || promotion === board.get(`reboot ${this.#node} #followed`))
       return null;
     const node = promotion.split(' ')[0] as NodeName;
-    return this.#role() === 'Unpromoted' && this.#agent.roles(order).get(node) === 'Promoted'
+    return this.#role() === 'Unpromoted' && this.#agent.roles(act).get(node) === 'Promoted'
       ? node
       : null;
   }
 
-  async #follow(order: Order): Promise<void> {
-    const node = this.#unfollowed(order);
+  async #follow(act: Act<OcfResource>): Promise<void> {
+    const node = this.#unfollowed(act);
     if (node === null || this.#isFollowing || this.#isActing) return;
     const {board} = this.#agent;
     const promotion = board.get(promotionKey);
     // An agent may wait for ever for a primary that is gone.
-    const isWanted = (): boolean => !this.#isActing && this.#unfollowed(order) === node;
+    const isWanted = (): boolean => !this.#isActing && this.#unfollowed(act) === node;
     this.#isFollowing = true;
     try {
       const isDone = await this.#notify(
-        order,
+        act,
         {moment: 'post', operation: 'promote', node},
         isWanted,
       );
@@ -218,18 +216,17 @@ export class Instance {
   }
 
   /** The instance of a node that is out counts as demoted and stopped. */
-  #tellLosses(order: Order): Promise<void> {
-    const sinceMs = performance.now();
+  #tellLosses(act: Act<OcfResource>): Promise<void> {
     const {board} = this.#agent;
     const tell = async (): Promise<void> => {
-      for (const node of [...this.#agent.cluster(order).out, ...(order.context.gone ?? [])]) {
+      for (const node of [...this.#agent.cluster(act).out, ...(act.context.gone ?? [])]) {
         const key = `reboot ${this.#node} #lost:${node}`;
         const life = String(board.versionOf(`reboot ${node} #role`));
         if (board.roleOf(node) === 'Stopped' || board.get(key) === life || !board.set(key, life))
           continue;
-        const isReplaced = [...this.#agent.roles(order).values()].includes('Promoted');
+        const isReplaced = [...this.#agent.roles(act).values()].includes('Promoted');
         const after = (operation: 'demote' | 'stop') =>
-          this.#notify(restOf(order, sinceMs), {moment: 'post', operation, node});
+          this.#notify(act, {moment: 'post', operation, node});
         if (board.roleOf(node) === 'Promoted' && !isReplaced) await after('demote');
         await after('stop');
       }
@@ -237,61 +234,49 @@ export class Instance {
     return (this.#losses ??= tell().finally(() => (this.#losses = null)));
   }
 
-  async #announce(order: Order, notice: AgentNotice): Promise<void> {
+  async #announce(act: Act<OcfResource>, notice: AgentNotice): Promise<void> {
     const isLeftToThem = notice.moment === 'post' && notice.operation === 'promote';
-    const isTold = !isLeftToThem && order.resource.promotable?.notifies === true;
+    const isTold = !isLeftToThem && act.resource.promotable?.notifies === true;
     const [silent] = await Promise.all([
-      isTold ? this.#agent.tell(order, notice) : this.#agent.tell(within(order, exchangeMs)),
-      this.#notify(order, notice),
+      isTold ? this.#agent.tell(act, notice) : this.#agent.tell(stepOf(act, exchangeMs)),
+      this.#notify(act, notice),
     ]);
     if (silent.length === 0) return;
-    order.context.log(`${notice.moment}-${notice.operation}: no answer from ${silent.join(', ')}`);
+    act.context.log(`${notice.moment}-${notice.operation}: no answer from ${silent.join(', ')}`);
   }
 
   /** Returns false if the agent has failed. As in Pacemaker, that stops nothing. */
   async #notify(
-    order: Order,
+    act: Act<OcfResource>,
     notice: AgentNotice,
     isWanted = (): boolean => true,
   ): Promise<boolean> {
-    if (order.resource.promotable?.notifies !== true || this.#role() === 'Stopped') return true;
-    if (!(await this.#ports.hasAction(order, 'notify'))) return true;
+    if (act.resource.promotable?.notifies !== true || this.#role() === 'Stopped') return true;
+    if (!(await this.#ports.hasAction(act, 'notify'))) return true;
     const {moment, operation, node} = notice;
     const variables = {
-      ...this.#lists(order, notice),
+      ...this.#lists(act, notice),
       ...meta({notify_type: moment, notify_operation: operation}),
     };
-    const result = await asLongAs(order, isWanted, (signal) =>
-      this.#agent.call({...order, context: {...order.context, signal}}, 'notify', variables),
+    const result = await asLongAs(act, isWanted, (signal) =>
+      this.#agent.call({...act, context: {...act.context, signal}}, 'notify', variables),
     );
-    const text = result === null ? busy : ocfSentence(this.#called(order, 'notify', result));
-    order.context.log(`${moment}-${operation} of ${node}: ${text}`);
+    const text = result === null ? busy : ocfSentence(this.#program(act, 'notify'), result);
+    act.context.log(`${moment}-${operation} of ${node}: ${text}`);
     return result?.code === 0;
   }
 
-  #lists(order: Order, notice: Omit<AgentNotice, 'moment'>): Variables {
-    if (order.resource.promotable?.notifies !== true) return {};
-    const {living} = this.#agent.cluster(order);
-    return noticeVariables(notice, {name: this.#name, roles: this.#agent.roles(order), living});
+  #lists(act: Act<OcfResource>, notice: Omit<AgentNotice, 'moment'>): Variables {
+    if (act.resource.promotable?.notifies !== true) return {};
+    const {living} = this.#agent.cluster(act);
+    return noticeVariables(notice, {name: this.#name, roles: this.#agent.roles(act), living});
   }
 
   #role(): string {
     return this.#agent.board.roleOf(this.#node);
   }
 
-  #called({resource, context}: Order, action: Action, result: RunResult) {
-    return {
-      program: `${this.#ports.pathOf(resource)} ${action}`,
-      result,
-      deadlineMs: context.deadlineMs,
-    };
+  #program({resource}: Act<OcfResource>, action: Action): string {
+    return `${this.#ports.pathOf(resource)} ${action}`;
   }
-}
-
-function within({resource, context}: Order, mostMs: number): Order {
-  return {resource, context: {...context, deadlineMs: Math.min(context.deadlineMs, mostMs)}};
-}
-
-function restOf({resource, context}: Order, sinceMs: number): Order {
-  return {resource, context: withRest(context, sinceMs)};
 }
