@@ -15,7 +15,7 @@ import {hasStalled} from '../engine/serving.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
 import type {GuardReport} from '../guard/types.ts';
-import {watchOf} from './guard/watch-order.ts';
+import {watchOf} from '../guard/lease-watcher.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
@@ -277,7 +277,7 @@ export class Daemon {
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
-        watch: () => watchOf(this.#engine!, this.#keys, this.#media.lastRead),
+        watch: () => ({...watchOf(this.#engine!, this.#media.lastRead), keys: this.#keys}),
         report: (report) => {
           if (this.#engine === null) this.#guardReports.push(report);
           else this.#loop.give({type: 'guard', report});

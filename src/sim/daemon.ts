@@ -245,18 +245,13 @@ export class Daemon implements ShellProcess {
       life: this,
       guards,
       service: (name) => onHost(this.engine, name),
-      watch: () => {
-        const {node, peers, incarnation: life, nonce} = this.engine;
-        const gone = [...peers.values()].filter(({left}) => left);
-        const left = new Map(gone.map((peer) => [peer.name, peer.incarnation]));
-        return {node, config: this.engine.config, left, entry: {life, nonce}};
-      },
+      engine: () => this.engine,
       report: (report) => {
         if (this.#firstReports === null) this.give({type: 'guard', report});
         else this.#firstReports.push(report);
       },
     });
-    supervisor.open(config);
+    supervisor.begin(config);
     return supervisor;
   }
 

@@ -182,7 +182,7 @@ export class World {
 
   /** True if a guard runs on the node, and is not paused. */
   hasGuard(node: NodeName): boolean {
-    return this.#node(node).guards.current?.process.isPaused === false;
+    return this.#node(node).guards.running.some(({process}) => !process.isPaused);
   }
 
   /** Returns the node's fence device. Throws if the node has none. */

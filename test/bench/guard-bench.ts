@@ -109,12 +109,7 @@ async function withGuard(work: (line: GuardLine) => Promise<number>): Promise<nu
   const run = mkdtempSync(join(tmpdir(), 'ha-guard-'));
   const setup = {run, state: run, version: 'bench', lookout: '', stopper: {url: '', argument: ''}};
   const ignore = (): void => undefined;
-  const begun = await built.GuardLine.start(setup, {
-    news: ignore,
-    kept: ignore,
-    answered: ignore,
-    closed: ignore,
-  });
+  const begun = await built.GuardLine.start(setup, {hear: ignore, closed: ignore});
   if (!begun.ok) throw new Error(begun.error);
   try {
     return await work(begun.value);
@@ -140,7 +135,7 @@ async function lateness(line: GuardLine, parent: string, count: number): Promise
     const group = groupOf(service);
     mkdirSync(group);
     writeFileSync(`${group}/cgroup.procs`, pid);
-    line.send({service, killTargets: {'app#1': {processes: [{group}], isWhole: true}}});
+    line.send({service, grips: {'app#1': {processes: [{group}], isWhole: true}}});
   }
   const atMs = machineMs();
   const endMs = atMs + 1_000;

@@ -44,7 +44,7 @@ async function stuckGuard(mayReset: boolean) {
     released: [],
     terms: [{...term, isStopping: true}],
   };
-  socket.write(lineOf({service, killTargets: {app: {processes: [{group: run}], isWhole: true}}}));
+  socket.write(lineOf({service, grips: {app: {processes: [{group: run}], isWhole: true}}}));
   socket.write(lineOf({order}));
   return node;
 }

@@ -10,7 +10,8 @@ import {
 import {hasFreezer, isToldToFreeze, setFrozen} from '../../src/base/host/freezer.ts';
 import {killAll, membersOf} from '../../src/base/host/process-set.ts';
 import {ownGroups} from '../../src/base/os/linux/cgroups.ts';
-import {freeze, kill, thaw} from '../../src/guard/io/last-steps.ts';
+import {kill} from '../../src/base/host/kill.ts';
+import {freeze, thaw} from '../../src/guard/io/last-steps.ts';
 import {until} from '../drivers/scripts.ts';
 import {removeGroups} from '../suite/own-cgroup.ts';
 

@@ -89,4 +89,33 @@ export const guard: readonly Defect[] = [
     replace: 'if (remains.length === 0 && !isService) ports.tell(',
     by: {scenario: 'guard-slow-stop'},
   },
+  {
+    name: 'the supervisor leaves a guard alive that it has replaced',
+    file: 'guard/supervisor.ts',
+    find: 'for (const former of this.#former.splice(0)) former.kill();',
+    replace: 'this.#former = [];',
+    by: {scenario: 'guard-paused-at-restart'},
+    fast: true,
+  },
+  {
+    name: 'the supervisor keeps a guard that hangs',
+    file: 'guard/supervisor.ts',
+    find: 'if (pollsLeft === 0) return this.#replace();',
+    replace: 'if (pollsLeft === 0) return;',
+    by: {scenario: 'guard-killed'},
+  },
+  {
+    name: 'the supervisor tells a new guard no kill targets',
+    file: 'guard/supervisor.ts',
+    find: 'this.#book.repeat();',
+    replace: '',
+    by: {scenario: 'guard-killed'},
+  },
+  {
+    name: 'the lease watcher overlooks a node that writes again',
+    file: 'guard/lease-watcher.ts',
+    find: 'if (fault !== null || !isStill) return;',
+    replace: 'if (fault !== null) return;',
+    by: {scenario: 'guard-alone'},
+  },
 ];

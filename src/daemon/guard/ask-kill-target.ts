@@ -4,7 +4,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {askDriver} from '../../failover/io/runner.ts';
 import type {Driver} from '../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
-import type {StopOrder} from './stop-order.ts';
+import type {StopOrder} from '../../guard/stop-helper.ts';
 
 const askMsMax = 5_000;
 

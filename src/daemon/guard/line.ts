@@ -4,17 +4,10 @@ import {readdir, rm} from 'node:fs/promises';
 import {connect, type Socket} from 'node:net';
 import {join} from 'node:path';
 import {programUrl, startHelper} from '../../base/host/start-helper.ts';
-import {lineOf, readLines, socketPrefix} from '../../guard/io/wire.ts';
-import type {FromGuard, GuardSetup, ToGuard} from '../../guard/io/wire.ts';
-import type {FoundHold, GuardNews} from '../../guard/types.ts';
+import {lineOf, readLines, socketPrefix, type GuardSetup} from '../../guard/io/wire.ts';
+import type {FromGuard, Hello, ToGuard} from '../../guard/messages.ts';
+import type {Line, LineListener} from '../../guard/supervisor.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-
-export interface LineListener {
-  news(news: GuardNews, atMs: number): void;
-  kept(untilMs: number): void;
-  answered(line: GuardLine): void;
-  closed(line: GuardLine): void;
-}
 
 /** How long a guard that runs may take to greet, and a new one to begin, ms. */
 const helloMsMax = 500;
@@ -31,14 +24,9 @@ const flags = [
   '--expose-gc',
 ];
 
-export class GuardLine {
+export class GuardLine implements Line {
   readonly pid: number;
-  /** Null if the guard has not greeted in time. */
-  hello: {readonly version: string; readonly found: readonly FoundHold[]} | null = null;
-  /** The orders that the guard has not answered yet. */
-  unanswered = 0;
-  /** How many answers have arrived. */
-  answers = 0;
+  hello: Hello | null = null;
   readonly #path: string;
   readonly #socket: Socket;
   readonly #greeted = Promise.withResolvers<void>();
@@ -58,7 +46,7 @@ export class GuardLine {
     });
   }
 
-  /** Connects to the guards that earlier daemons have left. Normally that is one, or none. */
+  /** Connects to the guards that earlier daemons have left. */
   static async adopt(run: string, listener: LineListener): Promise<readonly GuardLine[]> {
     const pids = (await readdir(run))
       .filter((name) => name.startsWith(socketPrefix))
@@ -98,7 +86,6 @@ export class GuardLine {
   }
 
   send(message: ToGuard): void {
-    if ('order' in message) this.unanswered += 1;
     this.#socket.write(lineOf(message));
   }
 
@@ -132,15 +119,8 @@ export class GuardLine {
   }
 
   #hear(message: FromGuard, listener: LineListener): void {
-    if ('hello' in message) {
-      this.hello = message.hello;
-      this.#greeted.resolve();
-    } else if ('news' in message) listener.news(message.news, message.atMs);
-    else if ('keptMs' in message) listener.kept(message.keptMs);
-    else {
-      this.unanswered -= 1;
-      this.answers += 1;
-      listener.answered(this);
-    }
+    if (!('hello' in message)) return listener.hear(this, message);
+    this.hello = message.hello;
+    this.#greeted.resolve();
   }
 }

@@ -1,57 +1,60 @@
 /**
- * The process in which the guard runs ordinary stops. It uses the daemon's drivers and runner. It
- * needs neither the configuration files nor room in the state directory: either may be why the
- * daemon is absent.
+ * The program of the guard's stop helper. It needs neither the configuration files nor room in the
+ * state directory: either may be why the daemon is absent.
  */
 
+import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {foundIn, readActionLines, type FoundAction} from '../../base/host/action-lines.ts';
+import {readBootId} from '../../base/host/boot-id.ts';
+import {endLeftover} from '../../base/host/end-leftover.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import {urgency} from '../../base/os/urgency.ts';
+import type {ServiceConfig} from '../../config/types.ts';
 import {loadDrivers} from '../../drivers/load.ts';
 import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
-import {buildPlan} from '../../failover/plan.ts';
-import type {PlanId} from '../../failover/types.ts';
-import {lineOf, readLines, type FromStopHelper, type ToStopHelper} from '../../guard/io/wire.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import {lineOf, readLines} from '../../guard/io/wire.ts';
+import type {ToStopHelper} from '../../guard/messages.ts';
+import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
 import {withHolds} from '../process/held-clients.ts';
-import {endStarts} from './end-starts.ts';
-import {unpackStop, type StopOrder, type StopHelperSetup} from './stop-order.ts';
+import {unpack, type StopHelperSetup} from './parcel.ts';
 
-const plans = new Map<ServiceName, PlanId>();
-/** The services of which a start may still run. Their stop confirms nothing. */
-const doubtful = new Set<ServiceName>();
-const say = (message: FromStopHelper): void => void process.stdout.write(lineOf(message));
 const setup = JSON.parse(process.argv[2]!) as StopHelperSetup;
-const registry = createRegistry(setup);
-const ports = withHolds({
-  driverFor: registry.driverFor,
-  runTriggers: registry.runTriggers,
-  onProgress: ({service, rid, phase}) => {
-    if (phase === 'done' && !doubtful.has(service)) say({service, rid});
-  },
-  onResult: ({service}, {kind}) =>
-    say({service, isClean: kind === 'done' && !doubtful.has(service)}),
-  onLog: () => undefined,
-});
-const runner = createRunner(ports);
+const {driverFor, runTriggers} = createRegistry(setup);
+/** The stop begins after this time even if the state directory hangs, ms. */
+const readMsMax = 500;
+/** The services that are due together share one read. */
+let reading: Promise<readonly FoundAction[] | null> | null = null;
 
-function hear(message: ToStopHelper): void {
-  if ('stop' in message) return void stop(unpackStop(message.stop));
-  runner.abort(plans.get(message.cancel) ?? '');
-  plans.delete(message.cancel);
+async function prepare({name, resources}: ServiceConfig): Promise<boolean> {
+  // The stop of a resource without its driver fails, and says so.
+  for (const one of resources) await loadDrivers([one]).catch(() => undefined);
+  const state = setup.environment?.['HA_STATE'];
+  return state === undefined || endStarts(state, name);
 }
 
-async function stop({config, epoch}: StopOrder): Promise<void> {
-  const service = config.name;
-  const plan = buildPlan(config, {kind: 'stop', epoch, ranHere: true, count: 0});
-  if (!plan.ok) return say({service, isClean: false});
-  plans.set(service, plan.value.id);
-  // The stop of a resource without its driver fails, and says so.
-  for (const one of config.resources) await loadDrivers([one]).catch(() => undefined);
-  const state = setup.environment?.['HA_STATE'];
-  if (state === undefined || (await endStarts(state, service))) doubtful.delete(service);
-  else doubtful.add(service);
-  if (plans.has(service)) runner.run(plan.value, config);
-  else say({service, isClean: false});
+async function endStarts(state: string, service: ServiceName): Promise<boolean> {
+  reading ??= readActions(state).finally(() => (reading = null));
+  const found = await Promise.race([reading, sleep(readMsMax, null, {ref: false})]);
+  if (found === null) return false;
+  const starts = found.filter(
+    ({facts}) => facts === null || (facts.service === service && facts.action !== 'stop'),
+  );
+  const ends = await Promise.all(starts.map((action) => endLeftover(action)));
+  return ends.every((end) => end.state !== 'lingers');
+}
+
+/** It only reads: the records belong to the daemon, which may come back. */
+async function readActions(state: string): Promise<readonly FoundAction[] | null> {
+  try {
+    const boot = await readBootId({state});
+    const {lines} = await readActionLines(join(state, 'actions'));
+    return boot.ok ? [...lines.values()].flatMap((line) => foundIn(line, boot.value) ?? []) : null;
+  } catch (error) {
+    const {code, syscall} = error as NodeJS.ErrnoException;
+    return code === 'ENOENT' && syscall === 'scandir' ? [] : null;
+  }
 }
 
 // The stop commands do not inherit the priority with which this process has loaded.
@@ -60,8 +63,13 @@ process.title = 'ha-stop-helper';
 process.umask(0o022);
 // If the guard is replaced or killed, the stops that have begun still run to their end.
 process.stdout.on('error', () => undefined);
+const hear = serveStops({
+  createRunner: (listeners) => createRunner(withHolds({...listeners, driverFor, runTriggers})),
+  unpack: (parcel) => unpack(parcel as string) as StopOrder,
+  endStarts: (service, done) => void prepare(service).then(done),
+  say: (message) => void process.stdout.write(lineOf(message)),
+});
 process.stdin.setEncoding('utf8').on(
   'data',
   readLines((message) => hear(message as ToStopHelper)),
 );
-say({ready: true});

@@ -6,7 +6,7 @@
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {asStarted, engineName, onHost, type Engine} from '../../engine/index.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {StopOrder} from '../guard/stop-order.ts';
+import type {StopOrder} from '../../guard/stop-helper.ts';
 
 export interface KnownServices {
   /** `name` is the name that the runner knows. */

@@ -13,7 +13,7 @@ import {expectedMs} from '../../engine/readiness/expect.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, Expectation} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {Supervisor, type SupervisorPorts} from '../guard/supervisor.ts';
+import {GuardSupervisor, type SupervisorOptions} from '../guard/supervisor.ts';
 import {ActionNews} from '../log/action-news.ts';
 import type {Copies} from '../sync/copies.ts';
 import type {Log} from '../log/log.ts';
@@ -43,7 +43,7 @@ export interface LocalServicesPorts {
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly record: WakeSetup['record'];
-  readonly guard: Pick<SupervisorPorts, 'setup' | 'watch' | 'report'>;
+  readonly guard: Pick<SupervisorOptions, 'setup' | 'watch' | 'report'>;
 }
 
 export interface LocalServices {
@@ -51,7 +51,7 @@ export interface LocalServices {
   readonly leftovers: Leftovers;
   readonly news: ActionNews;
   readonly runner: Runner;
-  readonly guard: Supervisor;
+  readonly guard: GuardSupervisor;
   readonly known: KnownServices;
   readonly announcements: Announcements;
   readonly wake: Wake;
@@ -102,7 +102,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   });
   const news = new ActionNews({node, log, wallMs, service: (name) => known.get(name)});
   const commands = serviceCommands({host: {node, environment, actions}, known, news, give});
-  const guard = new Supervisor({
+  const guard = new GuardSupervisor({
     ...ports.guard,
     service: known.held,
     stopHelper: {node, environment},

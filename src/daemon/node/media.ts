@@ -13,7 +13,7 @@ import {UdpLink} from '../../heartbeat/io/udp-link.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {DrillOrder} from '../../base/common/drill.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
-import {heartbeatIn, slotKey} from '../guard/watch-order.ts';
+import {heartbeatIn, slotKey} from '../../guard/lease-watcher.ts';
 import {beginDrill, Outages} from './drills.ts';
 import type {Log} from '../log/log.ts';
 import {diskCode} from '../process/optional-code.ts';
@@ -50,7 +50,7 @@ const drillFault = 'disabled by a drill';
 
 export class Media {
   /** The heartbeat that was last read from each slot, by `slotKey`. */
-  readonly lastRead = new Map<string, string>();
+  readonly lastRead = new Map<string, Uint8Array>();
   readonly #outages = new Outages(() => performance.now());
   readonly #options: MediaOptions;
   readonly #links = new Map<LinkId, OpenLink>();

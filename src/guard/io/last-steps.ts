@@ -8,14 +8,25 @@ import {join} from 'node:path';
 import {isFrozen, setFrozen} from '../../base/host/freezer.ts';
 import {membersOf} from '../../base/host/process-set.ts';
 import {resetMachine} from '../../base/host/reset.ts';
-import {firstLeft, type Check} from '../../base/host/kill.ts';
-import {noteMs} from '../../base/common/ending.ts';
+import {firstLeft, kill, type Check} from '../../base/host/kill.ts';
 import type {KillTarget, ProcessSet} from '../../base/common/kill-target.ts';
-import type {Guard} from '../guard.ts';
+import type {GuardHost} from '../host.ts';
 import type {GuardNews} from '../types.ts';
 import {notesName} from './wire.ts';
 
-export {kill} from '../../base/host/kill.ts';
+export function guardHost(state: string, nowMs: () => number): GuardHost {
+  return {
+    nowMs,
+    later(ms, run) {
+      const timer = setTimeout(run, Math.max(0, Math.ceil(ms)));
+      return () => clearTimeout(timer);
+    },
+    afterInput: (run) => void setImmediate(run),
+    resources: {kill, freeze, thaw},
+    note: (news, done) => void note(state, news).then(done),
+    reset: (failed) => void resetMachine().then(failed),
+  };
+}
 
 /**
  * Freezes the processes of a kill target, and does not wait. The check says what is not frozen at
@@ -41,40 +52,11 @@ function stillness(set: ProcessSet): Check {
   };
 }
 
-/** Leaves a note for the next daemon. It is lost if the disk does not take it. */
-export async function note(state: string, news: GuardNews): Promise<void> {
+async function note(state: string, news: GuardNews): Promise<void> {
   try {
     const line = `${JSON.stringify({date: new Date().toISOString(), news})}\n`;
     await appendFile(join(state, notesName), line, {mode: 0o600, flush: true});
   } catch {
     // The next daemon finds the service down all the same.
   }
-}
-
-/** Resets the node. If this process outlives every way to do that, resolves to the bad news. */
-export async function reset(state: string, news: GuardNews): Promise<GuardNews> {
-  await Promise.race([note(state, news), new Promise((done) => setTimeout(done, noteMs))]);
-  const fault = await resetMachine();
-  return {...news, kind: 'left', remains: [...news.remains, `the reset failed: ${fault}`]};
-}
-
-/**
- * Returns a function that lets the guard do what is due, now and then in time. It does so after
- * the sockets were read: a process that was stalled must see a renewal before it sees the deadline.
- */
-export function drive(guard: Guard, nowMs: () => number, after = (): void => {}): () => void {
-  let timer: NodeJS.Timeout | undefined;
-  let isWaking = false;
-  const tick = (): void => {
-    isWaking = false;
-    clearTimeout(timer);
-    const dueMs = guard.tick(nowMs());
-    if (dueMs < Infinity) timer = setTimeout(wake, Math.min(3_600_000, Math.ceil(dueMs - nowMs())));
-    after();
-  };
-  const wake = (): void => {
-    if (!isWaking) setImmediate(tick);
-    isWaking = true;
-  };
-  return wake;
 }

@@ -1,6 +1,6 @@
 /** Reads what the guard has noted while no daemon listened. */
 
-import {open} from 'node:fs/promises';
+import {open, rm} from 'node:fs/promises';
 import {join} from 'node:path';
 import {newsKinds, type GuardNews} from '../types.ts';
 import {notesName, readLines} from './wire.ts';
@@ -11,6 +11,10 @@ export interface GuardNote {
 }
 
 const bytesMax = 1_000_000;
+
+export function dropNotes(state: string): void {
+  rm(join(state, notesName), {force: true}).catch(() => undefined);
+}
 
 /** Returns null if there is no file. A line that a reset has torn is left out. */
 export async function readNotes(state: string): Promise<readonly GuardNote[] | null> {

@@ -1,149 +1,157 @@
-/** The process of a simulated guard. It runs the real `Guard`, and outlives its daemon. */
+/** The guard and its two helper processes on a simulated machine. They outlive their daemon. */
 
-import {Guard} from '../../guard/guard.ts';
-import type {FoundHold, KillTargets, GuardNews, GuardOrder} from '../../guard/types.ts';
-import {noteMs} from '../../base/common/ending.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import {plansParallelMax} from '../../base/common/limits.ts';
+import {wait} from '../../base/common/work.ts';
+import {PlanRunner} from '../../failover/run/runner.ts';
+import type {GuardHost} from '../../guard/host.ts';
+import {watchLeases, type WatchOrder} from '../../guard/lease-watcher.ts';
+import type {FromLeaseWatcher, FromStopHelper, Hello, ToStopHelper} from '../../guard/messages.ts';
+import {GuardProcess, type Child, type Connection} from '../../guard/process.ts';
+import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
+import type {Line, LineListener} from '../../guard/supervisor.ts';
+import type {SimEtcd} from '../arbiter.ts';
+import type {SharedDisk} from '../disk.ts';
+import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
-import {resourcePorts, ticker, wakesOf} from './last-steps.ts';
-import {beginLeaseWatcher, type LeaseWatcherPorts, type Watch} from './lease-watcher.ts';
+import {SimScripts} from '../scripts.ts';
 import type {SimProcess} from './process.ts';
-import {SimStopHelper, type StopOrder} from './stop-helper.ts';
 
 /** What a guard needs from its machine. */
-export interface GuardHost {
+export interface GuardMachine {
   readonly machine: Machine;
-  readonly media: Pick<LeaseWatcherPorts, 'disks' | 'etcd'>;
+  readonly media: {readonly disks: readonly SharedDisk[]; readonly etcd: SimEtcd | null};
   spawn(): SimProcess;
-  /** Called for all that a guard does. */
-  acted(news: GuardNews): void;
-  /** Leaves a note for the next daemon. */
-  note(news: GuardNews): void;
-  reset(): void;
+  hostOf(life: Life): GuardHost;
 }
 
-/** The daemon's end of the connection. */
-export interface Line {
-  news(news: GuardNews): void;
-  kept(untilMs: number): void;
-  closed(): void;
-}
+export const version = 'simulated';
+/** How long a helper process takes to load its code, ms. */
+const loadMs = 300;
+/** How long the stop helper waits for a start that it has ended, ms. */
+const dyingMs = 50;
 
 export class SimGuard {
-  readonly pid: number;
   readonly process: SimProcess;
-  readonly #host: GuardHost;
-  readonly #guard: Guard;
-  readonly #wake: (byMs: number) => void;
-  readonly #orders = new Map<ServiceName, StopOrder>();
-  #stopHelper: SimStopHelper | null = null;
-  #leaseWatcher: SimProcess | null = null;
-  #line: Line | null = null;
-  #isResetting = false;
+  readonly #pid: number;
+  readonly #guard: GuardProcess;
+  #watcher: SimProcess | null = null;
+  #daemon: Connection | null = null;
 
-  constructor(host: GuardHost, pid: number) {
-    this.pid = pid;
-    this.#host = host;
-    this.process = host.spawn();
-    this.#guard = new Guard({
-      stop: (service) => this.#stop(service),
-      release: (service) => {
-        this.#orders.delete(service);
-        this.#stopHelper?.cancel(service);
+  constructor(on: GuardMachine, pid: number) {
+    const process = on.spawn();
+    this.process = process;
+    this.#pid = pid;
+    this.#guard = new GuardProcess({
+      host: on.hostOf(process),
+      version,
+      deadMan: (_ms, work) => work(),
+      startStopHelper: (listener) =>
+        startStopHelper(on, (message) => process.event(() => listener.hear(message))),
+      startLeaseWatcher: (listener) => {
+        const life = (this.#watcher = on.spawn());
+        const say = (message: FromLeaseWatcher) => process.event(() => listener.hear(message));
+        return {
+          tell: (order) => life.later(loadMs, () => watch(order as WatchOrder, on, {life, say})),
+          kill: () => life.kill(),
+        };
       },
-      ...resourcePorts(host.machine),
-      reset: (news) => {
-        this.#isResetting = true;
-        host.acted(news);
-        host.note(news);
-        this.process.later(noteMs, () => host.reset());
-      },
-      tell: (news) => {
-        host.acted(news);
-        if (this.#guard.isDaemonAbsent(this.process.nowMs())) host.note(news);
-        this.#line?.news(news);
-      },
-    });
-    this.#wake = ticker(this.process, () => this.#tick());
-  }
-
-  connect(line: Line): readonly FoundHold[] {
-    this.#line = line;
-    return this.#guard.found();
-  }
-
-  disconnect(): void {
-    this.#line = null;
-    this.#hear(() => this.#guard.daemonGone());
-  }
-
-  order(order: GuardOrder): void {
-    this.process.event(() => {
-      this.#guard.order(order);
-      if (this.#guard.keptMs > this.process.nowMs()) this.#line?.kept(this.#guard.keptMs);
-      for (const ms of wakesOf(order, 'stopMs')) this.#wake(ms);
+      exit: () => this.kill(),
     });
   }
 
-  describe(service: ServiceName, killTargets: KillTargets, stop: StopOrder | undefined): void {
-    this.#hear(() => {
-      this.#guard.killTarget(service, killTargets);
-      if (stop !== undefined) this.#orders.set(service, stop);
-    });
-  }
-
-  /** Replaces the lease watcher by one with this order, or by none. */
-  watch(watch: Watch | null): void {
-    const keep = (untilMs: number): void => {
-      if (untilMs <= this.process.nowMs()) return;
-      this.#hear(() => {
-        this.#guard.keep(untilMs);
-        if (!this.#guard.isDaemonAbsent(this.process.nowMs())) this.#line?.kept(untilMs);
-      });
+  /** Connects the daemon that runs in `life`. A guard that is not paused greets at once. */
+  connect(life: Life, listener: LineListener): Line {
+    const daemon: Connection = {
+      say(message) {
+        if ('hello' in message) line.hello = message.hello;
+        else life.event(() => listener.hear(line, message));
+      },
+      close: () => life.event(() => listener.closed(line)),
     };
-    this.process.event(() => {
-      this.#leaseWatcher?.kill();
-      if (watch === null) return;
-      this.#leaseWatcher = this.#host.spawn();
-      beginLeaseWatcher(watch, {...this.#host.media, life: this.#leaseWatcher, keep});
-    });
+    const line: Line & {hello: Hello | null} = {
+      pid: this.#pid,
+      hello: null,
+      send: (message) => this.process.event(() => this.#guard.hear(message)),
+      kill: () => this.kill(),
+      close: () => this.process.event(() => this.#guard.closed(daemon)),
+    };
+    this.#daemon = daemon;
+    this.process.event(() => this.#guard.accept(daemon));
+    return line;
   }
 
   /** The stops that have begun still run to their end. */
   kill(): void {
     if (!this.process.isAlive) return;
     this.process.kill();
-    this.#leaseWatcher?.kill();
-    this.#line?.closed();
+    this.#watcher?.kill();
+    this.#daemon?.close();
   }
+}
 
-  #hear(take: () => void): void {
-    this.process.event(() => {
-      take();
-      this.#wake(this.process.nowMs());
+function startStopHelper(
+  on: GuardMachine,
+  say: (message: FromStopHelper) => void,
+): Child<ToStopHelper> {
+  const life = on.spawn();
+  const scripts = new SimScripts({
+    life,
+    resource: (service, rid) => on.machine.resource(service, rid),
+    onScript: () => undefined,
+    failsTrigger: () => false,
+    isRecorded: false,
+  });
+  let hear: (message: ToStopHelper) => void;
+  life.later(loadMs, () => {
+    hear = serveStops({
+      createRunner: (listeners) =>
+        new PlanRunner({
+          ...listeners,
+          runtime: life,
+          driverFor: () => scripts,
+          runTriggers: (call) => scripts.runTriggers(call),
+          parallelMax: plansParallelMax,
+        }),
+      unpack: (parcel) => parcel as StopOrder,
+      endStarts({name}, done) {
+        const starting = on.machine.resourcesOf(name).filter((one) => one.running('start') > 0);
+        for (const resource of starting) resource.endLeft();
+        life.later(starting.length > 0 ? dyingMs : 0, () =>
+          done(starting.every((one) => one.running('start') === 0)),
+        );
+      },
+      say,
     });
-  }
+  });
+  return {tell: (message) => life.later(0, () => hear(message)), kill: () => life.kill()};
+}
 
-  #stop(service: ServiceName): boolean {
-    const order = this.#orders.get(service);
-    if (order === undefined) return false;
-    this.#stopHelper ??= new SimStopHelper(this.#host.spawn(), this.#host.machine, {
-      ready: () => this.#hear(() => undefined),
-      stepDone: (name, rid) => this.#hear(() => this.#guard.stepDone(name, rid)),
-      stopEnded: (name, isClean) => this.#hear(() => this.#guard.stopEnded(name, isClean)),
-    });
-    if (this.#stopHelper.isReady) this.#stopHelper.stop(order);
-    return this.#stopHelper.isReady;
-  }
-
-  #tick(): number {
-    const dueMs = this.#guard.tick(this.process.nowMs());
-    const isBusy = this.#stopHelper?.isBusy === true;
-    if (this.#stopHelper?.isReady === true && !isBusy) {
-      this.#stopHelper.process.kill();
-      this.#stopHelper = null;
-    }
-    if (this.#line === null && !isBusy && !this.#isResetting && this.#guard.isIdle) this.kill();
-    return dueMs;
-  }
+function watch(
+  order: WatchOrder,
+  {media: {disks, etcd}}: GuardMachine,
+  {life, say}: {readonly life: Life; readonly say: (message: FromLeaseWatcher) => void},
+): void {
+  const {node, config} = order;
+  const peers = config.nodes.filter((peer) => peer !== node);
+  watchLeases(order, {
+    timers: life,
+    readDisk({id, renewMs}, {onSlot, onState}) {
+      const disk = disks.find((one) => one.config.id === id)!;
+      const read = (): void => {
+        const fault = disk.mode(node) === 'ok' ? null : disk.mode(node);
+        life.later(renewMs, read);
+        if (fault === null) for (const peer of peers) onSlot(peer, disk.slot(peer, node).bytes);
+        onState({issuedMs: life.nowMs(), fault});
+      };
+      read();
+    },
+    ask:
+      etcd &&
+      ((question) =>
+        wait((resume) => {
+          const asked = {id: 0, question, issuedMs: life.nowMs()};
+          etcd.ask(node, asked, (answer) => life.event(() => resume(answer)));
+        })),
+    say,
+  });
 }

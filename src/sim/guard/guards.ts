@@ -1,33 +1,41 @@
 /** The guards of one simulated machine, one after the other, and the notes that they leave. */
 
+import {noteMs} from '../../base/common/ending.ts';
+import type {GuardHost} from '../../guard/host.ts';
 import type {GuardNews, GuardReport} from '../../guard/types.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
+import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
-import {SimGuard, type GuardHost} from './guard.ts';
+import {SimGuard, type GuardMachine} from './guard.ts';
+import {resourcePorts} from './last-steps.ts';
 import {SimProcess} from './process.ts';
 
 /**
- * - `kill`, `pause`, `resume`: a signal to the guard that runs now.
+ * - `kill`, `pause`, `resume`: a signal to the guards that run now.
  * - `broken`, `ok`: whether a new guard can start.
  */
 export const guardFaults = ['kill', 'pause', 'resume', 'broken', 'ok'] as const;
 export type GuardFault = (typeof guardFaults)[number];
 
-export interface GuardsPorts extends Pick<GuardHost, 'machine' | 'media' | 'acted' | 'reset'> {
+export interface GuardsPorts extends Pick<GuardMachine, 'machine' | 'media'> {
   readonly clock: VirtualClock;
+  /** Called for all that a guard does. */
+  acted(news: GuardNews): void;
+  reset(): void;
   /** The date on the machine, in ms since 1970. */
   dateMs(): number;
 }
 
-export class Guards implements GuardHost {
+/** The smallest step that a timer takes, so that rounding can not make it fire early for ever. */
+const stepMs = 1e-3;
+
+export class Guards implements GuardMachine {
   readonly machine: Machine;
-  readonly media: GuardHost['media'];
-  readonly acted: GuardHost['acted'];
-  readonly reset: GuardHost['reset'];
+  readonly media: GuardMachine['media'];
   readonly #ports: GuardsPorts;
   readonly #notes: GuardReport[] = [];
   #processes: SimProcess[] = [];
-  #guard: SimGuard | null = null;
+  #guards: SimGuard[] = [];
   #isBroken = false;
   #lastPid = 100;
 
@@ -35,22 +43,20 @@ export class Guards implements GuardHost {
     this.#ports = ports;
     this.machine = ports.machine;
     this.media = ports.media;
-    this.acted = ports.acted;
-    this.reset = ports.reset;
   }
 
-  /** The guard that runs, also if it is paused. */
-  get current(): SimGuard | null {
-    return this.#guard?.process.isAlive === true ? this.#guard : null;
+  /** Also those that are paused. There are two while one is being replaced. */
+  get running(): readonly SimGuard[] {
+    return this.#guards.filter(({process}) => process.isAlive);
   }
 
-  /** Replaces the guard. Null if no new one can start. */
+  /** Null if no new guard can start. */
   start(): SimGuard | null {
     if (this.#isBroken) return null;
-    this.#guard?.kill();
     this.#lastPid += 1;
-    this.#guard = new SimGuard(this, this.#lastPid);
-    return this.#guard;
+    const guard = new SimGuard(this, this.#lastPid);
+    this.#guards = [...this.running, guard];
+    return guard;
   }
 
   spawn(): SimProcess {
@@ -59,9 +65,22 @@ export class Guards implements GuardHost {
     return process;
   }
 
-  note(news: GuardNews): void {
-    const date = new Date(this.#ports.dateMs()).toISOString();
-    if (this.machine.storage.mode !== 'full') this.#notes.push({kind: 'news', news, date});
+  /** A note takes as long as a reset waits for it. */
+  hostOf(life: Life): GuardHost {
+    const ports = this.#ports;
+    return {
+      nowMs: () => life.nowMs(),
+      later: (ms, run) => life.later(Math.max(0, ms), run),
+      afterInput: (run) => life.later(stepMs, run),
+      resources: resourcePorts(this.machine),
+      note: (news, done) => {
+        const date = new Date(ports.dateMs()).toISOString();
+        if (this.machine.storage.mode !== 'full') this.#notes.push({kind: 'news', news, date});
+        life.later(noteMs, done);
+      },
+      reset: () => ports.reset(),
+      observe: (news) => ports.acted(news),
+    };
   }
 
   takeNotes(): readonly GuardReport[] {
@@ -69,9 +88,9 @@ export class Guards implements GuardHost {
   }
 
   apply(fault: GuardFault): void {
-    if (fault === 'kill') this.#guard?.kill();
-    else if (fault === 'broken' || fault === 'ok') this.#isBroken = fault === 'broken';
-    else this.#guard?.process.pause('signal', fault === 'pause');
+    if (fault === 'broken' || fault === 'ok') this.#isBroken = fault === 'broken';
+    else if (fault === 'kill') for (const guard of this.running) guard.kill();
+    else for (const {process} of this.running) process.pause('signal', fault === 'pause');
   }
 
   suspend(isSuspended: boolean): void {

@@ -1,12 +1,10 @@
-/** The kill targets of simulated resources, and the timer of a guard. */
+/** The kill targets of simulated resources, and what a guard does to them. */
 
 import {reachOf} from '../../config/check/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
 import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';
-import type {Timers} from '../../base/common/work.ts';
 import type {ResourcePorts} from '../../guard/suspension.ts';
-import type {GuardOrder} from '../../guard/types.ts';
 import type {Machine} from '../machine.ts';
 import type {Resource} from '../resource.ts';
 
@@ -54,35 +52,4 @@ export function resourcePorts(machine: Machine): ResourcePorts {
       for (const one of resourcesOf(groupsOf(killTarget))) one.freeze(false);
     },
   };
-}
-
-/** When a guard may have something to do for this order. The real one ticks after each. */
-export function wakesOf(order: GuardOrder, time: 'stopMs' | 'endMs'): readonly number[] {
-  const isUrgent = order.resumed !== undefined || order.terms.some(({isStopping}) => isStopping);
-  return [...(isUrgent ? [order.atMs] : []), ...order.terms.map((term) => term[time])];
-}
-
-/** The smallest step that a timer takes, so that rounding can not make it fire early for ever. */
-const stepMs = 1e-3;
-
-/**
- * Returns a function that has `tick` called at a time or before it. As in the real process, that
- * happens after all waiting messages were read. `tick` returns when it is due again.
- */
-export function ticker(timers: Timers, tick: () => number): (byMs: number) => void {
-  let armedMs = Infinity;
-  let cancel = (): void => undefined;
-  const fire = (): void => {
-    armedMs = Infinity;
-    wake(tick());
-  };
-  const wake = (byMs: number): void => {
-    if (byMs >= armedMs) return;
-    cancel();
-    armedMs = byMs;
-    cancel = timers.later(Math.max(0, byMs - timers.nowMs()), () => {
-      cancel = timers.later(stepMs, fire);
-    });
-  };
-  return wake;
 }

@@ -3,7 +3,8 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {prepareRemoval} from '../../../src/base/host/remove-address.ts';
 import type {KillTarget} from '../../../src/base/common/kill-target.ts';
-import {freeze, kill} from '../../../src/guard/io/last-steps.ts';
+import {kill} from '../../../src/base/host/kill.ts';
+import {freeze} from '../../../src/guard/io/last-steps.ts';
 
 const patienceMs = 15_000;
 

@@ -6,7 +6,7 @@ import {existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync} from 'node:
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, it, onTestFinished} from 'vitest';
-import {Supervisor} from '../../../src/daemon/guard/supervisor.ts';
+import {GuardSupervisor} from '../../../src/daemon/guard/supervisor.ts';
 import {ActionRecords, markName} from '../../../src/base/host/action-records.ts';
 import {readBootId} from '../../../src/base/host/boot-id.ts';
 import {createRegistry} from '../../drivers/all-drivers.ts';
@@ -38,7 +38,7 @@ function site() {
   async function daemon(version = '1') {
     const reports: GuardReport[] = [];
     const registry = createRegistry({node: node1});
-    const supervisor = new Supervisor({
+    const supervisor = new GuardSupervisor({
       setup: {run: folder, state: folder, version},
       stopHelper: {node: node1, environment: {HA_STATE: folder}},
       service: () => ({config: config.services[0]!, epoch: 1}),

@@ -1,0 +1,20 @@
+/** What the daemon gives the guard for its helper processes. */
+
+import {deserialize, serialize} from 'node:v8';
+import type {SealKey} from '../../arbitration/io/seal.ts';
+import type {DriverHost} from '../../drivers/kit/call.ts';
+import type {WatchOrder} from '../../guard/lease-watcher.ts';
+
+export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
+
+export interface WatchWithKeys extends WatchOrder {
+  readonly keys: readonly SealKey[];
+}
+
+export function pack(order: object): string {
+  return serialize(order).toString('base64');
+}
+
+export function unpack(text: string): unknown {
+  return deserialize(Buffer.from(text, 'base64'));
+}

@@ -1,0 +1,44 @@
+/**
+ * What the daemon, the guard and its two helper processes tell each other. The times are those of
+ * a monotonic clock that all processes of a machine share.
+ */
+
+import type {ServiceName} from '../base/common/ids.ts';
+import type {FoundHold, GuardNews, GuardOrder, KillTargets} from './types.ts';
+
+/** An order for a helper process. The guard passes it on without reading it. */
+export type Parcel = string | object;
+
+export type ToGuard =
+  | {readonly order: GuardOrder}
+  /** A `WatchOrder`, sent when it has changed. Null if no lease watcher is wanted. */
+  | {readonly watch: Parcel | null}
+  /** `stop` is a `StopOrder`, sent when the configuration has changed. */
+  | {readonly service: ServiceName; readonly grips: KillTargets; readonly stop?: Parcel};
+
+/** It keeps this form in every version, so that any daemon can replace a guard. */
+export interface Hello {
+  readonly version: string;
+  readonly found: readonly FoundHold[];
+}
+
+/** The first message is `hello`. */
+export type FromGuard = {readonly hello: Hello} | GuardUpdate;
+
+export type GuardUpdate =
+  | {readonly news: GuardNews; readonly atMs: number}
+  | FromLeaseWatcher
+  /** The answer to an order. */
+  | {readonly alive: true};
+
+/** See `Guard.keep`. */
+export interface FromLeaseWatcher {
+  readonly keptMs: number;
+}
+
+export type ToStopHelper = {readonly stop: Parcel} | {readonly cancel: ServiceName};
+
+export type FromStopHelper =
+  | {readonly ready: true}
+  | {readonly service: ServiceName; readonly rid: string}
+  | {readonly service: ServiceName; readonly isClean: boolean};

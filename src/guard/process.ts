@@ -1,0 +1,254 @@
+/**
+ * The guard's process. A daemon starts it, and any later daemon may connect to it. It ends when no
+ * daemon is connected and no deadline is left. Whatever needs a disk or the network runs in a
+ * helper process: stop-helper.ts and lease-watcher.ts.
+ */
+
+import {checkMs, noteMs} from '../base/common/ending.ts';
+import type {ServiceName} from '../base/common/ids.ts';
+import {Guard} from './guard.ts';
+import {resetNode, ticker, type GuardHost} from './host.ts';
+import type {
+  FromGuard,
+  FromLeaseWatcher,
+  FromStopHelper,
+  Parcel,
+  ToGuard,
+  ToStopHelper,
+} from './messages.ts';
+import type {GuardNews} from './types.ts';
+
+/** Neither function is called after `kill`. */
+export interface ChildListener<From> {
+  hear(message: From): void;
+  ended(): void;
+}
+
+export interface Child<To> {
+  tell(message: To): void;
+  kill(): void;
+}
+
+export interface ProcessPorts {
+  readonly host: GuardHost;
+  readonly version: string;
+  /** Runs `work`, and resets the machine if that takes longer than `ms`. */
+  deadMan<Value>(ms: number, work: () => Value): Value;
+  startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
+  startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
+  exit(): void;
+}
+
+/** The guard's end of the connection to a daemon. */
+export interface Connection {
+  say(message: FromGuard): void;
+  close(): void;
+}
+
+/** How long the guard stays for its first daemon, for a note, and for a reset, ms. */
+const stayMsMax = 10_000;
+/** The pause before a helper process is started again, so that a broken one uses little CPU. */
+const pauseMs = 500;
+
+export class GuardProcess {
+  /** Lets the guard do what is due. */
+  readonly wake: () => void;
+  readonly #ports: ProcessPorts;
+  readonly #guard: Guard;
+  readonly #stops: Stops;
+  readonly #reasonsToStay = new Set<() => void>();
+  readonly #connected: () => void;
+  #daemon: Connection | null = null;
+  #endWatch: (() => void) | undefined;
+
+  constructor(ports: ProcessPorts) {
+    const {host} = ports;
+    const stepInTime = (step: () => () => string | null): (() => string | null) => {
+      const check = this.#inTime(step);
+      return () => this.#inTime(check);
+    };
+    this.#ports = ports;
+    this.#guard = new Guard({
+      stop: (service) => this.#inTime(() => this.#stops.stop(service)),
+      release: (service) => this.#stops.release(service),
+      kill: (target) => stepInTime(() => host.resources.kill(target)),
+      freeze: (target) => stepInTime(() => host.resources.freeze(target)),
+      thaw: (target) => host.resources.thaw(target),
+      reset: (news) => this.#reset(news),
+      tell: (news) => this.#tell(news),
+    });
+    this.wake = ticker(host, () => this.#tick());
+    this.#stops = new Stops(ports, this.#guard, this.wake);
+    this.#connected = this.#stay();
+  }
+
+  accept(daemon: Connection): void {
+    const former = this.#daemon;
+    this.#daemon = daemon;
+    former?.close();
+    this.#connected();
+    daemon.say({hello: {version: this.#ports.version, found: this.#guard.found()}});
+  }
+
+  hear(message: ToGuard): void {
+    const guard = this.#guard;
+    if ('order' in message) {
+      guard.order(message.order);
+      if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
+      this.#daemon?.say({alive: true});
+    } else if ('watch' in message) {
+      this.#watch(message.watch);
+    } else {
+      guard.killTarget(message.service, message.grips);
+      if (message.stop !== undefined) this.#stops.describe(message.service, message.stop);
+    }
+    this.wake();
+  }
+
+  closed(daemon: Connection): void {
+    if (this.#daemon !== daemon) return;
+    this.#daemon = null;
+    this.#guard.daemonGone();
+    this.wake();
+  }
+
+  hearStartupNotice(): void {
+    this.#guard.expectDaemon();
+    this.wake();
+  }
+
+  #tick(): number {
+    const dueMs = this.#guard.tick(this.#ports.host.nowMs());
+    this.#stops.rest();
+    const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || this.#stops.isBusy;
+    if (!isNeeded && this.#guard.isIdle) this.#ports.exit();
+    return dueMs;
+  }
+
+  /** A call into a kernel that hangs must not put off the reset that is due after a deadline. */
+  #inTime<Value>(call: () => Value): Value {
+    const leftMs = Math.max(0, this.#guard.resettableMs - this.#ports.host.nowMs());
+    return this.#ports.deadMan(leftMs + checkMs + noteMs, call);
+  }
+
+  #tell(news: GuardNews): void {
+    const {host} = this.#ports;
+    host.observe?.(news);
+    if (this.#guard.isDaemonAbsent(host.nowMs())) host.note(news, this.#stay());
+    this.#daemon?.say({news, atMs: host.nowMs()});
+  }
+
+  #reset(news: GuardNews): void {
+    const done = this.#stay();
+    resetNode(this.#ports.host, news, (left) => {
+      this.#tell(left);
+      done();
+    });
+  }
+
+  /** Keeps the process until the result is called, but not for ever. */
+  #stay(): () => void {
+    const done = (): void => {
+      if (this.#reasonsToStay.delete(done)) this.wake();
+    };
+    this.#reasonsToStay.add(done);
+    this.#ports.host.later(stayMsMax, done);
+    return done;
+  }
+
+  /**
+   * Replaces the lease watcher by one with this order, or by none. It runs whenever this node is
+   * alone: a busy machine might not start it in time later.
+   */
+  #watch(order: Parcel | null): void {
+    const {host} = this.#ports;
+    this.#endWatch?.();
+    this.#endWatch = undefined;
+    if (order === null) return;
+    const watcher = this.#ports.startLeaseWatcher({
+      hear: ({keptMs}) => {
+        this.#guard.keep(keptMs);
+        if (!this.#guard.isDaemonAbsent(host.nowMs())) this.#daemon?.say({keptMs});
+        this.wake();
+      },
+      ended: () => (this.#endWatch = host.later(pauseMs, () => this.#watch(order))),
+    });
+    this.#endWatch = () => watcher.kill();
+    watcher.tell(order);
+  }
+}
+
+/** The guard's ordinary stops. The stop helper exists only while there is something to stop. */
+class Stops {
+  readonly #ports: ProcessPorts;
+  readonly #guard: Guard;
+  readonly #wake: () => void;
+  readonly #orders = new Map<ServiceName, Parcel>();
+  readonly #running = new Set<ServiceName>();
+  #helper: Child<ToStopHelper> | null = null;
+  #state: 'loading' | 'ready' | 'failed' = 'loading';
+
+  constructor(ports: ProcessPorts, guard: Guard, wake: () => void) {
+    this.#ports = ports;
+    this.#guard = guard;
+    this.#wake = wake;
+  }
+
+  get isBusy(): boolean {
+    return this.#running.size > 0;
+  }
+
+  describe(service: ServiceName, order: Parcel): void {
+    this.#orders.set(service, order);
+  }
+
+  /** See `HoldPorts.stop`. A daemon that returns while the helper loads keeps its services. */
+  stop(service: ServiceName): boolean {
+    const stop = this.#orders.get(service);
+    if (stop === undefined || this.#state === 'failed') return false;
+    this.#helper ??= this.#ports.startStopHelper({
+      hear: (message) => this.#hear(message),
+      ended: () => this.#fail(),
+    });
+    if (this.#state !== 'ready') return false;
+    this.#running.add(service);
+    this.#helper.tell({stop});
+    return true;
+  }
+
+  release(service: ServiceName): void {
+    this.#orders.delete(service);
+    if (this.#running.has(service)) this.#helper?.tell({cancel: service});
+  }
+
+  /** Call it after each tick of the guard. Ends a helper that has nothing to do. */
+  rest(): void {
+    if (this.#state !== 'ready' || this.isBusy) return;
+    this.#helper?.kill();
+    this.#helper = null;
+    this.#state = 'loading';
+  }
+
+  #hear(message: FromStopHelper): void {
+    if ('ready' in message) this.#state = 'ready';
+    else if ('rid' in message) this.#guard.stepDone(message.service, message.rid);
+    else this.#end(message.service, message.isClean);
+    this.#wake();
+  }
+
+  #end(service: ServiceName, isClean: boolean): void {
+    this.#running.delete(service);
+    this.#guard.stopEnded(service, isClean);
+  }
+
+  /** The deadlines hold without the helper. */
+  #fail(): void {
+    this.#helper = null;
+    this.#state = 'failed';
+    for (const service of this.#running) this.#end(service, false);
+    this.#ports.host.later(pauseMs, () => {
+      this.#state = 'loading';
+      this.#wake();
+    });
+  }
+}

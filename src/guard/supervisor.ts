@@ -1,0 +1,254 @@
+/**
+ * The daemon's side of the guard. It keeps a guard process, and passes the engine's orders to it.
+ * It adopts the guard of the previous daemon, and replaces one that has ended, hangs, or is of
+ * another version. If the guard misses a deadline all the same, a stand-in takes the last steps.
+ */
+
+import {backupMs} from '../base/common/ending.ts';
+import type {ServiceName} from '../base/common/ids.ts';
+import type {Result} from '../base/common/result.ts';
+import {needsGuard} from '../config/check/guard.ts';
+import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
+import type {PlanProgress} from '../failover/types.ts';
+import {Guard} from './guard.ts';
+import {resetNode, ticker, type GuardHost} from './host.ts';
+import {againMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
+import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
+import type {StopOrder} from './stop-helper.ts';
+import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
+
+/** The daemon's end of the connection to one guard process. */
+export interface Line {
+  readonly pid: number;
+  /** Null if the guard has not greeted in time. */
+  readonly hello: Hello | null;
+  send(message: ToGuard): void;
+  kill(): void;
+  /** The guard ends if it holds no deadline. */
+  close(): unknown;
+}
+
+export type LineListener = Pick<Supervisor, 'hear' | 'closed'>;
+
+export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
+  /** With the engine's clock. */
+  readonly host: GuardHost;
+  /** The guard's clock less the engine's. */
+  readonly offsetMs: number;
+  readonly version: string;
+  service(name: ServiceName): StopOrder | undefined;
+  pack(order: StopOrder): Parcel;
+  /** The order for the lease watcher. It is the same value for as long as nothing has changed. */
+  watch(): Parcel;
+  /** Loads what the stand-in needs, because a disk may hang by the time of a deadline. */
+  prepare(): void;
+  /** Starts a guard process. It never throws. */
+  start(done: (line: Result<Line, string>) => void): void;
+  /** Why this daemon could not reset its machine, or null. */
+  resetFault(): string | null;
+  dropNotes(): void;
+  report(report: GuardReport): void;
+}
+
+/**
+ * A guard hangs if it has not answered for this many polls in a row. Polls are counted, not time,
+ * because a stall of the whole machine is not the guard's fault.
+ */
+const pollMs = 500;
+const silentPollsMax = 4;
+/** The pause before the next try to start a guard, ms. */
+const retryMs = 2_000;
+
+export class Supervisor {
+  readonly #ports: SupervisorPorts;
+  readonly #book: KillTargetBook;
+  readonly #standIn: Guard;
+  readonly #wakeStandIn: () => void;
+  /** The configuration of each service that the guard has for its stop helper. */
+  readonly #described = new Map<ServiceName, ServiceConfig>();
+  #line: Line | null = null;
+  /** Guards that stay until their successor has answered its first order. */
+  #former: Line[] = [];
+  /** The orders that `#line` has not answered yet. */
+  #unanswered = 0;
+  /** What the guard has for its lease watcher. Undefined if that is not known. */
+  #watch: Parcel | null | undefined;
+  #isWanted = false;
+  #fault = '';
+  /** Cancels the next poll, or the next try to start a guard. */
+  #cancelWait: (() => void) | undefined;
+  #cancelMeasuring: (() => void) | undefined;
+
+  constructor(ports: SupervisorPorts) {
+    const {host} = ports;
+    const tell = (news: GuardNews): void => {
+      host.observe?.(news);
+      ports.report({kind: 'news', news});
+    };
+    const reset = (news: GuardNews): void => resetNode(host, news, tell);
+    const noStops = {stop: () => false, release: () => undefined};
+    this.#ports = ports;
+    this.#book = new KillTargetBook({
+      service: (name) => ports.service(name)?.config,
+      ask: (...question) => ports.ask(...question),
+      changed: (...change) => this.#describe(...change),
+    });
+    this.#standIn = new Guard({...host.resources, ...noStops, reset, tell}, backupMs);
+    this.#wakeStandIn = ticker(host, () => this.#standIn.tick(host.nowMs() - backupMs) + backupMs);
+  }
+
+  /**
+   * Adopts or starts the guard. `lines` lead to the guards that earlier daemons have left: normally
+   * one, or none. The first report is made before `done`.
+   */
+  open(config: ClusterConfig, lines: readonly Line[], done?: () => void): void {
+    if (lines.length === 0) return this.apply(config, done);
+    const {offsetMs, version} = this.#ports;
+    const found = lines
+      .flatMap(({hello}) => hello?.found ?? [])
+      .map((one) => ({...one, endMs: one.endMs - offsetMs}));
+    const own = lines.find(({hello}) => hello?.version === version);
+    this.#former = lines.filter((line) => line !== own);
+    this.#want();
+    if (own === undefined) return this.#start(found, done);
+    for (const {service} of found) this.#book.inherit(service);
+    this.#use(own, found);
+    done?.();
+  }
+
+  /** A guard that was needed once stays until the daemon ends. */
+  apply(config: ClusterConfig, done?: () => void): void {
+    if (this.#isWanted || !needsGuard(config)) return done?.();
+    this.#want();
+    this.#start([], done);
+  }
+
+  order(order: GuardOrder): void {
+    for (const name of this.#book.follow(order)) this.#described.delete(name);
+    const message = {order: shifted(order, this.#ports.offsetMs)};
+    if (this.#line !== null) this.#unanswered += 1;
+    // A former guard of another version may not understand this, but must not act on old times.
+    for (const line of this.#lines) line.send(message);
+    if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax);
+    const watch = order.isAlone === true ? this.#ports.watch() : null;
+    if (watch !== this.#watch) this.#line?.send({watch});
+    this.#watch = watch;
+    this.#standIn.order(order);
+    this.#wakeStandIn();
+  }
+
+  step(progress: PlanProgress): void {
+    this.#book.step(progress);
+  }
+
+  /** Returns what the `close` of each line returns. */
+  close(): readonly unknown[] {
+    this.#isWanted = false;
+    this.#cancelWait?.();
+    this.#cancelMeasuring?.();
+    return this.#lines.map((line) => line.close());
+  }
+
+  hear(line: Line, message: GuardUpdate): void {
+    if ('news' in message) {
+      const {news, atMs} = message;
+      const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
+      // A daemon that has hung gets the news from the guard itself.
+      this.#ports.dropNotes();
+      this.#standIn.settle(news);
+      this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
+    } else if ('keptMs' in message) {
+      this.#standIn.keep(message.keptMs - this.#ports.offsetMs);
+      this.#wakeStandIn();
+    } else if (line === this.#line) {
+      this.#unanswered -= 1;
+      this.#awaitAnswer(silentPollsMax);
+      for (const former of this.#former.splice(0)) former.kill();
+    }
+  }
+
+  closed(line: Line): void {
+    if (line === this.#line && this.#isWanted) this.#replace();
+  }
+
+  get #lines(): readonly Line[] {
+    return this.#line === null ? this.#former : [this.#line, ...this.#former];
+  }
+
+  #want(): void {
+    const measure = (): void => {
+      this.#cancelMeasuring = this.#ports.host.later(againMs, measure);
+      this.#book.again();
+    };
+    this.#isWanted = true;
+    this.#ports.prepare();
+    measure();
+  }
+
+  #awaitAnswer(pollsLeft: number): void {
+    this.#cancelWait?.();
+    if (this.#unanswered === 0 || !this.#isWanted) return;
+    if (pollsLeft === 0) return this.#replace();
+    this.#cancelWait = this.#ports.host.later(pollMs, () => this.#awaitAnswer(pollsLeft - 1));
+  }
+
+  /** The old one is killed first: if it woke later, it would act on deadlines that have moved. */
+  #replace(): void {
+    const old = this.#line;
+    this.#line = null;
+    this.#unanswered = 0;
+    this.#cancelWait?.();
+    try {
+      old?.kill();
+    } finally {
+      this.#start([]);
+    }
+  }
+
+  #start(found: readonly FoundHold[], done?: () => void): void {
+    this.#ports.start((begun) => {
+      try {
+        if (!begun.ok) this.#fail(begun.error);
+        else if (this.#isWanted) this.#use(begun.value, found);
+        else begun.value.close();
+      } finally {
+        done?.();
+      }
+    });
+  }
+
+  #fail(detail: string): void {
+    if (this.#isWanted) this.#cancelWait = this.#ports.host.later(retryMs, () => this.#start([]));
+    if (detail !== this.#fault) this.#ports.report({kind: 'failed', detail});
+    this.#fault = detail;
+  }
+
+  #use(line: Line, found: readonly FoundHold[]): void {
+    const ports = this.#ports;
+    this.#line = line;
+    this.#fault = '';
+    this.#described.clear();
+    this.#watch = undefined;
+    this.#book.repeat();
+    ports.report({kind: 'holding', pid: line.pid, resetFault: ports.resetFault(), found});
+  }
+
+  #describe(service: ServiceName, targets: KillTargets, isMeasured: boolean): void {
+    const known = this.#ports.service(service);
+    const isNews = known !== undefined && this.#described.get(service) !== known.config;
+    if (isNews) this.#described.set(service, known.config);
+    const stop = isNews && {stop: this.#ports.pack({config: known.config, epoch: known.epoch})};
+    this.#line?.send({service, grips: targets, ...stop});
+    this.#standIn.killTarget(service, targets);
+    if (isMeasured) this.#ports.report(reportOf(service, targets));
+  }
+}
+
+function shifted(order: GuardOrder, ms: number): GuardOrder {
+  const terms = order.terms.map((one) => ({
+    ...one,
+    stopMs: one.stopMs + ms,
+    endMs: one.endMs + ms,
+  }));
+  return {...order, atMs: order.atMs + ms, terms};
+}
