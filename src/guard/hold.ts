@@ -55,8 +55,6 @@ const secondLookMs = 2_000;
 const describeMs = 6_000;
 /** Of the time until the reset, this much is kept for the kill of what does not freeze. */
 const killMsMin = 300;
-/** The reset comes this long before another node may start, because clocks differ. */
-const spareMs = 50;
 /** How often the guard checks what it has just done, and a suspension that is complete. */
 const pollMs = 10;
 const watchMs = 500;
@@ -248,7 +246,7 @@ export class Hold {
     this.#phase = 'suspended';
     this.#suspension = new Suspension(this.#guard.ports, this.#killTargets);
     // The time that the daemon would need to stand in for this guard is free for the freeze.
-    this.#resetMs = nowMs + checkMs + Math.max(0, backupMs - spareMs - lateMs);
+    this.#resetMs = nowMs + checkMs + Math.max(0, backupMs - lateMs);
     const killMs = hasLoose(this.#killTargets) ? this.#resetMs : this.#resetMs - killMsMin;
     this.#lookEndMs = this.#isMissed ? nowMs + secondLookMs : killMs;
     const limitMs = Math.max(this.#lookEndMs, suspends ? nowMs + suspendMs : 0);

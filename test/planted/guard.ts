@@ -112,6 +112,13 @@ export const guard: readonly Defect[] = [
     by: {scenario: 'guard-killed'},
   },
   {
+    name: 'the daemon stands in for the guard so late that its reset has no margin',
+    file: 'guard/supervisor.ts',
+    find: 'this.#standIn.tick(host.nowMs() - backupMs) + backupMs',
+    replace: 'this.#standIn.tick(host.nowMs() - backupMs - 50) + backupMs + 50',
+    by: {scenario: 'guard-paused-resets'},
+  },
+  {
     name: 'the lease watcher overlooks a node that writes again',
     file: 'guard/lease-watcher.ts',
     find: 'if (fault !== null || !isStill) return;',

@@ -37,6 +37,8 @@ export const checkMs = 400;
 /** The guard waits this long for the disk to take the note of a reset, ms. */
 export const noteMs = 100;
 /** If the guard has not acted this long after a deadline, the daemon takes its last steps, ms. */
-export const backupMs = 250;
-/** The longest time from a deadline until the service has ended or the node is reset, ms. */
-export const lastStepsMs = backupMs + checkMs + noteMs;
+export const backupMs = 200;
+/** A reset comes this long before another node may start, because timers and clocks differ, ms. */
+const spareMs = 50;
+/** This long after a deadline the service has ended or the node is reset, ms. */
+export const lastStepsMs = backupMs + checkMs + noteMs + spareMs;
