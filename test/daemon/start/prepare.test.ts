@@ -2,23 +2,26 @@
 
 import {cpSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {afterEach, beforeEach, expect, test, vi} from 'vitest';
+import {afterAll, beforeEach, expect, test, vi} from 'vitest';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
 import {prepare, type Prepared} from '../../../src/daemon/start/prepare.ts';
 import {Site} from '../harness.ts';
 
 vi.mock('../../../src/daemon/files/reader.ts', () => import('../files/reader-here.ts'));
 
+const sites: Site[] = [];
 let site: Site;
 let options: DaemonOptions;
 
 beforeEach(async () => {
   site = await Site.create();
+  sites.push(site);
   const {conf, path} = site;
   const [state, run] = [join(path, 'state'), join(path, 'run')];
   options = {conf, state, run, nodeName: 'node1', logLevel: 'info'};
 });
-afterEach(() => site.remove());
+// Not earlier: a refused start keeps its lock, and a new directory could get the same inode.
+afterAll(() => Promise.all(sites.map((one) => one.remove())));
 
 /** Prepares a start, and ends there. Returns the reasons of its alarms, or its exit code. */
 async function begin(): Promise<readonly string[]> {
