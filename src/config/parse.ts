@@ -18,13 +18,14 @@ import {arrayFiles, arrayProgram} from '../drivers/array/config/array-host.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {fencePrograms, fencesOn, withoutUnfit} from './check/fence-host.ts';
 import {checkAlerts} from './cluster/alert.ts';
-import {collectFindings, silent} from './findings/findings.ts';
+import {silent} from './findings/findings.ts';
 import type {Launch} from './resources/run-as.ts';
 import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
 import type {ClusterConfig} from './types.ts';
 import {clusterFile} from './service/service-names.ts';
+import {collectFindings} from './findings/collect.ts';
 
 /**
  * Checks all files, and returns their findings. The result has a config only if no finding is an

@@ -1,6 +1,6 @@
 /**
- * The declarations of all types of resources. Their drivers are listed in load.ts. Resources start
- * in the order of their families (base/common/families.ts).
+ * The declarations of all types of resources, for the reader of the configuration. The daemon has
+ * their drivers (load.ts) and their traits (traits.ts).
  */
 
 import type {StoredValue} from '../base/common/stored-values.ts';
@@ -25,7 +25,7 @@ import {flagKind} from './fs/flag/type.ts';
 import {ipKind} from './ip/address/type.ts';
 import {carpKind} from './ip/carp/type.ts';
 import {containerAddressKind} from './ip/netns/type.ts';
-import {defineType, type HostNeeds, type ResourceKind} from '../config/resources/kind.ts';
+import type {HostNeeds, ResourceKind} from '../config/resources/kind.ts';
 import {ocfKind} from './app/ocf/type.ts';
 import {postgresqlKind} from './app/postgresql/type.ts';
 import {rcKind} from './app/rc/type.ts';
@@ -43,7 +43,6 @@ import {zfsCopyKind, zfsOriginKind, type ZfsCopyResource} from './copy/zfs/type.
 import {systemdKind} from './app/systemd/type.ts';
 import {containerTaskKind, taskKind} from './task/type.ts';
 import {volumeKind} from './fs/volume/type.ts';
-import {familyOf, resourceFamilies} from '../base/common/families.ts';
 
 export const resourceTypes = {
   'script': scriptKind,
@@ -105,10 +104,6 @@ export type ArrayCopy = Hp3parResource | SymcloneResource | SymsrdfsResource;
 export type DataCopyResource =
   RsyncResource | ZfsCopyResource | BtrfsCopyResource | SnapshotResource;
 
-export function isDataCopy(resource: ResourceConfig): resource is DataCopyResource {
-  return ['task.rsync', 'task.zfs', 'task.btrfs', 'task.snapshot'].includes(resource.type);
-}
-
 export type ResourceOf<Type extends ResourceConfig['type']> = Extract<
   ResourceConfig,
   {readonly type: Type}
@@ -116,12 +111,8 @@ export type ResourceOf<Type extends ResourceConfig['type']> = Extract<
 
 export const kindList = Object.values(resourceTypes) as readonly ResourceKind[];
 
-const kinds = new Map(kindList.map((kind) => [kind.type, kind]));
-
-/** Another version may have stored a resource whose type this one lacks. It has no traits. */
 export function kindOf({type}: Pick<ResourceConfig, 'type'>): ResourceKind<ResourceConfig> {
-  return (kinds.get(type) ??
-    defineType({type, sections: [], holdsData: true, keys: {}})) as ResourceKind<ResourceConfig>;
+  return resourceTypes[type] as ResourceKind<ResourceConfig>;
 }
 
 /**
@@ -158,18 +149,4 @@ export function needsOf(resource: ResourceConfig, files: ConfigFiles): Required<
     scripts: [...needs.scripts, ...scripts],
     programs: [...needs.programs, ...programs],
   };
-}
-
-/**
- * Returns a resource's position in the start order, from 0. That is the order of the families, but:
- * - A type may start after all others of a family, as an address in a container does.
- * - A container that joins another container's network starts after those addresses.
- * - Resources inside a container start after all resources outside of it.
- */
-export function startRank(resource: ResourceConfig): number {
-  const {startsAfter} = kindOf(resource);
-  if (startsAfter !== undefined) return resourceFamilies.indexOf(startsAfter) + 0.3;
-  if ('joins' in resource && resource.joins) return resourceFamilies.indexOf('container') + 0.6;
-  const rank = resourceFamilies.indexOf(familyOf(resource.type));
-  return resource.encap ? resourceFamilies.length + rank : rank;
 }

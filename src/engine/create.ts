@@ -42,7 +42,7 @@ import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {Replica, type Replication} from '../state/replica.ts';
-import {kindOf} from '../drivers/types.ts';
+import {traitsOf} from '../drivers/traits.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
@@ -462,7 +462,7 @@ function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
 }
 
 function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
-  const kind = kindOf(resource);
-  if (kind.mirrors === true) return 'mirror';
-  return kind.keepsCopy?.(resource) === true ? 'script' : null;
+  const traits = traitsOf(resource);
+  if (traits.mirrors === true) return 'mirror';
+  return traits.keepsCopy?.(resource) === true ? 'script' : null;
 }

@@ -9,7 +9,7 @@
 import type {ResourceConfig} from '../config/types.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 import type {ResourceProbe, ServiceProbe} from './types.ts';
-import {kindOf} from '../drivers/types.ts';
+import {traitsOf} from '../drivers/traits.ts';
 
 /**
  * Combines the probe results of a service's enabled resources into the service's state.
@@ -52,7 +52,7 @@ function merge(
   const mandatory = wanted.filter((probe) => !optional.has(probe.rid));
   const needed = mandatory.length > 0 ? mandatory : wanted;
   const isUp = needed.length > 0 && needed.every((probe) => probe.verifiable && isIn(probe, 'up'));
-  const reserved = rids(resources, (one) => kindOf(one).reserves === true);
+  const reserved = rids(resources, (one) => traitsOf(one).reserves === true);
   const used = asked.filter((probe) => !reserved.has(probe.rid) || !isIn(probe, 'up'));
   const isDown = used.length > 0 && used.every((probe) => probe.verifiable && isIn(probe, 'down'));
   return {

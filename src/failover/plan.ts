@@ -18,7 +18,7 @@ import {groundsOf, type Grounds} from './grounds.ts';
 import {selectResources} from './selection.ts';
 import {stagesOf} from './stages.ts';
 import type {ActionPlan, PlanStep} from './types.ts';
-import {startRank, kindOf} from '../drivers/types.ts';
+import {startRank, traitsOf} from '../drivers/traits.ts';
 
 /** Maximum number of steps. A service with more resources must be split into several ones. */
 export const planStepsMax = 64;
@@ -220,7 +220,7 @@ function budgetMs(resource: ResourceConfig, {action, requires, owesStop}: PlanSt
   if (action === 'stop') return probeMs + stopMs;
   const lookMs = requires.reduce((sumMs, one) => sumMs + actionMsMax(one.probeMs), probeMs);
   // A resource in a failed state is stopped before it is started, so allow time for that stop.
-  const clearMs = owesStop || kindOf(resource).mayBreak === true ? stopMs : 0;
+  const clearMs = owesStop || traitsOf(resource).mayBreak === true ? stopMs : 0;
   return lookMs + clearMs + actionMsMax(resource.startMs) + probeMs + probeMs + stopMs;
 }
 

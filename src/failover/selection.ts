@@ -7,7 +7,7 @@ import type {ResourceConfig} from '../config/types.ts';
 import {familyOf, type ResourceTypeName} from '../base/common/families.ts';
 import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
-import {kindOf} from '../drivers/types.ts';
+import {traitsOf} from '../drivers/traits.ts';
 
 /**
  * Returns the resources that match all given options. `ordered` is in start or stop order, and the
@@ -47,7 +47,7 @@ function withReservations(
 ): readonly ResourceConfig[] {
   const implied = new Set(part.map(({rid}) => `${rid}pr`));
   const isMeant = (one: ResourceConfig): boolean =>
-    kindOf(one).reserves === true && implied.has(one.rid);
+    traitsOf(one).reserves === true && implied.has(one.rid);
   return ordered.filter((one) => part.includes(one) || isMeant(one));
 }
 

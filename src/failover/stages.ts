@@ -8,7 +8,7 @@
 import type {ResourceConfig} from '../config/types.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 import type {PlanStep} from './types.ts';
-import {kindOf, startRank} from '../drivers/types.ts';
+import {startRank, traitsOf} from '../drivers/traits.ts';
 
 /** Assigns each resource to a stage, numbered from 0. `ordered` must be in start order. */
 export function stagesOf(ordered: readonly ResourceConfig[]): ReadonlyMap<ResourceId, number> {
@@ -39,7 +39,7 @@ function needs(resource: ResourceConfig, other: ResourceConfig): boolean {
     requires.some((one) => one.rid === rid);
   if (demands(resource, other) || demands(other, resource)) return true;
   if (other.rid === `${resource.rid}pr`) return true;
-  const [upper, lower] = [resource, other].map((one) => kindOf(one).mount?.(one));
+  const [upper, lower] = [resource, other].map((one) => traitsOf(one).mount?.(one));
   if (upper === undefined || lower === undefined) return false;
   return [upper.path, upper.device].some((path) => isBelow(path, lower.path));
 }

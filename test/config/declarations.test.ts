@@ -1,7 +1,6 @@
 /** What follows from the declaration of a key. */
 
 import {describe, expect, expectTypeOf, test} from 'vitest';
-import {collectFindings} from '../../src/config/findings/findings.ts';
 import {readIni} from '../../src/config/read/ini.ts';
 import {key} from '../../src/config/read/key.ts';
 import {readSection} from '../../src/config/read/section.ts';
@@ -10,6 +9,7 @@ import {valuesFor} from '../promises/key-values.ts';
 import {sections} from '../promises/sections.ts';
 import {sectionTables} from './key-tables.ts';
 import {parse} from './support.ts';
+import {collectFindings} from '../../src/config/findings/collect.ts';
 
 describe('a table of keys', () => {
   const keys = {

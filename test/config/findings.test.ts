@@ -2,13 +2,13 @@
 
 import {describe, expect, it} from 'vitest';
 import {configCodes, type ConfigCode} from '../../src/config/findings/codes.ts';
-import {collectFindings} from '../../src/config/findings/findings.ts';
 import type {HostFacts} from '../../src/config/check/host-facts.ts';
 import {naming} from '../naming.ts';
 import {sectionRows} from './section-rows.ts';
 import {openhaFiles, parse, render, twoLinks, webService, withDisk, type Texts} from './support.ts';
 import {scriptRows} from './script-rows.ts';
 import {writerRows} from './writer-rows.ts';
+import {collectFindings} from '../../src/config/findings/collect.ts';
 
 interface Row {
   readonly code: ConfigCode;

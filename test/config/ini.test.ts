@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
-import {collectFindings} from '../../src/config/findings/findings.ts';
 import {readIni, unquote} from '../../src/config/read/ini.ts';
 import {render} from './support.ts';
+import {collectFindings} from '../../src/config/findings/collect.ts';
 
 function read(text: string): {sections: Record<string, unknown>; findings: string} {
   const {report, list} = collectFindings();

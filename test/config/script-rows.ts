@@ -1,8 +1,7 @@
 /** Texts and hosts that produce each finding about a script that would not run. */
 
 import type {HostFacts} from '../../src/config/check/host-facts.ts';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
-import {launchKey} from '../../src/base/common/run-as.ts';
+import {launchKey, asDaemon} from '../../src/base/common/run-as.ts';
 import {webService, withDisk} from './support.ts';
 
 const withService = (text: string): Readonly<Record<string, string>> => ({

@@ -5,12 +5,12 @@ import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SimpleAppResource} from '../../src/drivers/app/simple/type.ts';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app/simple/driver.ts';
 import {findProcesses} from '../../src/base/host/find-processes.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
+import {asDaemon} from '../../src/base/common/run-as.ts';
 
 vi.mock('node:timers/promises', async (original) => {
   const real = await original<{setTimeout: typeof sleep}>();

@@ -6,7 +6,6 @@ import {writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test} from 'vitest';
 import {leasedResources} from '../../src/config/check/guard.ts';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TaskResource} from '../../src/drivers/task/type.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
@@ -22,6 +21,7 @@ import {freeze} from '../../src/guard/io/last-steps.ts';
 import {naming} from '../naming.ts';
 import {appResource, contextFor, isRunning, makeFolder, serviceOf, until} from './scripts.ts';
 import type {Folder} from './scripts.ts';
+import {asDaemon} from '../../src/base/common/run-as.ts';
 
 const node = nodeName('node1');
 const hasCgroups = findTracking().way !== 'marks';

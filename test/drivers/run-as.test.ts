@@ -1,7 +1,6 @@
 import {describe, expect, test} from 'vitest';
 import type {AppResource} from '../../src/drivers/app/forking/type.ts';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
-import type {RunAs} from '../../src/base/common/run-as.ts';
+import {asDaemon, type RunAs} from '../../src/base/common/run-as.ts';
 import {createAppDriver} from '../../src/drivers/app/forking/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';

@@ -1,9 +1,9 @@
 /** A check of a node succeeds only if it exits with 0 in time. */
 
 import {expect, it} from 'vitest';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {runServiceCommand} from '../../src/drivers/service/command.ts';
 import {node1, serviceConfig, web} from '../engine/rig.ts';
+import {asDaemon} from '../../src/base/common/run-as.ts';
 
 function faultOf(script: string, deadlineMs = 60_000): Promise<string | null> {
   const {signal} = new AbortController();

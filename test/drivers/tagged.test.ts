@@ -1,11 +1,11 @@
 /** Resources that a tag takes out of what happens to the others, within a real start and stop. */
 
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {heedTags} from '../../src/config/resources/base.ts';
 import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {makeRig, statefulScript, type Rig} from '../failover/io/rig.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from './scripts.ts';
+import {heedTags} from '../../src/config/resources/read-base.ts';
 
 let folder: Folder;
 let rig: Rig;

@@ -1,7 +1,8 @@
 import {expect, test} from 'vitest';
 import {reachOf} from '../../src/config/check/guard.ts';
-import {startRank, type ResourceConfig} from '../../src/drivers/types.ts';
+import type {ResourceConfig} from '../../src/drivers/types.ts';
 import {carpResource} from './carp/resource.ts';
+import {startRank} from '../../src/drivers/traits.ts';
 
 test('a stored type of another version sorts with its family, and the guard can not end it', () => {
   const known = carpResource();

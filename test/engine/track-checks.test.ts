@@ -1,12 +1,12 @@
 /** `[track#N]` and the commands for the roles, on two engines that hear each other. */
 
 import {describe, expect, it} from 'vitest';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
 import type {TrackCheck} from '../../src/config/service/track-checks.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
 import type {RunCommand} from '../../src/state/types.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
+import {asDaemon} from '../../src/base/common/run-as.ts';
 
 const check: TrackCheck = {
   id: 'track#1',

@@ -1,9 +1,8 @@
 import {spawn, spawnSync} from 'node:child_process';
 import {expect, test} from 'vitest';
-import {asDaemon} from '../../src/config/resources/run-as.ts';
 import {selectMarked} from '../../src/base/host/process-facts.ts';
 import {ok} from '../../src/base/common/result.ts';
-import type {RunAs} from '../../src/base/common/run-as.ts';
+import {asDaemon, type RunAs} from '../../src/base/common/run-as.ts';
 import {parsePs} from '../../src/base/os/ps-table.ts';
 import {systemOf} from './systems.ts';
 import {naming} from '../naming.ts';

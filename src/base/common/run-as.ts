@@ -17,6 +17,16 @@ export interface RunAs {
   readonly limits: ReadonlyMap<string, number>;
 }
 
+/** The settings of a command that runs as the daemon's user, in `/`, without additional limits. */
+export const asDaemon: RunAs = {
+  user: null,
+  group: null,
+  cwd: null,
+  umask: null,
+  environment: new Map(),
+  limits: new Map(),
+};
+
 /**
  * Returns a key for finding duplicates: commands have the same key if they run the same program
  * with the same user, group, directory, umask and limits. `ha check` tests only one command per

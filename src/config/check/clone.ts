@@ -1,10 +1,11 @@
 /** Refuses what a clone can not have: a resource that must be exclusive, and keys of a failover. */
 
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
-import type {ServiceVariant} from '../digest.ts';
 import type {Report} from '../findings/findings.ts';
 import type {defaultKeys} from '../keys.ts';
 import type {Section} from '../read/section.ts';
+import {traitsOf} from '../../drivers/traits.ts';
+import type {ServiceVariant} from '../service/digest.ts';
 
 const apart = 'Move it to a failover service. That can have hard_affinity to this one.';
 
@@ -46,13 +47,13 @@ function faultOf(
   resource: ResourceConfig,
   others: readonly ResourceConfig[],
 ): {readonly why: string; readonly hint: string} | null {
-  const kind = kindOf(resource);
+  const [kind, traits] = [kindOf(resource), traitsOf(resource)];
   if ('part' in resource) {
     const hint = 'Remove "topology": a promotable resource runs on every node without it.';
     return {why: 'only one node may be its primary', hint};
   }
   const answer = kind.inClone?.(resource) ?? kind.mayStandBy(resource);
-  if (kind.reserves ?? kind.mirrors ?? kind.isCopy ?? kind.keepsCopy?.(resource)) {
+  if (traits.reserves ?? traits.mirrors ?? traits.isCopy ?? traits.keepsCopy?.(resource)) {
     return {why: 'it needs one node that alone writes the data', hint: apart};
   }
   const isVouched = resource.tags.some((tag) => tag === 'clone' || tag === 'local');

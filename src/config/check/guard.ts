@@ -4,7 +4,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {suspendMsDefault} from '../service/deadlines.ts';
 import {leasesOf} from '../times/inequalities.ts';
 import type {ClusterConfig, LinkEnd, ResourceConfig, ServiceConfig} from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /**
  * - `always`: the guard can end the resource.
@@ -15,11 +15,11 @@ export type Reach = 'always' | 'measured' | 'never';
 
 /** True if the daemon knows its processes only from their cgroup. */
 export function needsCgroup(resource: ResourceConfig): boolean {
-  return kindOf(resource).guardReach === 'cgroup';
+  return traitsOf(resource).guardReach === 'cgroup';
 }
 
 export function reachOf(resource: ResourceConfig): Reach {
-  const reach = resource.leftovers === 'keep' ? undefined : kindOf(resource).guardReach;
+  const reach = resource.leftovers === 'keep' ? undefined : traitsOf(resource).guardReach;
   return reach === 'cgroup' ? 'measured' : (reach ?? 'never');
 }
 

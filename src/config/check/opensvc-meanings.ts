@@ -5,13 +5,14 @@
  */
 
 import type {ConfigFiles} from '../config-files.ts';
-import {collectFindings, silent, type Report} from '../findings/findings.ts';
+import {silent, type Report} from '../findings/findings.ts';
 import {readIni, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
 import {defaultKeyFate} from '../read/known-keys.ts';
 import {canonicalKey, familyOfSection} from '../language/aliases.ts';
 import type {Finding} from '../findings/place.ts';
 import {serviceFileName} from '../service/service-names.ts';
 import type {ServiceConfig} from '../types.ts';
+import {collectFindings} from '../findings/collect.ts';
 
 interface Written {
   readonly file: string;

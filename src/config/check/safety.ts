@@ -12,8 +12,8 @@ import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../service/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
 import type {ServiceClass, ServiceConfig} from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
 import {isUncapped} from '../service/flex.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /**
  * Reports broken timing rules, and services whose required proof this configuration can not give.
@@ -58,7 +58,7 @@ function checkFences({config}: ClusterDraft, report: Report): void {
 function checkStandbys({config}: ClusterDraft, report: Report): void {
   for (const {name, nodes, resources} of config.services) {
     const primary = resources.find(
-      (one) => one.part === 'primary' && !one.disabled && kindOf(one).keepsCopy?.(one) === true,
+      (one) => one.part === 'primary' && !one.disabled && traitsOf(one).keepsCopy?.(one) === true,
     );
     if (primary === undefined || nodes.length === 1) continue;
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));

@@ -10,7 +10,7 @@
 import type {ServiceName} from '../../base/common/ids.ts';
 import {asText, fromText} from '../as-text.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 export interface Rename {
   readonly from: ServiceName;
@@ -140,12 +140,12 @@ function hazardsOf({old, next}: Pair): Pick<Rename, 'obstacles' | 'warnings'> {
   for (const [at, resource] of variantsOf(old).flat().entries()) {
     const {rid, type} = resource;
     const [was, is] = [withFolderMoved(resource, theirs[at]!, {from, to}), theirs[at]!];
-    if (kindOf({type}).storesName === true) {
+    if (traitsOf({type}).storesName === true) {
       obstacles.add(
         `${rid} has marked its copies with the name ${from}: ${to} would not find them`,
       );
     }
-    if (kindOf({type}).isToldName === true) {
+    if (traitsOf({type}).isToldName === true) {
       warnings.add(`from their next start on, the programs of ${to} get HA_SERVICE=${to}`);
     }
     if (isSameSettings(was, is)) continue;

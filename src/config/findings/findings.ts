@@ -1,13 +1,8 @@
-/**
- * Collects the findings (errors, warnings and notes) about a configuration. They are not thrown, so
- * that one run reports everything that is wrong. The number of findings is limited for each
- * severity separately, so that a flood of notes can not crowd out an error.
- */
+/** How a reader or a check reports what is wrong with a configuration. */
 
 import {hideSecretWords} from '../../base/common/secret-names.ts';
-import {configCodes, type ConfigCode} from './codes.ts';
-import {findingsMax} from '../read/limits.ts';
-import type {Finding, Place} from './place.ts';
+import type {ConfigCode} from './codes.ts';
+import type {Place} from './place.ts';
 
 /**
  * Adds a finding. `message` says what is wrong. `hint` says how to fix it, and defaults to the
@@ -15,46 +10,8 @@ import type {Finding, Place} from './place.ts';
  */
 export type Report = (code: ConfigCode, place: Place, message: string, hint?: string) => void;
 
-export interface Findings {
-  readonly report: Report;
-  /** The findings, sorted by file and line. If some were left out, a last note says how many. */
-  readonly list: () => readonly Finding[];
-}
-
 /** Ignores all findings. Use this if the same text was already checked. */
 export const silent: Report = () => undefined;
-
-export function collectFindings(): Findings {
-  const kept: Record<Finding['severity'], Finding[]> = {error: [], warning: [], note: []};
-  const told = new Set<string>();
-  let leftOut = 0;
-  const report: Report = (code, place, message, hint) => {
-    const {severity, remedy} = configCodes[code];
-    // The same value may be checked once for each node. This key suppresses duplicate findings.
-    const key = `${code} ${place.file}:${place.line} ${message}`;
-    if (told.has(key) || (code === 'HA_CONF_NO_NODES' && isRefused(kept.error, place))) return;
-    const list = kept[severity];
-    if (list.length >= findingsMax) {
-      leftOut += 1;
-      return;
-    }
-    told.add(key);
-    list.push({
-      file: place.file,
-      line: place.line,
-      severity,
-      code,
-      message: printable(message),
-      hint: printable(hint ?? remedy),
-    });
-  };
-  const list = (): readonly Finding[] => {
-    const all = [...kept.error, ...kept.warning, ...kept.note].sort(byPlace);
-    if (leftOut > 0) all.push(overflow(leftOut));
-    return all;
-  };
-  return {report, list};
-}
 
 /** Quotes a value for a message, shortened and without secrets and control characters. */
 export function quote(text: string): string {
@@ -67,28 +24,6 @@ export function quote(text: string): string {
  * Replaces each control character with `?`. Otherwise a file could send commands to the operator's
  * terminal.
  */
-function printable(text: string): string {
+export function printable(text: string): string {
   return text.replaceAll(/[\p{Cc}\u2028\u2029]/gu, '?');
-}
-
-/**
- * True if an error about the whole file (line 0) was already reported, for example that the file
- * can not be read. The caller then drops the error "no nodes", which would only be a consequence of
- * the first error.
- */
-function isRefused(errors: readonly Finding[], {file}: Place): boolean {
-  return errors.some((one) => one.file === file && one.line === 0);
-}
-
-function byPlace(left: Finding, right: Finding): number {
-  if (left.file !== right.file) return left.file < right.file ? -1 : 1;
-  return left.line - right.line;
-}
-
-function overflow(count: number): Finding {
-  const code: ConfigCode = 'HA_CONF_MORE_FINDINGS';
-  const {severity, remedy} = configCodes[code];
-  const limit = `ha shows at most ${findingsMax} findings of each severity`;
-  const message = `${count} more findings are not shown: ${limit}`;
-  return {file: '', line: 0, severity, code, message, hint: remedy};
 }

@@ -9,7 +9,7 @@ import {isMeantAsLauncher} from '../../base/common/launcher-name.ts';
 import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts';
 import {rootNames, type Bundle} from '../edit/bundle.ts';
 import type {ConfigFiles} from '../config-files.ts';
-import {collectFindings, type Report} from '../findings/findings.ts';
+import type {Report} from '../findings/findings.ts';
 import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../check/host-facts.ts';
 import {directoryEntriesMax, fileBytesMax, launchersMax} from '../read/limits.ts';
 import {meaningFindings} from '../check/opensvc-meanings.ts';
@@ -41,6 +41,7 @@ import {interfaceNames} from '../../base/host/interface-state.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';
 import {platform} from '../../base/os/platform.ts';
 import {Deadline} from '../../base/host/deadline.ts';
+import {collectFindings} from '../findings/collect.ts';
 
 export interface ReadOptions {
   /** Absolute path of the configuration directory. */

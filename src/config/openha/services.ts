@@ -5,7 +5,6 @@
 
 import {plainPlacement} from '../service/placement.ts';
 import {nodeName, resourceId, serviceName} from '../../base/common/ids.ts';
-import {serviceDigest} from '../digest.ts';
 import {readFailback} from '../service/failback.ts';
 import type {Report} from '../findings/findings.ts';
 import {serviceOverrideKeys} from '../keys.ts';
@@ -21,6 +20,7 @@ import {readRetries} from '../service/start-retries.ts';
 import {readTrack, type TrackDefaults} from '../service/track.ts';
 import type {ServiceConfig} from '../types.ts';
 import {readyCommandOf, readyIntervalOf} from '../resources/ready-keys.ts';
+import {serviceDigest} from '../service/digest.ts';
 
 export interface OpenhaServiceOptions {
   readonly clusterNodes: readonly string[];

@@ -2,7 +2,6 @@
 
 import {silent, type Report} from '../findings/findings.ts';
 import {impliedLaunchers, appKind} from '../../drivers/app/forking/type.ts';
-import {heedTags} from './base.ts';
 import {isSettings, withReservationsSettled} from '../../drivers/disk/scsireserv/config/implied.ts';
 import {checkEncapsulated, disabledWithContainer} from './encapsulated.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
@@ -10,10 +9,12 @@ import {withPlugs, reportSharedNames} from '../../drivers/container/image/config
 import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {withStandbyChecked} from './standby.ts';
-import {startRank, type ResourceConfig} from '../../drivers/types.ts';
+import type {ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
 import {reportTwins} from '../../drivers/app/forking/config/twins.ts';
 import {withPrimaries} from './promotable.ts';
+import {startRank} from '../../drivers/traits.ts';
+import {heedTags} from './read-base.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {

@@ -6,13 +6,14 @@
 
 import type {Report} from '../findings/findings.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 export function checkEncapsulated(
   resources: readonly ResourceConfig[],
   refused: readonly string[],
   report: Report,
 ): void {
-  const containers = resources.filter((one) => kindOf(one).encloses === true);
+  const containers = resources.filter((one) => traitsOf(one).encloses === true);
   for (const resource of resources.filter(({encap}) => encap)) {
     const {rid, place, standby} = resource;
     const tell = (message: string, hint: string): void =>
@@ -48,7 +49,7 @@ function listed(containers: readonly ResourceConfig[]): string {
 export function disabledWithContainer(
   resources: readonly ResourceConfig[],
 ): readonly ResourceConfig[] {
-  const off = resources.filter((one) => kindOf(one).encloses === true && one.disabled);
+  const off = resources.filter((one) => traitsOf(one).encloses === true && one.disabled);
   if (off.length === 0) return resources;
   const isOff = ({encap, inside}: ResourceConfig): boolean =>
     encap && (inside === undefined || off.some(({rid}) => rid === inside));

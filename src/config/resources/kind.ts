@@ -11,11 +11,13 @@ import type {LauncherFolder} from '../service/launcher-folder.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {actionKeysOf, plainActions, type ActionName} from './action-keys.ts';
-import {encapsulation, readBase, type ResourceBase} from './base.ts';
+import type {ResourceBase} from './base.ts';
 import {commonKeys} from './common-keys.ts';
 import {valuesOn, type Values} from './values.ts';
 import {agreedOf, checkedSettings, type Settings} from '../read/settings.ts';
-import type {Traits} from './traits.ts';
+import type {HostFacts} from '../check/host-facts.ts';
+import type {DiskSource} from '../../base/common/disk-source.ts';
+import {readBase, encapsulation} from './read-base.ts';
 
 /** The properties that every resource has, without those of its type. */
 export interface AnyResource extends ResourceBase {
@@ -47,6 +49,8 @@ export interface ReadOptions {
   readonly folder: LauncherFolder | null;
   /** Path of `SERVICE.d`, even if it does not exist. */
   readonly folderPath: string;
+  /** The trait of that name. */
+  storedOn(resource: AnyResource): readonly DiskSource[];
   readonly report: Report;
 }
 
@@ -113,7 +117,26 @@ export interface SectionMatch {
   readonly types: readonly string[] | 'any';
 }
 
-export interface ResourceKind<Config extends AnyResource = AnyResource> extends Traits<Config> {
+/** What the checks may ask a type. Without an answer they assume the usual. */
+interface Checks<Config> {
+  /** True if the device `path` lies on the same storage, and may not exist before the start. */
+  makes?(resource: Config, path: string): boolean;
+  /** True if it runs on every node, and is promoted on one. Its driver then reads `part`. */
+  isPromotable?(resource: Config): boolean;
+  /**
+   * Whether each instance of a clone may have it. A text names what no two nodes may share, such as
+   * an address. If absent, `mayStandBy` decides.
+   */
+  inClone?(resource: Config): boolean | string;
+  /** The interface that this host must have for it. */
+  hostInterface?(resource: Config): string | null;
+  /** The interface through which clients reach it. The service tracks its carrier. */
+  trackedInterface?(resource: Config): string | null;
+  /** Checks the enabled resources of this type against the host. There may be none. */
+  checkHost?(resources: readonly Config[], facts: HostFacts, report: Report): void;
+}
+
+export interface ResourceKind<Config extends AnyResource = AnyResource> extends Checks<Config> {
   readonly type: Config['type'];
   /**
    * The sections that define resources of this type. Empty if such a resource does not come from a
@@ -171,7 +194,7 @@ export type Fields<Config extends AnyResource> = Omit<Config, keyof AnyResource>
 export interface Addition {
   readonly keys: KeyTable;
   /** `reading` is a `Reading` of these keys. */
-  add(draft: ResourceDraft, reading: never, traits: Traits<AnyResource>): ResourceDraft;
+  add(draft: ResourceDraft, reading: never): ResourceDraft;
 }
 
 type Optional = 'sections' | 'needs' | 'digest' | 'mayStandBy' | 'faultInside';
@@ -182,7 +205,7 @@ type Optional = 'sections' | 'needs' | 'digest' | 'mayStandBy' | 'faultInside';
  */
 interface Declaration<Config extends AnyResource, Keys extends KeyTable>
   extends
-    Traits<Config>,
+    Checks<Config>,
     Pick<ResourceKind<Config>, 'type' | 'holdsData'>,
     Partial<Pick<ResourceKind<Config>, Optional>> {
   /** Further names of its section, which need no `type`: `lv` for `[lv#N]`. */
@@ -263,7 +286,7 @@ function draftOf<Config extends AnyResource, Keys extends KeyTable>(
   const typed = own.type === undefined ? {type: declared.type, ...own} : own;
   const resource = {...reading.base, ...typed} as Config;
   const draft = {resource, startOrder, stopOrder, ...(implied !== undefined && {implied})};
-  return (declared.addition?.add(draft, reading as never, declared) ?? draft) as typeof draft;
+  return (declared.addition?.add(draft, reading as never) ?? draft) as typeof draft;
 }
 
 /** The usual words for a bad value. */

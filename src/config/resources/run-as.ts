@@ -12,16 +12,6 @@ import {splitWords} from '../read/words.ts';
 import type {Values} from './values.ts';
 import {key} from '../read/key.ts';
 
-/** The settings of a command that runs as the daemon's user, in `/`, without additional limits. */
-export const asDaemon: RunAs = {
-  user: null,
-  group: null,
-  cwd: null,
-  umask: null,
-  environment: new Map(),
-  limits: new Map(),
-};
-
 const size = key.size(
   'The limits of setrlimit(2); illumos has no `memlock`, `rss` and `nproc`. `limit_vmem` is' +
     ' `limit_as`. `limit_rss` has no effect on Linux.',

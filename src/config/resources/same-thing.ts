@@ -1,7 +1,8 @@
 /** Compares resources of different services: do they stand for the same thing on the host? */
 
 import {baseDefaults} from './base.ts';
-import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
+import type {ResourceConfig} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /** These say how a resource is handled, not what it is. */
 const handling: ReadonlySet<string> = new Set([
@@ -22,5 +23,5 @@ export function isSameThing(one: ResourceConfig, other: ResourceConfig): boolean
 
 function thingOf(resource: ResourceConfig): string {
   const own = Object.entries(resource).filter(([key]) => !handling.has(key));
-  return kindOf(resource).thing?.(resource) ?? JSON.stringify(own);
+  return traitsOf(resource).thing?.(resource) ?? JSON.stringify(own);
 }

@@ -8,10 +8,11 @@ import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
 import {resourceKeyFate} from '../read/known-keys.ts';
 import {triggerKeysOf} from '../resources/action-keys.ts';
-import {triggersOf, type Trigger} from '../resources/base.ts';
+import type {Trigger} from '../resources/base.ts';
 import {valuesOn} from '../resources/values.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
 import {settingsOf, type Settings} from '../read/settings.ts';
+import {triggersOf} from '../resources/read-base.ts';
 
 export interface FilesCopy extends Settings<typeof filesCopyKeys> {
   /** Commands that run on the sending node before and after `ha sync nodes` and `ha sync drp`. */

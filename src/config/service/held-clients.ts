@@ -3,16 +3,16 @@
 import {holdsAny, type HeldPorts} from '../../base/common/hold.ts';
 import type {Report} from '../findings/findings.ts';
 import type {HostFacts} from '../check/host-facts.ts';
-import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts';
+import type {IpResource} from '../../drivers/ip/address/type.ts';
 import type {ResourceConfig} from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {isPlainAddress, traitsOf} from '../../drivers/traits.ts';
 
 export interface HeldAddress extends HeldPorts {
   readonly resource: IpResource;
 }
 
 function portsOf(resource: ResourceConfig): readonly number[] {
-  return kindOf(resource).sharePorts?.(resource) ?? [];
+  return traitsOf(resource).sharePorts?.(resource) ?? [];
 }
 
 /** `resources` are those of one service. */

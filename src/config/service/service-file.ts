@@ -6,7 +6,6 @@
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {withModeContainer} from './container-mode.ts';
 import {startsByOrder, withOwnFlag} from './copies-only.ts';
-import {serviceDigest, type ServiceVariant} from '../digest.ts';
 import {readFailback} from './failback.ts';
 import {readFilesCopy} from './files-copy.ts';
 import {silent, type Report} from '../findings/findings.ts';
@@ -23,7 +22,6 @@ import {serviceActions, serviceTriggerKeys} from '../resources/action-keys.ts';
 import {draftsOf, type DraftSource, type OpenResource} from '../resources/drafts.ts';
 import {inheritedKeys, type ReadOptions} from '../resources/kind.ts';
 import {readSubsets} from '../resources/subsets.ts';
-import {triggersOf} from '../resources/base.ts';
 import {valuesOn} from '../resources/values.ts';
 import {plainPlacement} from './placement.ts';
 import {relationKeys, type RelationKey, type WrittenPlacement} from './relations.ts';
@@ -40,9 +38,11 @@ import type {ResourceConfig, ServiceConfig} from '../types.ts';
 import {reportWeakClass} from '../check/weak-class.ts';
 import {readyIntervalOf} from '../resources/ready-keys.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
-import {kindOf} from '../../drivers/types.ts';
 import {isUncapped, readFlex} from './flex.ts';
 import {checkClone} from '../check/clone.ts';
+import {traitsOf, storedOn} from '../../drivers/traits.ts';
+import {triggersOf} from '../resources/read-base.ts';
+import {serviceDigest, type ServiceVariant} from './digest.ts';
 
 export interface ServiceSource {
   readonly name: string;
@@ -267,7 +267,7 @@ function reportUnreserved(
   report: Report,
 ): void {
   const isAsked = defaults.get('scsireserv');
-  if (!isAsked || resources.some((one) => kindOf(one).reserves === true)) return;
+  if (!isAsked || resources.some((one) => traitsOf(one).reserves === true)) return;
   const message = 'scsireserv is set, but no resource names a disk to reserve';
   const hint = 'Add a [disk#1] section with type = scsireserv and devs = /dev/disk/by-id/NAME.';
   report('HA_CONF_NOT_SUPPORTED', defaults.placeOf('scsireserv'), message, hint);
@@ -416,6 +416,7 @@ function readOptions(
     service: source.name,
     folder: source.folder,
     folderPath: source.folderPath,
+    storedOn,
     deadlines: {
       startMs: defaults.get('start_timeout') ?? timeoutMs,
       stopMs: defaults.get('stop_timeout') ?? timeoutMs,

@@ -3,10 +3,10 @@
  * the service. Each node acts on its own results, so the section is in no checksum.
  */
 
-import type {RunAs} from '../../base/common/run-as.ts';
+import {asDaemon, type RunAs} from '../../base/common/run-as.ts';
 import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
-import {asDaemon, runAsKeys} from '../resources/run-as.ts';
+import {runAsKeys} from '../resources/run-as.ts';
 import {readSection, type SectionContext} from '../read/section.ts';
 import {settingsOf, type Settings} from '../read/settings.ts';
 

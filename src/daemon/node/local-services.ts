@@ -4,7 +4,6 @@
  */
 
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import {arrayIn} from '../../drivers/array/config/array.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
@@ -84,7 +83,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     node,
     environment,
     actions,
-    findArray: arrayIn(config),
+    findArray: (name) => config().arrays.find((one) => one.name === name) ?? null,
     hostIds: () => copies().hostIds().others,
     folders: () => copies().data(),
     lastRun: (service) => copies().lastRun(service),

@@ -4,7 +4,6 @@
  */
 
 import {chmod, mkdir, readdir, stat} from 'node:fs/promises';
-import {otherFiles} from '../../config/check/deciding-files.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
@@ -62,5 +61,5 @@ function sharedFault(path: string, names: readonly string[]): HaError | null {
 }
 
 function refusal(message: string, hint: string): HaError {
-  return {code: otherFiles.state.code, message, hint};
+  return {code: 'HA_DIRECTORY', message, hint};
 }

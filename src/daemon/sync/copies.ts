@@ -6,7 +6,6 @@
 
 import {readBundle} from '../../config/io/service-bundle.ts';
 import {dayMs} from '../../config/read/spans.ts';
-import {isDataCopy} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Request} from '../../operator/control/types.ts';
@@ -39,6 +38,7 @@ import {receiveFiles} from './receive-files.ts';
 import type {Replicas} from './replicas.ts';
 import {filesTargets, sendFiles, syncedSums, type FilesOrder} from './send-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
+import {isDataCopy} from '../../drivers/traits.ts';
 
 export type CopyRequest = Extract<
   Request,

@@ -8,7 +8,7 @@
  * ZFS and btrfs protect the receiver's own data by themselves. For rsync, `Folders` does it.
  */
 
-import {isDataCopy, type DataCopyResource} from '../../drivers/types.ts';
+import type {DataCopyResource} from '../../drivers/types.ts';
 import type {RsyncResource} from '../../drivers/copy/rsync/type.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Request} from '../../operator/control/types.ts';
@@ -37,6 +37,7 @@ import type {Hindrance} from './folders/sender.ts';
 import type {LastRuns} from './last-runs.ts';
 import {askPeer, unlessEnded, type End, type SyncPorts} from './ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
+import {isDataCopy} from '../../drivers/traits.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;

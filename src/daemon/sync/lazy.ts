@@ -1,9 +1,9 @@
 /** Loads the code of copies and of tasks once a configuration has one. */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {isDataCopy} from '../../drivers/types.ts';
 import {lazy} from '../../base/common/lazy.ts';
 import {loadTasks} from '../tasks/create-tasks.ts';
+import {isDataCopy} from '../../drivers/traits.ts';
 
 export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
 export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));

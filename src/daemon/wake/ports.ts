@@ -1,7 +1,7 @@
 /** What waking the clients needs from the daemon, and how that is read from the engine. */
 
 import {networkInterfaces} from 'node:os';
-import {isPlainAddress, type IpResource} from '../../drivers/ip/address/type.ts';
+import type {IpResource} from '../../drivers/ip/address/type.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import {runOf, type Engine, type RecordEntry} from '../../engine/index.ts';
@@ -12,6 +12,7 @@ import type {ServiceState} from '../../base/common/words.ts';
 import {askKillTarget} from '../guard/ask-kill-target.ts';
 import type {Source} from './exchange.ts';
 import type {RoundPorts, Seat} from './rounds.ts';
+import {isPlainAddress} from '../../drivers/traits.ts';
 
 export type Phase = 'up' | 'leaving' | 'stopped' | 'other';
 

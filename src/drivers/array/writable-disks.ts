@@ -9,17 +9,17 @@ import {timed} from '../kit/outcome.ts';
 import {findDisks} from '../disk/scsi-disks.ts';
 import {hostTree} from '../disk/scsi-paths.ts';
 import {refreshDisks} from './refresh-disks.ts';
-import {kindOf} from '../types.ts';
 import {actOf, type Act} from '../kit/act.ts';
 import {restOf} from '../kit/context.ts';
+import {traitsOf, storedOn} from '../traits.ts';
 
 function storageOf(resource: ResourceConfig): readonly DiskSource[] {
   if (resource.disabled || resource.encap) return [];
-  return kindOf(resource).storedOn?.(resource) ?? [];
+  return storedOn(resource);
 }
 
 /** A file system that is mounted read-only may lie on a disk that is protected on purpose. */
-const writes = (one: ResourceConfig): boolean => kindOf(one).mount?.(one).isReadOnly !== true;
+const writes = (one: ResourceConfig): boolean => traitsOf(one).mount?.(one).isReadOnly !== true;
 
 /** A disk that is not found is left to the resource that needs it, which says more about it. */
 async function unprotect(users: readonly ResourceConfig[], act: Act): Promise<string> {

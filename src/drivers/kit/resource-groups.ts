@@ -12,7 +12,7 @@ import {pidsInGroup} from '../../base/host/process-set.ts';
 import {exists} from '../../base/host/process-facts.ts';
 import {system} from '../../base/os/system.ts';
 import {treeOf} from './strays.ts';
-import {kindOf} from '../types.ts';
+import {traitsOf} from '../traits.ts';
 
 const roles = ['main', 'trigger', 'stop'] as const;
 export type Role = (typeof roles)[number];
@@ -30,7 +30,7 @@ export interface MarkedNode {
 
 /** What runs in a container belongs to that container. */
 export function isTracked({type, encap}: ResourceConfig): boolean {
-  return kindOf({type}).tracked !== undefined && !encap;
+  return traitsOf({type}).tracked !== undefined && !encap;
 }
 
 /** The variables of the processes of a start or a task. A probe or a stop has others. */

@@ -5,8 +5,8 @@ import {copyReadiness} from '../../base/common/copy-readiness.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {weakestOf, type CopyOrigin, type Readiness} from '../../base/common/readiness.ts';
 import {printable} from '../../base/host/output.ts';
-import {kindOf} from '../types.ts';
 import type {ActContext} from './context.ts';
+import {traitsOf} from '../traits.ts';
 
 const prefix = 'copy: ';
 const quotedCharsMax = 100;
@@ -14,7 +14,7 @@ const originField = /^(?:writer=\w[\w.-]{0,62}|(?:whole|diverged)=(?:yes|no)|lac
 
 export function copyVariables(context: ActContext): Readonly<Record<string, string>> {
   const {service, alone = false, forced = false, gone = []} = context;
-  if (!service.resources.some((one) => kindOf(one).keepsCopy?.(one) === true)) return {};
+  if (!service.resources.some((one) => traitsOf(one).keepsCopy?.(one) === true)) return {};
   const isAlone = alone || gone.length === service.nodes.length - 1;
   return {...(isAlone && {HA_ALONE: '1'}), ...(forced && {HA_FORCE: '1'})};
 }

@@ -12,8 +12,8 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts'
 import {joinKillTargets, noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
-import {kindOf} from '../types.ts';
 import {begun, restOf} from '../kit/context.ts';
+import {traitsOf} from '../traits.ts';
 
 type DriverOf = (resource: ResourceConfig) => Driver;
 
@@ -40,7 +40,7 @@ export class ChangedResources {
    */
   watch(driver: Driver, own: ResourceConfig): Driver {
     // A reservation is not watched, because it looks up its disks again at every start.
-    if (!named.test(own.type) || kindOf(own).reserves === true || own.encap) return driver;
+    if (!named.test(own.type) || traitsOf(own).reserves === true || own.encap) return driver;
     return {
       ...driver,
       probe: (resource, context) => this.#probe(driver, resource, context),

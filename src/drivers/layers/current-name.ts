@@ -5,10 +5,10 @@
 
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext} from '../../failover/types.ts';
-import {kindOf} from '../types.ts';
+import {traitsOf} from '../traits.ts';
 
 export function withCurrentName(driver: Driver, {type}: ResourceConfig): Driver {
-  if (kindOf({type}).isCopy !== true) return driver;
+  if (traitsOf({type}).isCopy !== true) return driver;
   return {
     ...driver,
     probe: (resource, context) => driver.probe(resource, current(context)),

@@ -16,10 +16,10 @@ import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {textOf} from '../../base/host/text-of.ts';
 import {refused, timed} from '../kit/outcome.ts';
-import {kindOf} from '../types.ts';
 import {Deadline} from '../../base/host/deadline.ts';
 import {actOf, runQuery, type Act} from '../kit/act.ts';
 import {begun, restOf, stepOf} from '../kit/context.ts';
+import {traitsOf, storedOn} from '../traits.ts';
 
 type Verdict = {readonly kind: 'own'} | {readonly kind: 'same' | 'unknown'; readonly why: string};
 
@@ -156,8 +156,8 @@ function judgeNode(
 /** The volume group on which the resource lies. It can be read while its volumes are inactive. */
 function groupOf(resource: ResourceConfig, service: ServiceConfig): string | null {
   const named = (one: ResourceConfig): readonly string[] =>
-    (kindOf(one).storedOn?.(one) ?? []).flatMap((on) => (on.kind === 'group' ? [on.name] : []));
-  const mount = kindOf(resource).mount?.(resource);
+    storedOn(one).flatMap((on) => (on.kind === 'group' ? [on.name] : []));
+  const mount = traitsOf(resource).mount?.(resource);
   if (mount === undefined) return named(resource)[0] ?? null;
   return service.resources.flatMap(named).find((group) => isVolume(mount.device, group)) ?? null;
 }
@@ -165,7 +165,7 @@ function groupOf(resource: ResourceConfig, service: ServiceConfig): string | nul
 async function readId(act: Act): Promise<{readonly id: string} | {readonly fault: string}> {
   const {resource, context} = act;
   const group = groupOf(resource, context.service);
-  const mount = kindOf(resource).mount?.(resource);
+  const mount = traitsOf(resource).mount?.(resource);
   const device = mount?.isBind === false ? mount.device : '';
   if (group === null && !device.startsWith('/')) return {fault: 'it is on no disk'};
   // With -p, blkid reads the disk, and not its cache.

@@ -30,9 +30,9 @@ import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
 import {Strays} from '../kit/strays.ts';
 import {HandedUnits} from '../app/systemd/handed.ts';
 import {answer} from '../kit/verdict.ts';
-import {kindOf} from '../types.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {begun} from '../kit/context.ts';
+import {traitsOf} from '../traits.ts';
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -179,7 +179,7 @@ export class TrackedDrivers {
   async #killTarget(order: Order): Promise<KillTarget> {
     const groups = this.#groups.setsOf(order);
     // A run may begin at any time. It is ended and not frozen, because its time limit runs on.
-    if (kindOf(order.resource).tracked === 'run') {
+    if (traitsOf(order.resource).tracked === 'run') {
       return {processes: [...groups, ...this.#outside(order)], isWhole: true, suspend: 'end'};
     }
     const key = keyOf(order);
@@ -217,7 +217,7 @@ export class TrackedDrivers {
 
   #outside(order: Order): readonly ProcessSet[] {
     if (this.#groups.isContained(order)) return [];
-    const action = kindOf(order.resource).tracked ?? 'start';
+    const action = traitsOf(order.resource).tracked ?? 'start';
     return [{marks: marksOf(this.#host, order, action), leader: null}];
   }
 

@@ -36,9 +36,4 @@ export const scriptKind: ResourceKind<ScriptResource> = defineType({
       programs: asked.filter((program) => !isPath(program)),
     };
   },
-  guardReach: 'cgroup',
-  tracked: 'start',
-  startCommand: ({script}) => [script, 'start'],
-  isScript: true,
-  isToldName: true,
 });

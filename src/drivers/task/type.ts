@@ -5,7 +5,7 @@
 
 import type {RunAs} from '../../base/common/run-as.ts';
 import {ownOnly} from '../../config/read/key-spec.ts';
-import type {commonKeys, ResourceBase} from '../../config/resources/base.ts';
+import type {ResourceBase} from '../../config/resources/base.ts';
 import {containerOf, runKeys, type ImageContainer} from '../container/image/type.ts';
 import {defineType, type HostNeeds, type ResourceKind} from '../../config/resources/kind.ts';
 import {leftoverKeys, readLeftovers} from '../../config/resources/leftovers.ts';
@@ -15,6 +15,7 @@ import type {Values} from '../../config/resources/values.ts';
 import {key} from '../../config/read/key.ts';
 import type {Settings} from '../../config/read/settings.ts';
 import {reportMissing} from '../../config/resources/missing-key.ts';
+import type {commonKeys} from '../../config/resources/common-keys.ts';
 
 type TaskBase = ResourceBase & Settings<typeof whenKeys>;
 
@@ -113,8 +114,6 @@ export const taskKind: ResourceKind<TaskResource> = defineType({
     };
   },
   digest: timesOf,
-  guardReach: 'always',
-  tracked: 'run',
 });
 
 export const containerTaskKind: ResourceKind<ContainerTaskResource> = defineType({

@@ -4,7 +4,6 @@
  * is refused there if no node is ready.
  */
 
-import {isDataCopy} from '../../drivers/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
@@ -16,6 +15,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
 import type {Answer, Input} from '../../state/types.ts';
 import {stayingOthers} from '../clones/number.ts';
+import {isDataCopy} from '../../drivers/traits.ts';
 
 /** The wait ends if nothing has changed for so long, and at the latest after `waitMsMax`. */
 const stillMsMax = 60_000;

@@ -10,7 +10,7 @@ import {claimsToRun} from '../../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isPlainAddress} from '../../drivers/ip/address/type.ts';
+import {isPlainAddress} from '../../drivers/traits.ts';
 
 /** The search begins so long before the dead time ends. It takes 600 ms. */
 const leadMs = 700;

@@ -6,7 +6,6 @@
 
 import {fromText} from '../../config/as-text.ts';
 import {isSameThing} from '../../config/resources/same-thing.ts';
-import {kindOf} from '../../drivers/types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -17,6 +16,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
 import {activeStates} from '../../state/claims.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /**
  * Takes from each removed service the resources that a running service has adopted, so that its
@@ -62,7 +62,7 @@ function hasAdopted(
 ): boolean {
   const {config, state, byHand} = heir;
   if (config.removed === true || !isUpState(state) || !has(config, resource)) return false;
-  if (byHand || kindOf(resource).thing !== undefined) return true;
+  if (byHand || traitsOf(resource).thing !== undefined) return true;
   return before.services.some((old) => old.name === config.name && !has(old, resource));
 }
 
@@ -79,7 +79,7 @@ export function hiddenByRemoved(
   if (config.removed === true || probe.state === 'up') return null;
   for (const {config: removed, plan} of removedOf(engine)) {
     const isHidden = (one: ResourceConfig): boolean =>
-      plan !== null || !probe.verifiable || kindOf(one).isKnownByService === true;
+      plan !== null || !probe.verifiable || traitsOf(one).isKnownByService === true;
     const shared = config.resources.find(
       (one) => canRun(one) && isHidden(one) && has(removed, one),
     );

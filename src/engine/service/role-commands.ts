@@ -4,7 +4,6 @@
  * replica" must not undo what the start has done.
  */
 
-import {asDaemon} from '../../config/resources/run-as.ts';
 import type {Role} from '../../config/service/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
@@ -15,6 +14,7 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck} from '../../state/tracking.ts';
 import type {Input} from '../../state/types.ts';
 import {onCheckResult, runCommand} from './track-checks.ts';
+import {asDaemon} from '../../base/common/run-as.ts';
 
 export function tendRole(engine: Engine, service: ServiceRuntime): void {
   const {tracking, state, config} = service;

@@ -19,7 +19,7 @@ import {isAlive, isShut, type Means, type PeerRuntime} from '../../state/peer.ts
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {TakeoverView} from '../../state/view.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 
@@ -68,7 +68,7 @@ function worstMs({takeover, damping}: Forecast): number {
 /** True if a takeover would lose the writes since the last copy, and only an operator may do so. */
 function needsOrder({config}: ServiceRuntime): boolean {
   return config.resources.some(
-    (one) => kindOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
+    (one) => traitsOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
   );
 }
 

@@ -19,7 +19,7 @@ import type {
   ReadyContext,
   StepOutcome,
 } from '../types.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /** What the runner needs of a `Driver`, with work in place of promises. */
 export interface WorkDriver extends Pick<Driver, 'startsAgain' | 'label' | 'prepare'> {
@@ -247,7 +247,7 @@ export function lookText(seen: ProbeOutcome): string {
 
 /** Describes the result if an action has reported success, but the probe does not confirm it. */
 function saidAndSeen({resource}: Actor, seen: ProbeOutcome): string {
-  const isScript = kindOf(resource).isScript === true;
+  const isScript = traitsOf(resource).isScript === true;
   const said = isScript ? 'its script exited 0' : 'its commands succeeded';
   const isClear = seen.state === 'up' || seen.state === 'down';
   return `${said}, but ${isClear ? `its probe says ${seen.state}` : 'its state is unknown'}`;

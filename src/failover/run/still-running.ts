@@ -5,7 +5,7 @@
 import type {ResourceId} from '../../base/common/ids.ts';
 import {lingeringKey} from './act.ts';
 import type {Execution} from './execution.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 export class Standing {
   readonly #execution: Pick<Execution, 'service' | 'lingering'>;
@@ -31,7 +31,7 @@ export class Standing {
   dropInside(rid: ResourceId): void {
     const {service, lingering} = this.#execution;
     const stopped = service.resources.find((one) => one.rid === rid);
-    if (stopped === undefined || kindOf(stopped).encloses !== true) return;
+    if (stopped === undefined || traitsOf(stopped).encloses !== true) return;
     for (const one of service.resources) {
       const isIn = one.encap && (one.inside === undefined || one.inside === rid);
       if (isIn && !lingering.has(lingeringKey(service, one))) this.#faults.delete(one.rid);

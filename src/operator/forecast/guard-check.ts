@@ -1,6 +1,6 @@
 /** For `ha check`: how each service is guarded, and where that proves less than usual. */
 
-import {collectFindings, type Report} from '../../config/findings/findings.ts';
+import type {Report} from '../../config/findings/findings.ts';
 import {holdOf, type Hold, type Way} from '../../config/times/guard-hold.ts';
 import {resetBarrier, sharesMachine} from '../../config/check/guard.ts';
 import {leasesOf, stopBudgetMs, stopReserveMs} from '../../config/times/inequalities.ts';
@@ -12,6 +12,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {asKnown, type GuardFacts} from './guard-known.ts';
 import {lastSteps, unheldText} from './guard-words.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
+import {collectFindings} from '../../config/findings/collect.ts';
 
 export interface GuardQuestion extends GuardFacts {
   readonly config: ClusterConfig;

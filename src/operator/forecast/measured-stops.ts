@@ -1,7 +1,7 @@
 /** Finds in the journal of a node how long the stops of its services have taken. */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import {kindOf} from '../../drivers/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /** The kinds of journal records that `longestStops` needs. */
 export const stopRecordKinds = ['plan', 'step', 'plan-end'] as const;
@@ -34,7 +34,7 @@ export function longestStops(
 
 function stopsOf({resources}: ServiceConfig, records: readonly StopRecord[]): readonly number[] {
   const handovers = new Set<unknown>(
-    resources.filter((one) => kindOf(one).handsOver === true).map(({rid}) => rid),
+    resources.filter((one) => traitsOf(one).handsOver === true).map(({rid}) => rid),
   );
   /** For each stop that has begun, the time of its steps that do not count. */
   const open = new Map<unknown, number>();

@@ -3,7 +3,7 @@
 import {once} from 'node:events';
 import {unknownHost} from '../../../src/config/check/host-facts.ts';
 import {parseConfig} from '../../../src/config/parse.ts';
-import {isDataCopy, type DataCopyResource} from '../../../src/drivers/types.ts';
+import type {DataCopyResource} from '../../../src/drivers/types.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {DriverHost} from '../../../src/drivers/kit/call.ts';
 import {loadDrivers} from '../../../src/drivers/load.ts';
@@ -17,6 +17,7 @@ import {nodeName} from '../../../src/base/common/ids.ts';
 import {trialSteps, type TrialOrder} from '../../../src/base/common/trial.ts';
 import type {Answer} from './drive.ts';
 import {seize, suspend} from './seize.ts';
+import {isDataCopy} from '../../../src/drivers/traits.ts';
 
 export interface DriveOrder extends Grounds {
   readonly node: string;

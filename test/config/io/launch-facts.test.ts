@@ -5,8 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {launchFacts} from '../../../src/config/io/launch-facts.ts';
-import {asDaemon} from '../../../src/config/resources/run-as.ts';
-import type {RunAs} from '../../../src/base/common/run-as.ts';
+import {asDaemon, type RunAs} from '../../../src/base/common/run-as.ts';
 import {naming} from '../../naming.ts';
 
 let folder = '';

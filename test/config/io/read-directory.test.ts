@@ -7,12 +7,12 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, it, test} from 'vitest';
 import {checkSecret} from '../../../src/config/check/host.ts';
-import {collectFindings} from '../../../src/config/findings/findings.ts';
 import {secretFact} from '../../../src/config/io/host.ts';
 import {checkProgram} from '../../../src/base/host/check-program.ts';
 import {loadConfig, readConfigDirectory} from '../../../src/config/io/read-directory.ts';
 import {render, twoLinks, webService, withDisk} from '../support.ts';
 import {naming} from '../../naming.ts';
+import {collectFindings} from '../../../src/config/findings/collect.ts';
 
 let base: string;
 let conf: string;

@@ -1,9 +1,9 @@
 /** A service file's values as one node reads them, without the tables of keys. */
 
-import {collectFindings} from '../../../src/config/findings/findings.ts';
 import {readIni} from '../../../src/config/read/ini.ts';
 import {Language, type Evaluated} from '../../../src/config/language/language.ts';
 import {inForce, nobody, scopesOn, type Members} from '../../../src/config/language/members.ts';
+import {collectFindings} from '../../../src/config/findings/collect.ts';
 
 export const around = {
   service: 'web.example',

@@ -1,9 +1,9 @@
 /** Sections of addresses, disks and file systems: what is taken, what is said of the rest. */
 
 import {describe, expect, it} from 'vitest';
-import {serviceDigest} from '../../../src/config/digest.ts';
 import {accept, parse, twoLinks} from '../support.ts';
 import {naming} from '../../naming.ts';
+import {serviceDigest} from '../../../src/config/service/digest.ts';
 
 const text = (sections: string): string =>
   `[DEFAULT]\nnodes = node1 node2\nclass = none\n${sections}`;

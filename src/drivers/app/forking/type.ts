@@ -4,7 +4,7 @@
  * start, `K90web` for a stop, and `C10web` for a check.
  */
 
-import type {RunAs} from '../../../base/common/run-as.ts';
+import {asDaemon, type RunAs} from '../../../base/common/run-as.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 import {launcherNameFault} from '../../../base/common/launcher-name.ts';
 import type {Verb} from '../../../config/read/key-spec.ts';
@@ -13,7 +13,6 @@ import {quote, type Report} from '../../../config/findings/findings.ts';
 import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
 import type {commonKeys} from '../../../config/resources/common-keys.ts';
 import {
-  asDaemon,
   readRunAs,
   runAsKeys,
   triedWith,
@@ -134,12 +133,6 @@ function appType(overrides: Partial<ResourceBase>): ResourceKind<AppResource> {
       programs: namesOf(resource),
       commands: triedWith(resource.runAs, launchesOf(resource)),
     }),
-    guardReach: 'cgroup',
-    tracked: 'start',
-    startCommand: ({start}) => start,
-    isScript: true,
-    isToldName: true,
-    keepsCopy: ({keepsCopy}) => keepsCopy === true,
   });
 }
 

@@ -13,7 +13,6 @@ import type {KeyTable, Fault} from '../../../config/read/key-spec.ts';
 import {isResourceKey, resourceKeyFate} from '../../../config/read/known-keys.ts';
 import {readSection, type SectionContext} from '../../../config/read/section.ts';
 import {splitWords} from '../../../config/read/words.ts';
-import {encapsulation, readBase} from '../../../config/resources/base.ts';
 import {sharedKeys} from '../../../config/resources/common-keys.ts';
 import {
   mustBe,
@@ -29,6 +28,7 @@ import {checkedSettings} from '../../../config/read/settings.ts';
 import {checkOcfHost} from './config/check-host.ts';
 import {isInterface} from '../../ip/address/type.ts';
 import {readBoolean} from '../../../config/read/value.ts';
+import {readBase, encapsulation} from '../../../config/resources/read-base.ts';
 
 export interface OcfResource extends Resource<
   'app.ocf',
@@ -138,15 +138,11 @@ export const ocfKind: ResourceKind<OcfResource> = {
       .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
       .sort(),
   ],
-  guardReach: 'cgroup',
   checkHost: checkOcfHost,
   trackedInterface({agent, parameters}) {
     const [device = ''] = (parameters.get('nic') ?? '').split(':');
     return addressAgents.includes(agent) && isInterface(device) ? device : null;
   },
-  tracked: 'start',
-  isToldName: true,
-  mayBreak: true,
 };
 
 function openOcf(section: IniSection, context: SectionContext): OpenSection<OcfResource> {

@@ -113,12 +113,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   },
   needs: ({part, programs, passwordFile}) =>
     part === 'primary' ? {} : {scripts: [`${programs}/pg_ctl`], secrets: [passwordFile]},
-  thing: ({data}) => data,
   isPromotable: () => true,
-  keepsCopy: ({part}) => part === 'primary',
-  tracked: 'start',
-  guardReach: 'cgroup',
-  mayBreak: true,
 });
 
 /** The packages of Debian, those of PGDG for RHEL, and those of RHEL itself. */

@@ -26,6 +26,4 @@ export const rcKind: ResourceKind<RcResource> = defineType({
   read: ({service}, {values}) => ({...readLeftovers(values), type: 'app.rc', service}),
   mayStandBy: () => true,
   needs: () => ({programs: ['service']}),
-  guardReach: 'cgroup',
-  tracked: 'start',
 });

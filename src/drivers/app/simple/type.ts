@@ -82,8 +82,4 @@ export const simpleAppKind: ResourceKind<SimpleAppResource> = defineType({
     programs: namesOf(resource),
     commands: triedWith(resource.runAs, launchesOf(resource)),
   }),
-  guardReach: 'always',
-  tracked: 'start',
-  isToldName: true,
-  isKnownByService: true,
 });

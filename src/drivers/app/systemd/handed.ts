@@ -10,8 +10,8 @@ import type {KillTarget} from '../../../base/common/kill-target.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {keyOf} from '../../kit/resource-groups.ts';
 import {factoryOf, loadDrivers} from '../../load.ts';
-import {kindOf} from '../../types.ts';
 import type {SystemdResource} from './type.ts';
+import {traitsOf} from '../../traits.ts';
 
 interface Order {
   readonly resource: ResourceConfig;
@@ -54,7 +54,7 @@ export class HandedUnits {
 
   /** Null unless the resource has a unit, and that had processes. */
   async lastKillTarget({resource, context}: Order, mustAsk = false): Promise<KillTarget | null> {
-    const unit = unitStartedBy(kindOf(resource).startCommand?.(resource) ?? []);
+    const unit = unitStartedBy(traitsOf(resource).startCommand?.(resource) ?? []);
     // sd_booted(3) looks for this folder.
     if (unit === null || !existsSync('/run/systemd/system')) return null;
     const own: SystemdResource = {...resource, type: 'app.systemd', unit};

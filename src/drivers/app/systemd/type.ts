@@ -35,7 +35,6 @@ export const systemdKind: ResourceKind<SystemdResource> = defineType({
   sections: [{section: 'systemd', types: ['']}],
   holdsData: false,
   keys,
-  thing: ({unit}) => unit,
   read: ({unit, ready}) => ({unit: withSuffix(unit), ...(ready !== null && {readyCommand: ready})}),
   mayStandBy: () => true,
   faultInside: ({readyCommand}) => (readyCommand === undefined ? null : readyInsideFault),
@@ -43,9 +42,7 @@ export const systemdKind: ResourceKind<SystemdResource> = defineType({
     units: [unit],
     ...(program !== undefined && (isPath(program) ? {scripts: [program]} : {programs: [program]})),
   }),
-  guardReach: 'measured',
   checkHost: checkUnits,
-  mayBreak: true,
 });
 
 function withSuffix(unit: string): string {

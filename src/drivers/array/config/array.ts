@@ -224,13 +224,3 @@ function cliOf(values: ArraySection, report: Report): ArrayAccess | null {
   if (passwordFile === null) return null;
   return {method: 'cli', program: values.get('cli'), passwordFile};
 }
-
-/**
- * Returns a function that finds an array of the current configuration by its name. That function
- * returns null if no array has the name.
- */
-export function arrayIn(
-  config: () => {readonly arrays: readonly ArrayConfig[]},
-): (name: string) => ArrayConfig | null {
-  return (name) => config().arrays.find((one) => one.name === name) ?? null;
-}

@@ -5,7 +5,6 @@
 
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {commonKeys} from '../../../config/resources/base.ts';
 import {
   defineType,
   type ReadOptions,
@@ -17,6 +16,7 @@ import {
 import type {Values} from '../../../config/resources/values.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import type {commonKeys} from '../../../config/resources/common-keys.ts';
 
 /** One side of the replication: an array and its remote copy group. */
 export interface CopyEnd {
@@ -93,7 +93,6 @@ export const hp3parKind: ResourceKind<Hp3parResource> = defineType({
     forceSync,
     autoTakeover,
   ],
-  isCopy: true,
 });
 
 type Hp3parValues = Values<typeof keys & typeof commonKeys>;

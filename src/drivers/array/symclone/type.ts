@@ -4,7 +4,6 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {commonKeys} from '../../../config/resources/base.ts';
 import {
   defineType,
   type ReadOptions,
@@ -15,6 +14,7 @@ import type {Values} from '../../../config/resources/values.ts';
 import {key} from '../../../config/read/key.ts';
 import {settingsOf} from '../../../config/read/settings.ts';
 import {plainWords} from '../../../config/read/words.ts';
+import type {commonKeys} from '../../../config/resources/common-keys.ts';
 
 /**
  * A source device and its clone in the same array. Each is given by its device number, such as
@@ -116,8 +116,6 @@ export const symcloneKind: ResourceKind<SymcloneResource> = defineType({
     ...pairs.map(({source, target}) => `${source}:${target}`),
     ...(group === null ? [] : [group.name, ...group.clones]),
   ],
-  isCopy: true,
-  storesName: true,
 });
 
 type SymcloneValues = Values<typeof keys & typeof commonKeys>;

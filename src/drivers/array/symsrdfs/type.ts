@@ -54,7 +54,6 @@ export const symsrdfsKind: ResourceKind<SymsrdfsResource> = defineType({
   actions: ['start', 'stop', 'sync', 'sync_update', 'sync_resync', 'sync_break'],
   read: readSymsrdfs,
   needs: () => ({programs: ['/usr/symcli/bin/symrdf', '/usr/symcli/bin/symdg']}),
-  isCopy: true,
 });
 
 function readSymsrdfs(

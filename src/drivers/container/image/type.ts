@@ -5,7 +5,7 @@ import {quote, type Report} from '../../../config/findings/findings.ts';
 import {ownOnly} from '../../../config/read/key-spec.ts';
 import {splitVariables} from '../../../config/language/variables.ts';
 import {splitWords} from '../../../config/read/words.ts';
-import type {commonKeys, Requirement, ResourceBase} from '../../../config/resources/base.ts';
+import type {Requirement, ResourceBase} from '../../../config/resources/base.ts';
 import {
   defineType,
   type ReadOptions,
@@ -16,6 +16,7 @@ import {reportMissing} from '../../../config/resources/missing-key.ts';
 import {readStored, storedKeys, type WithStored} from '../../../config/resources/stored.ts';
 import type {Values} from '../../../config/resources/values.ts';
 import {key} from '../../../config/read/key.ts';
+import type {commonKeys} from '../../../config/resources/common-keys.ts';
 
 export interface ImageContainer
   extends Resource<'container.image', Pick<typeof keys, 'detach' | 'rm'>>, WithStored {
@@ -132,8 +133,6 @@ export const imageKind: ResourceKind<ImageContainer> = defineType({
     engine === 'oci' ? {anyProgram: ['podman', 'docker']} : {programs: [engine]},
   mayStandBy: () => true,
   digest: ({engine, name, image}) => [engine, name, image],
-  guardReach: 'always',
-  provides: () => null,
 });
 
 /**

@@ -47,6 +47,4 @@ export const lxcKind: ResourceKind<LxcResource> = defineType({
     // container's root user the owner of its folder, and on the host that user is not always root.
     foreignConfigs: configFile === null ? [] : [configFile],
   }),
-  guardReach: 'always',
-  encloses: true,
 });

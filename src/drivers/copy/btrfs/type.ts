@@ -4,7 +4,7 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {commonKeys, ResourceBase} from '../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../config/resources/base.ts';
 import {
   readCopy,
   targetExample,
@@ -26,6 +26,7 @@ import type {Values} from '../../../config/resources/values.ts';
 import {mayRunOnCopy, readSending, sendKeys, type Sending} from '../config/sending.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import type {commonKeys} from '../../../config/resources/common-keys.ts';
 
 /**
  * A subvolume: the label of its file system, and its path from the top level of the file system.
@@ -72,9 +73,6 @@ export const btrfsCopyKind: ResourceKind<BtrfsCopyResource> = defineType({
     programs: ['btrfs', 'ssh', ...(bandwidth > 0 ? ['mbuffer'] : [])],
   }),
   digest: ({targets}) => [targets.join(',')],
-  guardReach: 'always',
-  isCopy: true,
-  storesName: true,
 });
 
 function readBtrfsCopy(
@@ -152,7 +150,4 @@ export const subvolumeOriginKind: ResourceKind<SubvolumeOriginResource> = define
   read: () => null,
   needs: () => ({programs: ['btrfs', 'ssh']}),
   digest: ({autoTakeover}) => [autoTakeover],
-  guardReach: 'always',
-  isCopy: true,
-  needsOrder: ({autoTakeover}) => !autoTakeover,
 });

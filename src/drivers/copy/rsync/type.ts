@@ -93,8 +93,6 @@ export const rsyncKind: ResourceKind<RsyncResource> = defineType({
     ],
   }),
   digest: ({dst, dstfs, targets}) => [dst, dstfs ?? '', targets.join(',')],
-  guardReach: 'always',
-  isCopy: true,
 });
 
 type RsyncValues = Values<typeof keys & typeof commonKeys>;
@@ -156,10 +154,6 @@ export const handOverKind: ResourceKind<HandOverResource> = defineType({
   holdsData: true,
   keys: {},
   read: () => null,
-  guardReach: 'always',
-  startsAfter: 'fs',
-  isCopy: true,
-  handsOver: true,
 });
 
 /**

@@ -57,9 +57,6 @@ export const snapshotKind: ResourceKind<SnapshotResource> = defineType({
   read: readSnapshots,
   needs: ({fileSystem}) => ({programs: [fileSystem]}),
   digest: ({sources, keep, recursive}) => [keep, recursive, ...sources],
-  guardReach: 'always',
-  isCopy: true,
-  storesName: true,
 });
 
 /**

@@ -71,9 +71,6 @@ export const zfsCopyKind: ResourceKind<ZfsCopyResource> = defineType({
     ],
   }),
   digest: ({recursive, targets}) => [recursive, targets.join(',')],
-  guardReach: 'always',
-  isCopy: true,
-  storesName: true,
 });
 
 type ZfsCopyValues = Values<typeof keys & typeof commonKeys>;
@@ -165,9 +162,6 @@ export const zfsOriginKind: ResourceKind<ZfsOriginResource> = defineType({
   read: () => null,
   needs: () => ({programs: ['zfs', 'ssh']}),
   digest: ({autoTakeover}) => [autoTakeover],
-  guardReach: 'always',
-  isCopy: true,
-  needsOrder: ({autoTakeover}) => !autoTakeover,
 });
 
 export function originOf(

@@ -44,7 +44,6 @@ export const cryptKind: ResourceKind<CryptResource> = defineType({
     return refuse('name', {message});
   },
   needs: ({keyFile}) => ({programs: ['cryptsetup'], secrets: [keyFile]}),
-  storedOn: ({device}) => [{kind: 'device', path: device}],
   makes: ({name}, path) => path === `/dev/mapper/${name}`,
 });
 

@@ -56,7 +56,6 @@ export const drbdKind: ResourceKind<DrbdDisk> = defineType({
     return {...settings, standby: false, ...(disk !== null && {below: disk})};
   },
   needs: ({name}) => ({programs: ['drbdadm', 'drbdsetup'], drbd: [name]}),
-  mirrors: true,
   checkHost,
 });
 

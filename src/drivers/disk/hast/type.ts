@@ -45,7 +45,6 @@ export const hastKind: ResourceKind<HastDisk> = defineType({
     // file.
     foreignConfigs: [conf],
   }),
-  mirrors: true,
   checkHost,
 });
 

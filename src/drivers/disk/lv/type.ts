@@ -38,7 +38,5 @@ export const lvKind: ResourceKind<LvResource> = defineType({
   keys,
   addition: reservable,
   needs: () => ({programs: ['lvs', 'lvchange', 'pvscan']}),
-  // The whole group, because a SCSI reservation can only cover whole disks.
-  storedOn: ({group}) => [{kind: 'group', name: group}],
   makes: ({group}, path) => isVolume(path, group),
 });

@@ -66,8 +66,6 @@ export const mdKind: ResourceKind<MdResource> = defineType({
   },
   needs: () => ({programs: ['mdadm']}),
   digest: ({uuid, members, degraded}) => [uuid ?? members.join(','), degraded],
-  storedOn: ({uuid, members}) =>
-    uuid === null ? members.map((path) => ({kind: 'device', path})) : [{kind: 'array', uuid}],
   makes: ({device}, path) => path === `/dev/md/${device}`,
 });
 

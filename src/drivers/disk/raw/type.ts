@@ -48,8 +48,6 @@ export const rawKind: ResourceKind<RawResource> = defineType({
     programs: [...((user ?? group) === null ? [] : ['chown']), ...(mode === null ? [] : ['chmod'])],
   }),
   digest: ({devices}) => [devices.length],
-  storedOn: ({devices}) => devices.map((path) => ({kind: 'device', path})),
-  provides: () => null,
 });
 
 function checkMode({values, refuse}: Reading<typeof keys>): boolean {

@@ -98,8 +98,6 @@ export const scsiReservationKind: ResourceKind<ScsiReservation> = defineType({
     devices.length + below.length,
     ...[...scheme.fixed].map(([node, own]) => `${node}=${own}`),
   ],
-  reserves: true,
-  provides: () => null,
 });
 
 /**
@@ -151,9 +149,9 @@ function impliedReservation(
 /** Adds to the draft what the section requests for its disks: a reservation, `promote_rw`. */
 export const reservable: Addition = {
   keys: reservedKeys,
-  add(draft, reading: Reading<typeof reservedKeys>, traits) {
+  add(draft, reading: Reading<typeof reservedKeys>) {
     const {resource} = draft;
-    const implied = impliedReservation(resource, traits.storedOn?.(resource) ?? [], reading);
+    const implied = impliedReservation(resource, reading.storedOn(resource), reading);
     return {
       ...draft,
       ...(reading.values.get('promote_rw') && {resource: {...resource, promoteRw: true}}),

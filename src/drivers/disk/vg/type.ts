@@ -35,7 +35,6 @@ export const vgKind: ResourceKind<VgResource> = defineType({
   keys,
   addition: reservable,
   needs: () => ({programs: ['vgs', 'vgchange', 'pvscan']}),
-  storedOn: ({name}) => [{kind: 'group', name}],
   makes: ({name}, path) => isVolume(path, name),
 });
 

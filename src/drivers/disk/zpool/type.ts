@@ -48,9 +48,6 @@ export const zpoolKind: ResourceKind<ZpoolResource> = defineType({
     return null;
   },
   needs: () => ({programs: ['zpool', 'zfs']}),
-  storedOn: ({name}) => [{kind: 'pool', name}],
-  // A pool mounts its file systems where their properties say.
-  provides: () => 'anything',
 });
 
 /** Pool names that zpool(8) accepts, and the words that it reserves. */

@@ -28,6 +28,4 @@ export const directoryKind: ResourceKind<DirectoryResource> = defineType({
   },
   faultInside: () => null,
   needs: (resource) => ({programs: ['mkdir', ...ownerPrograms(resource)]}),
-  guardReach: 'always',
-  provides: ({path}) => ({folder: path}),
 });

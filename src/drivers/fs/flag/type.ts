@@ -16,6 +16,4 @@ export const flagKind: ResourceKind<FlagResource> = defineType({
   inClone: () => true,
   keys: {},
   read: (_, {service, values}) => ({name: deviceName(service, values.name)}),
-  guardReach: 'always',
-  provides: () => null,
 });

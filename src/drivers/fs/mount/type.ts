@@ -92,8 +92,6 @@ export const fsKind: ResourceKind<FsResource> = defineType({
   read,
   addition: reservable,
   check: ({values, refuse}) => isMode('perm', values.get('perm'), refuse),
-  storedOn: ({device}) => (device.startsWith('/dev/') ? [{kind: 'device', path: device}] : []),
-  thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
   needs: ({fsType, owner, isCompared}, {facts: {platform = 'linux'}}) => ({
     programs: [
       ...programsOf(fsType, platform),
@@ -113,13 +111,6 @@ export const fsKind: ResourceKind<FsResource> = defineType({
   inClone: ({fsType}) => /^(?:tmpfs|bind|nfs4?|cifs|ceph|glusterfs|gfs2|ocfs2)$/.test(fsType),
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
-  mount: ({mountPoint, device, fsType, options}) => ({
-    path: mountPoint,
-    device,
-    isBind: fsType === 'bind',
-    isReadOnly: options.includes('ro'),
-  }),
-  provides: ({mountPoint}) => ({folder: mountPoint}),
 });
 
 function programsOf(fsType: FsType, platform: string): readonly string[] {

@@ -76,6 +76,4 @@ export const volumeKind: ResourceKind<VolumeResource> = defineType({
     return {user, group, mode, type: 'fs.volume', name, path, folders, startOrder: path};
   },
   needs: (resource) => ({programs: ['mkdir', 'find', ...ownerPrograms(resource)]}),
-  guardReach: 'always',
-  provides: ({path}) => ({folder: path}),
 });

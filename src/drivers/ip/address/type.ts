@@ -9,7 +9,6 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-  type AnyResource,
 } from '../../../config/resources/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
@@ -77,22 +76,15 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   keys,
   read,
   inClone: ({address, name}) => address?.text ?? name,
-  thing: ({address, name}) => address?.text ?? name,
   needs: (_, {facts}) => ({
     programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],
   }),
   faultInside: () => null,
   // The checksum does not include the interface, because its name may differ between nodes.
   digest: ({name, prefix}) => [name, prefix ?? '-'],
-  guardReach: 'always',
   hostInterface: ({device}) => device,
   trackedInterface: ({device, checkCarrier}) => (checkCarrier ? device : null),
 });
-
-/** Only for an address that ha itself adds does it hold clients back, and wake them. */
-export function isPlainAddress(resource: AnyResource): resource is IpResource {
-  return resource.type === ipKind.type;
-}
 
 function read(
   {name, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>,

@@ -85,7 +85,6 @@ export const carpKind: ResourceKind<CarpResource> = defineType({
     programs: facts.platform === 'freebsd' ? ['ifconfig', 'sysctl'] : ['ucarp', 'ip'],
   }),
   digest: ({address, vhid, advbase, prefix}) => [address.text, vhid, advbase, prefix],
-  guardReach: 'always',
   hostInterface: ({device}) => device,
   trackedInterface: ({device}) => device,
   checkHost,

@@ -111,8 +111,6 @@ export const containerAddressKind: ResourceKind<ContainerAddress> = defineType({
   read,
   needs: ({plug}) => ({programs: plug === null ? [] : ['ip', 'nsenter']}),
   digest: ({container, plug}) => [container, plug?.name ?? ''],
-  guardReach: 'measured',
-  startsAfter: 'container',
   hostInterface: ({plug}) => plug?.device ?? null,
 });
 

@@ -13,9 +13,8 @@ import {isWithin} from '../../fs/mount-table.ts';
 import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {isFault, statMs, unmeasured} from './answers.ts';
-import type {Provided} from '../../../config/resources/traits.ts';
-import {kindOf} from '../../types.ts';
 import type {Act} from '../act.ts';
+import {traitsOf, type Provided} from '../../traits.ts';
 
 export interface Need {
   /** A name without a folder is that of a program in our PATH. */
@@ -34,7 +33,7 @@ const linksMax = 8;
 const systemFolders = fixedPath.split(':');
 
 function madeBy(resource: ResourceConfig): Provided | null {
-  const own = kindOf(resource).provides?.(resource);
+  const own = traitsOf(resource).provides?.(resource);
   if (own !== undefined) return own;
   const family = familyOf(resource.type);
   if (family === 'ip' || family === 'share' || family === 'task') return null;
@@ -112,7 +111,7 @@ export async function unlessProvided(
 /** The answer for a path on a file system that the start mounts. What is there now is covered. */
 export function onOwnStorage(act: Act, path: string): Readiness | null {
   const isAround = (one: ResourceConfig): boolean => {
-    const mount = kindOf(one).mount?.(one);
+    const mount = traitsOf(one).mount?.(one);
     return mount !== undefined && !one.standby && !one.encap && isWithin(path, mount.path);
   };
   const by = earlierOf(act).findLast(isAround);

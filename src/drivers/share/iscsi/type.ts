@@ -134,11 +134,6 @@ export const iscsiShareKind: ResourceKind<IscsiShare> = defineType({
       : {programs: programsOf[server]}),
   }),
   digest: ({iqn, lun, identity}) => [iqn, lun, ...Object.values(identity)],
-  sharePorts({portals}) {
-    const usual = 3260;
-    const ports = portals.map((one) => Number(/:(\d+)$/.exec(one)?.[1] ?? usual));
-    return ports.length === 0 ? [usual] : ports;
-  },
 });
 
 const programsOf: Readonly<Record<IscsiServer, readonly string[]>> = {

@@ -53,8 +53,6 @@ export const nfsShareKind: ResourceKind<NfsShare> = defineType({
     ...clients.map(({client, options}) => `${client}(${options.join(',')})`),
   ],
   checkHost: checkNfsHost,
-  // The server, and rpcbind, which a client of version 3 asks before it mounts.
-  sharePorts: () => [111, 2049],
 });
 
 function readNfs(

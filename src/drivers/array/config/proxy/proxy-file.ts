@@ -5,13 +5,14 @@
  */
 
 import {readArrays, type ArrayConfig} from '../array.ts';
-import {collectFindings, quote, type Report} from '../../../../config/findings/findings.ts';
+import {quote, type Report} from '../../../../config/findings/findings.ts';
 import {readIni, type IniSection} from '../../../../config/read/ini.ts';
 import {nearest} from '../../../../config/read/nearest.ts';
 import {readSection} from '../../../../config/read/section.ts';
 import type {Finding, Place} from '../../../../config/findings/place.ts';
 import {key} from '../../../../config/read/key.ts';
 import {settingsOf, type Settings} from '../../../../config/read/settings.ts';
+import {collectFindings} from '../../../../config/findings/collect.ts';
 
 export const proxyFile = 'array-proxy.ini';
 

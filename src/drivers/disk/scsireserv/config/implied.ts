@@ -10,6 +10,7 @@ import type {DiskSource} from '../../../../base/common/disk-source.ts';
 import type {ScsiReservation} from '../type.ts';
 import {kindOf, type ResourceConfig} from '../../../types.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
+import {storedOn} from '../../../traits.ts';
 
 /** How many layers of stacked devices are followed. The limit prevents an endless loop. */
 const layersMax = 8;
@@ -112,7 +113,7 @@ function lowest(source: DiskSource, resources: readonly ResourceConfig[]): reado
     found = found.flatMap((one) => {
       if (one.kind !== 'device') return [one];
       const maker = resources.find((it) => kindOf(it).makes?.(it, one.path) === true);
-      return maker === undefined ? [one] : (kindOf(maker).storedOn?.(maker) ?? []);
+      return maker === undefined ? [one] : storedOn(maker);
     });
   }
   return found;

@@ -1,0 +1,211 @@
+/**
+ * What the daemon must know about each type of resource. Other modules ask `traitsOf(resource)`,
+ * and never test for the name of a type. It stands apart from the declarations, because the daemon
+ * loads none of those, and needs it also for resources that an earlier release has saved.
+ */
+
+import type {DiskSource} from '../base/common/disk-source.ts';
+import {familyOf, resourceFamilies, type ResourceFamily} from '../base/common/families.ts';
+import type {DataCopyResource, ResourceConfig, ResourceOf} from './types.ts';
+
+type Traits<Config> = StorageTraits<Config> &
+  ProgramTraits<Config> &
+  CopyTraits<Config> &
+  GeneralTraits<Config>;
+
+interface StorageTraits<Config> {
+  /** What it is stored on. The physical disks are looked up from there. */
+  storedOn?(resource: Config): readonly DiskSource[];
+  /** The file system that it mounts. */
+  mount?(resource: Config): Mount;
+  /** Set if it only reserves the disks of other resources. That alone runs no service. */
+  readonly reserves?: true;
+  /**
+   * Set if it replicates every write to other nodes. Such a replica can not tell by itself that it
+   * has missed writes, so the daemon keeps track of which replicas are out of date.
+   */
+  readonly mirrors?: true;
+}
+
+interface ProgramTraits<Config> {
+  /** The action whose processes the daemon tracks, in a cgroup if it can. */
+  readonly tracked?: 'start' | 'run';
+  /** The one command of its start. It may only hand the work to systemd. */
+  startCommand?(resource: Config): readonly string[] | null;
+  /** Set if messages call its command a script. */
+  readonly isScript?: true;
+  /** Set if its commands get the name of the service, and may depend on it. */
+  readonly isToldName?: true;
+  /** Set if its process is only known under the name of the service that started it. */
+  readonly isKnownByService?: true;
+  /** Set if a probe may find it broken. It is then stopped before its start. */
+  readonly mayBreak?: true;
+  /** Set if other resources can run inside of it. */
+  readonly encloses?: true;
+  /** The ports at which clients of a share are held back during a start or stop. */
+  sharePorts?(resource: Config): readonly number[];
+}
+
+interface CopyTraits<Config> {
+  /** Set if it copies data, or arranges a copy, under the current name of its service. */
+  readonly isCopy?: true;
+  /** Set if it keeps the name of the service on the storage, in snapshots or in files. */
+  readonly storesName?: true;
+  /** Set if it only sends the last changes at a stop. A stop that can not wait leaves it out. */
+  readonly handsOver?: true;
+  /** True if the user's commands keep a copy of the data on each node. */
+  keepsCopy?(resource: Config): boolean;
+  /** True if a takeover loses the writes since the last copy, and only an operator may do so. */
+  needsOrder?(resource: Config): boolean;
+}
+
+interface GeneralTraits<Config> {
+  /**
+   * Names what the resource is on the host, such as an address, whichever service it belongs to.
+   * Absent if the settings alone do not tell.
+   */
+  thing?(resource: Config): string;
+  /** Its place in the start order, if that is behind all others of a family. */
+  readonly startsAfter?: ResourceFamily;
+  /** What its start makes for later resources, if that is unusual for its family. */
+  provides?(resource: Config): Provided | null;
+  /**
+   * Whether the guard can end it: `always`, or if the daemon knows its processes, from the driver
+   * (`measured`) or only from its `cgroup`. If absent, only its own stop or a reset ends it.
+   */
+  readonly guardReach?: 'always' | 'measured' | 'cgroup';
+}
+
+interface Mount {
+  readonly path: string;
+  readonly device: string;
+  readonly isBind: boolean;
+  readonly isReadOnly: boolean;
+}
+
+/** The content of a folder, block devices, or things that ha does not know. */
+export type Provided = {readonly folder: string} | 'devices' | 'anything';
+
+/** A type without a row has none of these traits. */
+const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Type>>} = {
+  'script': {
+    guardReach: 'cgroup',
+    tracked: 'start',
+    startCommand: ({script}) => [script, 'start'],
+    isScript: true,
+    isToldName: true,
+  },
+  'ip': {guardReach: 'always', thing: ({address, name}) => address?.text ?? name},
+  'ip.carp': {guardReach: 'always'},
+  'ip.netns': {guardReach: 'measured', startsAfter: 'container'},
+  'sync.hp3par': {isCopy: true},
+  'sync.symclone': {isCopy: true, storesName: true},
+  'sync.symsrdfs': {isCopy: true},
+  'disk.scsireserv': {reserves: true, provides: () => null},
+  'disk.vg': {storedOn: ({name}) => [{kind: 'group', name}]},
+  // The whole group, because a SCSI reservation can only cover whole disks.
+  'disk.lv': {storedOn: ({group}) => [{kind: 'group', name: group}]},
+  'disk.md': {
+    storedOn: ({uuid, members}) =>
+      uuid === null ? members.map((path) => ({kind: 'device', path})) : [{kind: 'array', uuid}],
+  },
+  'disk.crypt': {storedOn: ({device}) => [{kind: 'device', path: device}]},
+  'disk.raw': {
+    storedOn: ({devices}) => devices.map((path) => ({kind: 'device', path})),
+    provides: () => null,
+  },
+  'disk.zpool': {
+    storedOn: ({name}) => [{kind: 'pool', name}],
+    // A pool mounts its file systems where their properties say.
+    provides: () => 'anything',
+  },
+  'disk.hast': {mirrors: true},
+  'disk.drbd': {mirrors: true},
+  'fs.flag': {guardReach: 'always', provides: () => null},
+  'fs.directory': {guardReach: 'always', provides: ({path}) => ({folder: path})},
+  'fs.volume': {guardReach: 'always', provides: ({path}) => ({folder: path})},
+  'fs': {
+    storedOn: ({device}) => (device.startsWith('/dev/') ? [{kind: 'device', path: device}] : []),
+    mount: ({mountPoint, device, fsType, options}) => ({
+      path: mountPoint,
+      device,
+      isBind: fsType === 'bind',
+      isReadOnly: options.includes('ro'),
+    }),
+    thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
+    provides: ({mountPoint}) => ({folder: mountPoint}),
+  },
+  'fs.origin': {guardReach: 'always', isCopy: true, needsOrder: ({autoTakeover}) => !autoTakeover},
+  'fs.subvolume': {
+    guardReach: 'always',
+    isCopy: true,
+    needsOrder: ({autoTakeover}) => !autoTakeover,
+  },
+  'fs.handover': {guardReach: 'always', isCopy: true, handsOver: true, startsAfter: 'fs'},
+  // The server, and rpcbind, which a client of version 3 asks before it mounts.
+  'share.nfs': {sharePorts: () => [111, 2049]},
+  'share.iscsi': {
+    sharePorts({portals}) {
+      const usual = 3260;
+      const ports = portals.map((one) => Number(/:(\d+)$/.exec(one)?.[1] ?? usual));
+      return ports.length === 0 ? [usual] : ports;
+    },
+  },
+  'container.lxc': {guardReach: 'always', encloses: true},
+  'container.image': {guardReach: 'always', provides: () => null},
+  'app.simple': {guardReach: 'always', tracked: 'start', isToldName: true, isKnownByService: true},
+  'app': {
+    guardReach: 'cgroup',
+    tracked: 'start',
+    startCommand: ({start}) => start,
+    isScript: true,
+    isToldName: true,
+    keepsCopy: ({keepsCopy}) => keepsCopy === true,
+  },
+  'app.ocf': {guardReach: 'cgroup', tracked: 'start', isToldName: true, mayBreak: true},
+  'app.systemd': {guardReach: 'measured', mayBreak: true, thing: ({unit}) => unit},
+  'app.rc': {guardReach: 'cgroup', tracked: 'start'},
+  'app.postgresql': {
+    guardReach: 'cgroup',
+    tracked: 'start',
+    mayBreak: true,
+    keepsCopy: ({part}) => part === 'primary',
+    thing: ({data}) => data,
+  },
+  'task': {guardReach: 'always', tracked: 'run'},
+  'task.rsync': {guardReach: 'always', isCopy: true},
+  'task.zfs': {guardReach: 'always', isCopy: true, storesName: true},
+  'task.btrfs': {guardReach: 'always', isCopy: true, storesName: true},
+  'task.snapshot': {guardReach: 'always', isCopy: true, storesName: true},
+};
+
+export function traitsOf({type}: Pick<ResourceConfig, 'type'>): Traits<ResourceConfig> {
+  return (traits[type] ?? {}) as Traits<ResourceConfig>;
+}
+
+export function storedOn(resource: ResourceConfig): readonly DiskSource[] {
+  return traitsOf(resource).storedOn?.(resource) ?? [];
+}
+
+export function isDataCopy(resource: ResourceConfig): resource is DataCopyResource {
+  return ['task.rsync', 'task.zfs', 'task.btrfs', 'task.snapshot'].includes(resource.type);
+}
+
+/** Only for an address that ha itself adds does it hold clients back, and wake them. */
+export function isPlainAddress(resource: ResourceConfig): resource is ResourceOf<'ip'> {
+  return resource.type === 'ip';
+}
+
+/**
+ * Returns a resource's position in the start order, from 0. That is the order of the families, but:
+ * - A type may start after all others of a family, as an address in a container does.
+ * - A container that joins another container's network starts after those addresses.
+ * - Resources inside a container start after all resources outside of it.
+ */
+export function startRank(resource: ResourceConfig): number {
+  const {startsAfter} = traitsOf(resource);
+  if (startsAfter !== undefined) return resourceFamilies.indexOf(startsAfter) + 0.3;
+  if ('joins' in resource && resource.joins) return resourceFamilies.indexOf('container') + 0.6;
+  const rank = resourceFamilies.indexOf(familyOf(resource.type));
+  return resource.encap ? resourceFamilies.length + rank : rank;
+}
