@@ -2,13 +2,14 @@
  * Checksums of the settings that must be the same on all nodes. As long as the checksums differ, no
  * node acts automatically. Only the parsed values of these settings count, not the text of the
  * files. Comments, the order of sections, paths of commands and names of interfaces are not
- * compared. Their keys are declared with `agree`. The text that is hashed is written out here,
- * because it contains computed values, and must stay the same between releases.
+ * compared. Their keys are declared with `agree`. The text that is hashed must stay the same
+ * between releases. It is written out here for the values that are computed.
  */
 
 import {digestText} from '../base/common/hash.ts';
 import {isSecretName} from '../base/common/secret-names.ts';
 import type {ClusterConfig, Endpoint, FenceConfig} from './types.ts';
+import {agreedLines} from './cluster/cluster-keys.ts';
 
 /** The name of the checksum for the cluster-wide settings. */
 export const clusterPart = 'cluster';
@@ -32,8 +33,7 @@ export function clusterDigest(config: Omit<ClusterConfig, 'digest'>): string {
   const lines = [
     `cluster ${config.name}`,
     `nodes ${[...config.nodes].sort().join(' ')}`,
-    `takeover ${config.takeover}`,
-    `stop_failed ${config.stopFailed}`,
+    ...agreedLines(config),
     ...(config.quorum === null ? [] : [`no_quorum ${config.quorum.policy}`]),
     `timing ${timing.beatMs} ${timing.deadMs} ${timing.delayMs} ${timing.stallMs}`,
     `grace ${timing.graceMs} damping ${timing.dampingMs}`,

@@ -3,7 +3,7 @@
  * by its default, so that the remaining checks can also run. So one run reports all errors.
  */
 
-import {nodeName, type NodeName} from '../base/common/ids.ts';
+import {nodeName} from '../base/common/ids.ts';
 import {mediaMax} from '../base/common/limits.ts';
 import {readArrays} from '../drivers/array/config/array.ts';
 import {readArbitrator} from './cluster/arbitrator.ts';
@@ -14,7 +14,6 @@ import type {MediaDraft} from './cluster/drafts.ts';
 import {readFences} from './cluster/fence.ts';
 import type {Report} from './findings/findings.ts';
 import {hbSections} from './cluster/hb-sections.ts';
-import {clusterKeys} from './keys.ts';
 import type {KeyFate} from './read/known-keys.ts';
 import {unquote} from './read/ini.ts';
 import {leftKey} from './language/left-key.ts';
@@ -34,6 +33,7 @@ import {readWatchdogs} from './cluster/watchdog.ts';
 import {readAlerts} from './cluster/alert.ts';
 import {readWeb} from './cluster/web.ts';
 import {clusterFile} from './service/service-names.ts';
+import {clusterKeys, clusterSettings} from './cluster/cluster-keys.ts';
 
 export interface ClusterDraft {
   readonly config: ClusterConfig;
@@ -79,11 +79,16 @@ function valuesForReferences({cluster}: ClusterSections): Readonly<Record<string
 export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
   const head = readHead(files, report);
   const {sections, cluster, nodes, media, links, linkDeadMs, timing, list} = head;
+  const names = nodes.map(nodeName);
+  // `ha config print` shows the fields in this order.
+  const {takeover, stopFailed, ...settings} = clusterSettings(names, (key, node) =>
+    cluster.written(key, node),
+  );
   const members: Omit<ClusterConfig, 'digest' | 'quorum'> = {
     name: list.cluster,
-    nodes: nodes.map(nodeName),
-    takeover: cluster.get('takeover'),
-    stopFailed: cluster.get('stop_failed'),
+    nodes: names,
+    takeover,
+    stopFailed,
     ...neverReset(cluster, nodes),
     ...announceInterval(cluster.written('announce_interval')),
     timing,
@@ -95,8 +100,7 @@ export function draftCluster(files: ConfigFiles, report: Report): ClusterDraft {
     watchdogs: readWatchdogs(sections.watchdog, nodes, report),
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
     arbiter: readArbitrator(sections.arbitrators, {nodes, report, ttlMs: defaultTtlMs(cluster)}),
-    peerPort: peerPorts(cluster, nodes),
-    freezeSecondaryOnStart: cluster.get('freeze_secondary_on_start'),
+    ...settings,
     ...(sections.web === null ? {} : {web: readWeb(sections.web, nodes, report)}),
     ...(sections.alerts.length === 0 ? {} : {alerts: readAlerts(sections.alerts, nodes, report)}),
   };
@@ -163,13 +167,6 @@ function neverReset(
 ): Pick<ClusterConfig, 'neverReset'> {
   const named = nodes.filter((node) => !cluster.get('guard_reset', node));
   return named.length === 0 ? {} : {neverReset: named.map(nodeName)};
-}
-
-function peerPorts(
-  cluster: Section<typeof clusterKeys>,
-  nodes: readonly string[],
-): ReadonlyMap<NodeName, number> {
-  return new Map(nodes.map((node) => [nodeName(node), cluster.get('peer_port', node)]));
 }
 
 function reportLogFacility(files: ConfigFiles, report: Report): void {

@@ -1,115 +1,16 @@
-/** The keys of cluster.conf and of a service file, except those of resources. */
+/** The keys of the heartbeats and of a service file, except those of resources. */
 
 import {failbackKeys} from './service/failback.ts';
 import {key} from './read/key.ts';
 import {slotBlockMax, slotBlocksMax} from './read/limits.ts';
 import {retryDefaults, settleMsDefault, suspendMsDefault} from './service/deadlines.ts';
 import {placementPolicies, plainPlacement, priorityDefault} from './service/placement.ts';
-import {quorumPolicies} from './cluster/quorum.ts';
 import {leftoverKeys} from './resources/leftovers.ts';
 import {roleKeys} from './service/role-commands.ts';
-import {clusterTrackKeys, trackKeys} from './service/track.ts';
+import {trackKeys} from './service/track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
 import {flexKeys} from './service/flex.ts';
-
-/** `[cluster]` of cluster.conf. */
-export const clusterKeys = {
-  name: key.name('Name of the cluster. Nodes with another name are ignored.', {
-    default: 'ha',
-    agree: true,
-  }),
-  nodes: key.names(
-    'The nodes, as `uname -n` prints them. Their order decides if nothing else does.',
-    {otherwise: 'the `nodes` file', agree: true},
-  ),
-  takeover: key.choice(
-    '`proven`: automatic takeover with the proof that the class needs. `manual`: only after ' +
-      '`ha confirm-dead NODE`.',
-    {choices: ['proven', 'manual'], default: 'proven', agree: true},
-  ),
-  stop_failed: key.choice(
-    'What happens to a living node that can not stop a service of class `exclusive` or `data`. ' +
-      '`fence`: another node fences it, with everything that runs there. Without a fence device ' +
-      'the stop is repeated. `latch`: the service stays down until a probe finds it stopped, ' +
-      'or until `ha clear SVC --confirm-stopped`.',
-    {choices: ['fence', 'latch'], default: 'fence', agree: true},
-  ),
-  guard_reset: key.boolean(
-    'Whether the [guard](safety.md#the-guard) may reset the node if a service has not ended ' +
-      'with its lease. With `no`, an expired lease proves nothing for a service that the guard ' +
-      'can not end.',
-    {default: true, scoped: true},
-  ),
-  no_quorum: key.choice(
-    'For three nodes or more: what a node does [without a ' +
-      'majority](safety.md#three-nodes-and-more). `stop` and `self-fence` are refused together ' +
-      'with a disk heartbeat or an arbiter.',
-    {choices: quorumPolicies, default: 'ignore', agree: true},
-  ),
-  profile: key.choice(
-    '`fast` shortens `beat`, `dead` and the `io` of disks. Do not use it on machines that ' +
-      'stall, or with slow storage.',
-    {choices: ['default', 'fast'], default: 'default', agree: true},
-  ),
-  beat: key.duration(
-    'Interval between two heartbeats (h). If a link has a dead time below 5s, the default is a ' +
-      'fifth of the shortest dead time.',
-    {range: ['50ms', '1m'], otherwise: '1s, fast 200ms', agree: true},
-  ),
-  dead: key.duration(
-    'Silence after which a link is down. At least 3 beats + 2 delays + stall (I1, I13). ' +
-      'Shorter values detect a failure earlier, but may treat a busy node as silent.',
-    {range: ['200ms', '1h'], otherwise: '5s, fast 1s', agree: true},
-  ),
-  stall: key.duration(
-    'If the daemon did not run for longer than this, it checks everything before it acts (S).',
-    {range: ['20ms', '1m'], otherwise: 'one beat', agree: true},
-  ),
-  delay: key.duration('Longest delay of the network that the rules assume (d).', {
-    range: ['1ms', '10s'],
-    default: '50ms',
-    agree: true,
-  }),
-  grace: key.duration(
-    'How long a node starts nothing after a stall (G). Write it only to wait longer (I7).',
-    {range: ['50ms', '1h'], otherwise: '2 x beat + delay + stall', agree: true},
-  ),
-  damping: key.duration(
-    'A node that has taken a service over waits this long before it takes it over again, if ' +
-      'another node ran it in between. After an expired lease it waits only if this key is ' +
-      'written. `ha clear` ends the wait, and retries of a failed start ' +
-      'skip it. A node is also fenced automatically only once in this time; `ha fence` does not ' +
-      'wait. 0: no wait.',
-    {range: [0, '1d'], default: '5m', agree: true},
-  ),
-  startup_fencing: key.duration(
-    'For three nodes or more with fencing: how long a node may take to boot after a power cut, ' +
-      'before the majority fences it. 0: never. Set it longer than the slowest machine needs.',
-    {range: [0, '1d'], default: '15m'},
-  ),
-  hold_down: key.duration(
-    'A link that flaps counts again after three stable beats. Each loss doubles this time, up ' +
-      'to `hold_down`.',
-    {range: [0, '1h'], default: '1m'},
-  ),
-  ...clusterTrackKeys,
-  announce_interval: key.duration(
-    'Time between two regular [announcements](#announcements) of an address, at least 1s. 0: ' +
-      'none. Like `garp_master_refresh` of keepalived.',
-    {range: [0, '1d'], default: '1m'},
-  ),
-  peer_port: key.integer('TCP port for orders between the nodes. 0: none.', {
-    range: [0, 65_535],
-    default: 7717,
-    scoped: true,
-  }),
-  freeze_secondary_on_start: key.boolean(
-    'A node that is not first in `nodes` of a service freezes it when its daemon starts. As in ' +
-      'OpenHA.',
-    {default: false},
-  ),
-} as const;
 
 /** `[hb#N]` with `type = multicast`. */
 export const multicastKeys = {

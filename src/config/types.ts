@@ -18,6 +18,7 @@ import type {AlertConfig} from './cluster/alert.ts';
 import type {WatchdogConfig} from './cluster/watchdog.ts';
 import type {WebConfig} from './cluster/web.ts';
 import type {Flex} from './service/flex.ts';
+import type {ClusterSettings} from './cluster/cluster-keys.ts';
 
 export type {Flex, ResourceConfig, WatchdogConfig};
 
@@ -373,16 +374,10 @@ export interface QuorumConfig {
   readonly waitMs: number;
 }
 
-export interface ClusterConfig {
+/** The plain keys of `[cluster]` are in `ClusterSettings`. */
+export interface ClusterConfig extends ClusterSettings {
   readonly name: string;
   readonly nodes: readonly NodeName[];
-  /** `proven`: a takeover is automatic if there is a proof. `manual`: no takeover is automatic. */
-  readonly takeover: 'proven' | 'manual';
-  /**
-   * What the other nodes do if a live node fails to stop a service. `fence`: they fence it.
-   * `latch`: they wait for an operator.
-   */
-  readonly stopFailed: 'fence' | 'latch';
   readonly timing: Timing;
   readonly links: readonly LinkConfig[];
   readonly disks: readonly DiskConfig[];
@@ -407,13 +402,6 @@ export interface ClusterConfig {
   readonly neverReset?: readonly NodeName[];
   /** Only in forecasts: the services that are known to be unguarded on a node. */
   readonly outliving?: readonly Outliving[];
-  /** The TCP port of each node for connections between the nodes. */
-  readonly peerPort: ReadonlyMap<NodeName, number>;
-  /**
-   * If true, a starting daemon freezes each service on its node, unless that node is the first in
-   * the service's `nodes`. This is OpenHA's FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START.
-   */
-  readonly freezeSecondaryOnStart: boolean;
   /** The HTTP port of each node. Absent: none is configured. */
   readonly web?: ReadonlyMap<NodeName, WebConfig>;
   /** The recipients of fault alerts. Absent if none are configured. */

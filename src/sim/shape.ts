@@ -27,6 +27,7 @@ import {diskId, linkId, nodeName, serviceName} from '../base/common/ids.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
+import {clusterKeys, clusterSettings} from '../config/cluster/cluster-keys.ts';
 
 /** A service: the real duration of its scripts, and its configured time limits. */
 export interface ServiceShape extends ResourcesShape {
@@ -194,10 +195,11 @@ export function configOf(shape: ClusterShape): ClusterConfig {
   const quorum = shape.quorum === undefined ? null : quorumOf(shape.quorum, {nodes, links, timing});
   const services = shape.services.map((service) => serviceOf(service, nodes));
   return {
+    ...clusterSettings(nodes),
     name: simClusterName,
     nodes,
     takeover: shape.takeover,
-    stopFailed: shape.stopFailed ?? 'fence',
+    ...(shape.stopFailed && {stopFailed: shape.stopFailed}),
     timing,
     links,
     disks,
@@ -210,14 +212,13 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     pings: shape.ping === true ? pingsOf(nodes, timing) : new Map(),
     arbiter: shape.etcd === true ? arbiterOf(shape, nodes) : null,
     ...(shape.reset === 'no' ? {neverReset: nodes} : {}),
-    freezeSecondaryOnStart: false,
     digest: digestText(JSON.stringify(shape)),
   };
 }
 
 function timingOf(shape: ClusterShape): Timing {
   const {beatMs, deadMs} = profiles[shape.profile];
-  const delayMs = 50;
+  const delayMs = clusterKeys.delay.default;
   return {
     beatMs,
     deadMs,
@@ -226,8 +227,8 @@ function timingOf(shape: ClusterShape): Timing {
     graceMs: 2 * beatMs + delayMs + beatMs,
     dampingMs: shape.dampingMs,
     ...(shape.dampingMs !== defaultShape.dampingMs && {dampsLeases: true}),
-    startupFencingMs: 900_000,
-    holdDownMsMax: 60_000,
+    startupFencingMs: clusterKeys.startup_fencing.default,
+    holdDownMsMax: clusterKeys.hold_down.default,
     clockErrorRatio,
   };
 }

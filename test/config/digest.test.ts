@@ -1,5 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {accept, openhaFiles, webService, withDisk, type Texts} from './support.ts';
+import {agreedLines} from '../../src/config/cluster/cluster-keys.ts';
+import {key} from '../../src/config/read/key.ts';
 
 const base: Texts = {'cluster.conf': withDisk, 'web.conf': webService};
 
@@ -52,6 +54,46 @@ describe('the digest', () => {
       'cluster.conf': `${one['cluster.conf']!}slot@node1 = 0\nslot@node2 = 64\n`,
     });
     expect(digest(fixed(texts))).toBe(digest(fixed(base)));
+  });
+
+  // Computed by release 0.3, with which this one shares a cluster.
+  it.each([
+    ['', 'ac902e7c83869c7c'],
+    ['takeover = manual', '2aa3d9abdf72d3e6'],
+    ['stop_failed = latch', '780059b10bb252a1'],
+    ['no_quorum = freeze', '6a9945385e9f13ee'],
+    ['profile = fast', '63a26a868e6e8fd9'],
+    [
+      'beat = 900ms\ndead = 6s\nstall = 800ms\ndelay = 60ms\ngrace = 10s\ndamping = 1m',
+      '5017fce13ee56622',
+    ],
+    [
+      'peer_port@node2 = 99\nfreeze_secondary_on_start = yes\nguard_reset = no\nhold_down = 5s',
+      'ac902e7c83869c7c',
+    ],
+  ])('is that of 0.3 with %j', (lines, expected) => {
+    const cluster = `[cluster]\nname = blue\nnodes = node1 node2 node3\n${lines}\n`;
+    const texts = {'cluster.conf': `[hb#1]\ntype = multicast\n${cluster}`, 'web.conf': webService};
+    expect(digest(texts)).toBe(expected);
+  });
+
+  it('has a line for a new key with `agree` only if that differs from its default', () => {
+    const keys = {
+      nap_time: key.duration('', {range: [0, '1m'], default: '5s', agree: true}),
+      colour: key.word('', {scoped: true, agree: true}),
+      quiet: key.boolean('', {default: false}),
+    };
+    const colour = new Map<string, string | null>([
+      ['node2', null],
+      ['node1', null],
+    ]);
+    expect(agreedLines({napTimeMs: 5_000, colour, quiet: true}, keys)).toEqual([]);
+    colour.set('node2', 'red').set('node1', 'blue');
+    expect(agreedLines({napTimeMs: 7_000, colour, quiet: true}, keys)).toEqual([
+      'nap_time 7000',
+      'colour@node1 blue',
+      'colour@node2 red',
+    ]);
   });
 
   it('does not change with the order of sections, lines and files', () => {

@@ -2,13 +2,13 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {clusterKeys} from '../../src/config/keys.ts';
 import type {KeySpec} from '../../src/config/read/key-spec.ts';
 import {checkValue} from '../../src/config/read/value.ts';
 import {silent} from '../../src/config/findings/findings.ts';
 import {defaultText} from '../docs/key-rows.ts';
 import {keyTables as tables} from './key-tables.ts';
 import {parse, render, twoLinks} from './support.ts';
+import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
 
 const read = (name: string): string =>
   readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');

@@ -5,7 +5,6 @@ import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {
-  clusterKeys,
   defaultKeys,
   diskKeys,
   multicastKeys,
@@ -22,6 +21,7 @@ import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
 import {alertKeys} from '../../src/config/cluster/alert.ts';
 import {trackCheckKeys} from '../../src/config/service/track-checks.ts';
 import {webKeys} from '../../src/config/cluster/web.ts';
+import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
 
 /** `[app#N]`; where a section is of several kinds, with the type that each of them takes. */
 function kindTable({keys, sections}: (typeof kindList)[number]): readonly [string, KeyTable] {

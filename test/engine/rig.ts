@@ -22,6 +22,7 @@ import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';
 import type {Readiness} from '../../src/base/common/readiness.ts';
+import {clusterSettings} from '../../src/config/cluster/cluster-keys.ts';
 
 /** What an operator's freeze says. */
 export const freeze = {
@@ -106,10 +107,9 @@ export function clusterConfig(options: {
     place,
   };
   return {
+    ...clusterSettings([]),
     name: 'desk',
     nodes: [node1, node2],
-    takeover: 'proven',
-    stopFailed: 'fence',
     quorum: null,
     timing: {
       beatMs: 1_000,
@@ -127,13 +127,11 @@ export function clusterConfig(options: {
     ],
     disks: options.disk === true ? [diskConfig] : [],
     services: [serviceConfig({serviceClass, ...options.service})],
-    peerPort: new Map(),
     fences: [],
     arrays: [],
     watchdogs: new Map(),
     pings: new Map(),
     arbiter: null,
-    freezeSecondaryOnStart: false,
     digest: '0123456789abcdef',
     ...options.change,
   };

@@ -20,13 +20,14 @@ import {webKeys} from '../../src/config/cluster/web.ts';
 import {isOpen, valuesFor} from './key-values.ts';
 import {keepPromises} from './promised.ts';
 import {sections} from './sections.ts';
+import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
 
 function kindOf(type: string): KeyTable {
   return kindList.find((kind) => kind.type === type)!.keys;
 }
 
 const tables: Readonly<Record<string, KeyTable>> = {
-  'cluster.conf [cluster]': keys.clusterKeys,
+  'cluster.conf [cluster]': clusterKeys,
   'cluster.conf [hb#N] multicast': keys.multicastKeys,
   'cluster.conf [hb#N] unicast': keys.unicastKeys,
   'cluster.conf [hb#N] disk': keys.diskKeys,

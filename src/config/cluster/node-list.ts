@@ -4,12 +4,12 @@
 
 import {nodesMax} from '../../base/common/limits.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import type {clusterKeys} from '../keys.ts';
 import {checkMembers, type NamedPlace} from '../read/members.ts';
 import {nearest} from '../read/nearest.ts';
 import type {NodeLine} from '../openha/lines.ts';
 import type {Section} from '../read/section.ts';
 import type {Place} from '../findings/place.ts';
+import type {clusterKeys} from './cluster-keys.ts';
 
 export interface NodeSources {
   readonly cluster: Section<typeof clusterKeys>;

@@ -12,8 +12,8 @@ import type {Report} from '../findings/findings.ts';
 import {leaseWaitMs} from '../times/inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, QuorumConfig} from '../types.ts';
-
-export const quorumPolicies = ['ignore', 'freeze', 'stop', 'self-fence'] as const;
+import type {clusterKeys} from './cluster-keys.ts';
+import type {KeyValue} from '../read/key-spec.ts';
 
 /**
  * The duration of the majority lease, in dead times. A node may keep running services of class
@@ -22,7 +22,7 @@ export const quorumPolicies = ['ignore', 'freeze', 'stop', 'self-fence'] as cons
 const deadTimesPerLease = 2;
 
 export interface QuorumSource {
-  readonly policy: (typeof quorumPolicies)[number];
+  readonly policy: KeyValue<typeof clusterKeys.no_quorum>;
   readonly config: Pick<ClusterConfig, 'nodes' | 'links' | 'disks' | 'arbiter' | 'timing'>;
   readonly place: Place;
 }

@@ -30,6 +30,8 @@ interface KeyBase {
   readonly agree?: true;
   /** Its name in `Settings`. By default `key_file` is `keyFile`, and a duration ends with `Ms`. */
   readonly field?: string;
+  /** Set if it has no field of its own. Names the field that is computed from it. */
+  readonly feeds?: string;
   /** True if `key@node` is allowed. */
   readonly scoped?: true;
   /**

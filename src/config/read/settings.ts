@@ -8,11 +8,12 @@ type Camel<Name> = Name extends `${infer Head}_${infer Rest}`
   ? `${Head}${Capitalize<Camel<Rest>>}`
   : Name & string;
 
-type Field<Name, Spec> = Spec extends {readonly field: infer Given extends string}
+/** The name of a key's field. */
+export type Field<Name, Spec> = Spec extends {readonly field: infer Given extends string}
   ? Given
   : Name extends 'type'
     ? never
-    : Spec extends {readonly fate: string}
+    : Spec extends {readonly fate: string} | {readonly feeds: string}
       ? never
       : `${Camel<Name>}${Spec extends {readonly type: 'duration'} ? 'Ms' : ''}`;
 
@@ -99,12 +100,12 @@ interface KeyField {
 /** Computed once for each table, because a table is read for each service and node. */
 const known = new WeakMap<KeyTable, readonly KeyField[]>();
 
-function fieldsOf(keys: KeyTable): readonly KeyField[] {
+export function fieldsOf(keys: KeyTable): readonly KeyField[] {
   const fields =
     known.get(keys) ??
     Object.entries(keys).flatMap(([name, spec]) => {
       if (spec.field !== undefined) return [{name, spec, field: spec.field}];
-      if (name === 'type' || spec.fate !== undefined) return [];
+      if (name === 'type' || (spec.fate ?? spec.feeds) !== undefined) return [];
       const camel = name.replaceAll(/_(.)/g, (_, letter: string) => letter.toUpperCase());
       return [{name, spec, field: spec.type === 'duration' ? `${camel}Ms` : camel}];
     });

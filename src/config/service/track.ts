@@ -9,6 +9,7 @@ import {key} from '../read/key.ts';
 import {isInterface} from '../../drivers/ip/address/type.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import type {Section} from '../read/section.ts';
+import {trackModes, type clusterKeys} from '../cluster/cluster-keys.ts';
 
 /** The interfaces and ping targets that must work for clients to reach the service. */
 export interface TrackConfig {
@@ -19,25 +20,6 @@ export interface TrackConfig {
   /** The service moves after clients have not been able to reach it for this long. */
   readonly delayMs: number;
 }
-
-/** What is checked. `interface`: the carrier. `ping`: the ping targets. `yes`: both. */
-const trackModes = ['yes', 'interface', 'ping', 'no'] as const;
-
-/** Keys of `[cluster]`, for all services. */
-export const clusterTrackKeys = {
-  track: key.choice(
-    'How to notice that [clients do not reach](safety.md#clients) a service. `yes`: carrier ' +
-      'and ping targets. `interface`: carrier only. `ping`: ping targets only, also for a ' +
-      'service without a known interface. Like `track_interface` of keepalived, and ' +
-      '`ethmonitor` and `ping` of Pacemaker.',
-    {choices: trackModes, default: 'yes'},
-  ),
-  track_delay: key.duration(
-    'How long clients must be cut off before the service moves. At least `dead`. Like `dampen` ' +
-      'of Pacemaker.',
-    {range: ['1s', '1h'], otherwise: '2 x `dead`'},
-  ),
-} as const;
 
 /** Keys of one service. */
 export const trackKeys = {
@@ -64,7 +46,7 @@ export interface TrackDefaults {
 const delayDeads = 2;
 
 export function readTrackDefaults(
-  cluster: Section<typeof clusterTrackKeys>,
+  cluster: Section<typeof clusterKeys>,
   deadMs: number,
   hasPing: boolean,
 ): TrackDefaults {

@@ -1,4 +1,4 @@
-/** What the reader process does: it reads and checks a configuration, and gives it as plain data. */
+/** What the reader process does: it reads and checks a configuration, and gives it as data. */
 
 import {posix} from 'node:path';
 import {nodeName} from '../../base/common/ids.ts';

@@ -12,8 +12,8 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
-import {clusterKeys} from '../../config/keys.ts';
 import type {Log} from '../log/log.ts';
+import {clusterKeys} from '../../config/cluster/cluster-keys.ts';
 
 const intervalMsDefault = clusterKeys.announce_interval.default;
 
