@@ -1,6 +1,7 @@
 /** Tables of the pages that only repeat a table of the code. `UPDATE=1` writes them. */
 
-import {test} from 'vitest';
+import {readdirSync, readFileSync} from 'node:fs';
+import {expect, test} from 'vitest';
 import {commands} from '../../src/cli/command-table/commands.ts';
 import {groups} from '../../src/cli/command-line/command-spec.ts';
 import {usage} from '../../src/cli/command-line/help.ts';
@@ -17,6 +18,7 @@ import {
 } from '../../src/config/language/generations.ts';
 import {ocfCodes} from '../../src/drivers/app/ocf/codes.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
+import {excusesOf} from '../../src/sim/checks/index.ts';
 import {holds} from '../../src/sim/checks/needs-operator.ts';
 import {excuses} from '../../src/sim/checks/excuses.ts';
 import {outageExcuses, staysDown} from '../../src/sim/checks/outage-excuses.ts';
@@ -64,6 +66,27 @@ test('docs/safety.md has each case in which a hiccup may cost more', () => {
   expectTable('docs/safety.md', '| a hiccup costs more if | at worst |', rows);
   const lasting = staysDown.map(({when}) => [when]);
   expectTable('docs/safety.md', '| the service stays down if |', lasting);
+});
+
+test('docs/safety-evidence.md has each other exception of each rule', () => {
+  const elsewhere = new Set<object>(
+    [excuses, fenceExcuses, resetExcuses, outageExcuses, staysDown, holds].flat(),
+  );
+  const all = Object.entries(excusesOf).flatMap(([rule, own]) =>
+    own.filter((one) => !elsewhere.has(one)).map((excuse) => ({rule, excuse})),
+  );
+  const rows = [...Map.groupBy(all, ({excuse}) => excuse as {readonly when: string})].map(
+    ([{when}, uses]) => [uses.map(({rule}) => rule).join(', '), when],
+  );
+  expectTable('docs/safety-evidence.md', '| rules | exception |', rows);
+});
+
+test('each exception in the source of the checks belongs to a rule, and so is printed', () => {
+  const folder = new URL('../../src/sim/checks/', import.meta.url);
+  const source = readdirSync(folder).map((name) => readFileSync(new URL(name, folder), 'utf8'));
+  const written = source.join('').match(/(?<!readonly )\bcovers: /g) ?? [];
+  const listed = [...new Set(Object.values(excusesOf).flat())].filter((one) => 'covers' in one);
+  expect(listed).toHaveLength(written.length);
 });
 
 test('docs/status.md has all that needs an operator', () => {

@@ -121,6 +121,22 @@ describe('the rule about hiccups', () => {
   });
 });
 
+describe('the rule against idle nodes', () => {
+  it('stays awake while an operator gives commands', () => {
+    const asking = 'ha node2 probe web; run 20s; '.repeat(3);
+    const pause = 'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web';
+    const text = `cluster; service web; ${up}; ${pause}; ${asking}run 1s`;
+    const lazy: StepFunction = (engine, input, nowMs) => {
+      for (const one of nowMs > 20_000 ? engine.services : []) {
+        one.config = {...one.config, orchestrate: 'no'};
+      }
+      return engineStep(engine, input, nowMs);
+    };
+    expect(play(text)).toEqual({broken: null});
+    expect(play(text, lazy)).toEqual({broken: 'L7'});
+  });
+});
+
 describe('the rule against needless ends', () => {
   it('notices a guard that ends a service whose node could renew its lease', () => {
     const text = `cluster; service web; ${up}; run 60s`;

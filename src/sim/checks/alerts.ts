@@ -16,7 +16,7 @@ import {aged, isPresent} from '../../operator/status/model.ts';
 import {isProtected} from '../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 const alert: AlertConfig = {
   name: 'alert#1',
@@ -41,6 +41,25 @@ interface Process {
   readonly teller: Teller;
   lines: readonly string[];
 }
+
+export const unalerted: readonly Excuse<Cause>[] = [
+  {when: 'The problem is a mere note.', covers: ({severity}) => severity === 'note'},
+];
+
+export const stillOpen: readonly Excuse<{
+  readonly world: World;
+  readonly cause: Cause;
+  readonly views: readonly DaemonView[];
+}>[] = [
+  {
+    when: 'An alert stays open while a node is off. Nobody knows whether its problems are over.',
+    covers: ({world, views}) => views.length < world.nodes.length,
+  },
+  {
+    when: 'An alert stays open while its service runs nowhere, or a worse problem hides its own.',
+    covers: ({cause, views}) => isCovered(cause, views),
+  },
+];
 
 export class Alerts implements Observer {
   readonly #world: World;
@@ -82,14 +101,13 @@ export class Alerts implements Observer {
     }
     const problems = views.flatMap((seen) => causesOf(seen) ?? []);
     const open = [...this.#open.values()];
-    for (const {key, severity} of problems) {
-      if (severity === 'note' || open.some((one) => one.key === key)) continue;
+    for (const {key} of problems.filter((one) => !isExcused(unalerted, one))) {
+      if (open.some((one) => one.key === key)) continue;
       this.#broken(null, `no alert is open for ${key}`);
     }
-    // Of a node that is still off, nobody knows whether its problems are over.
-    if (views.length < this.#world.nodes.length) return;
     for (const cause of open) {
-      if (problems.some(({key}) => key === cause.key) || isCovered(cause, views)) continue;
+      if (problems.some(({key}) => key === cause.key)) continue;
+      if (isExcused(stillOpen, {world: this.#world, cause, views})) continue;
       this.#broken(null, `the alert for ${cause.key} is open, but the problem is over`);
     }
   }

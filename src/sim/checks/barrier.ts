@@ -3,10 +3,25 @@
  * An action that began before the pause may continue.
  */
 
+import type {Timing} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
+
+export const shortPause: readonly Excuse<Timing & {readonly pauseMs: number}>[] = [
+  {
+    when: 'The pause was no longer than a beat and `stall`, so that the daemon may not notice it.',
+    covers: ({pauseMs, beatMs, stallMs}) => pauseMs <= (beatMs + stallMs) * 1.01,
+  },
+];
+
+export const underWay: readonly Excuse<{readonly action: string; readonly isBegun: boolean}>[] = [
+  {
+    when: 'The script is a stop, or belongs to a start that was under way before the stall.',
+    covers: ({action, isBegun}) => action === 'stop' || isBegun,
+  },
+];
 
 export class StallBarrier implements Observer {
   readonly #ledger: Ledger;
@@ -22,11 +37,9 @@ export class StallBarrier implements Observer {
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     if (event === 'down') this.#barred.delete(node);
     if (event !== 'resumed') return;
-    const {beatMs, stallMs} = this.#ledger.world.config.timing;
-    // Ignore pauses that are too short for the engine to detect. The engine runs once per heartbeat
-    // interval (`beatMs`), and notices a pause only if it runs more than `stallMs` late. So only a
-    // pause longer than the sum of these two times is certain to be noticed.
-    if (atMs - this.#ledger.blind(node).sinceMs > (beatMs + stallMs) * 1.01) this.#barred.add(node);
+    const pauseMs = atMs - this.#ledger.blind(node).sinceMs;
+    const {timing} = this.#ledger.world.config;
+    if (!isExcused(shortPause, {...timing, pauseMs})) this.#barred.add(node);
   }
 
   onTurn({node, input, effects}: Turn): void {
@@ -43,11 +56,8 @@ export class StallBarrier implements Observer {
   }
 
   onScript({node, plan, action}: ScriptCall): void {
-    // Stop scripts are always allowed. For example, a cancelled start stops the resources that it
-    // has already started.
-    if (action === 'stop') return;
     const key = `${node}/${plan.id}`;
-    if (this.#begun.has(key)) return;
+    if (isExcused(underWay, {action, isBegun: this.#begun.has(key)})) return;
     this.#begun.add(key);
     if (!this.#barred.has(node)) return;
     const text =

@@ -1,12 +1,4 @@
-/**
- * Decides when a violation of rule S1 ("at most one node runs a service") is tolerated because
- * somebody has started a second instance manually, outside of ha. The second instance is tolerated:
- * - until the daemons have had time to notice it and stop one of the instances, or
- * - while the service is frozen, because the daemons must not stop a frozen service.
- *
- * It is not tolerated if the manual instance came first, and a daemon that should already have
- * known of it started the service on another node.
- */
+/** Follows the copies that somebody has started by hand, for the excuses of rule S1. */
 
 import type {Effect} from '../../state/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
@@ -63,16 +55,20 @@ export class ByHand implements Observer {
     }
   }
 
-  /**
-   * True if two running instances of the service are tolerated for now, because the instance on
-   * `node` was started manually. `active` lists all nodes that run the service.
-   */
-  isExcused(service: ServiceConfig, node: NodeName, active: readonly NodeName[]): boolean {
-    const sinceMs = this.#sinceMs(node, service.name);
-    if (sinceMs === null || this.#ignored.has(`${node}/${service.name}`)) return false;
-    if (active.some((one) => this.#isLeftAlone(one, service.name))) return true;
+  /** True if the copy on `node` was started by hand, and no daemon has ignored it. */
+  isManual({name}: ServiceConfig, node: NodeName): boolean {
+    return this.#sinceMs(node, name) !== null && !this.#ignored.has(`${node}/${name}`);
+  }
+
+  isFrozen({name}: ServiceConfig, node: NodeName): boolean {
+    return this.#ledger.isNodeFrozen(node) || this.#frozen.has(`${node}/${name}`);
+  }
+
+  /** True until the daemons have had the time to find such a copy, and to begin a stop. */
+  isUnnoticed(service: ServiceConfig, node: NodeName): boolean {
+    if (!this.isManual(service, node)) return false;
+    const sinceMs = this.#sinceMs(node, service.name)!;
     const {timing} = this.#ledger.world.config;
-    // The time that the daemons get to notice the two instances and to stop one of them.
     const settleMs = 2 * timing.deadMs + 2 * lookMsMax(service) + timing.graceMs;
     return this.#ledger.world.clock.nowMs() < this.#seenMs(node, service, sinceMs) + settleMs;
   }
@@ -95,12 +91,6 @@ export class ByHand implements Observer {
   #mark(key: string, isFrozen: boolean): boolean {
     if (isFrozen) this.#frozen.add(key);
     return !isFrozen && this.#frozen.delete(key);
-  }
-
-  #isLeftAlone(node: NodeName, service: ServiceName): boolean {
-    const state = this.#ledger.state(node, service)?.state;
-    const isEnding = state === 'STOPPING' || state === 'STOP_FAILED';
-    return isEnding || this.#frozen.has(node) || this.#frozen.has(`${node}/${service}`);
   }
 
   /**

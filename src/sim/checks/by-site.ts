@@ -9,7 +9,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {repair, isExcused, type Excuse, type Report} from './rule.ts';
 
 const startVerbs: ReadonlySet<Command['verb']> = new Set([
   'start',
@@ -21,6 +21,17 @@ const startVerbs: ReadonlySet<Command['verb']> = new Set([
   'declare',
   'freeze-start',
 ]);
+
+export const unordered: readonly Excuse<{
+  readonly isRepair: boolean;
+  readonly isReturn: boolean;
+}>[] = [
+  repair,
+  {
+    when: 'A switch fails, and the service starts again on the node that had it.',
+    covers: ({isReturn}) => isReturn,
+  },
+];
 
 export class BySite implements Observer {
   readonly #ledger: Ledger;
@@ -83,13 +94,14 @@ export class BySite implements Observer {
     const {world} = this.#ledger;
     const service = world.config.services.find(({name}) => name === plan.service);
     const isRepair = this.#ledger.plan(node, plan.id)?.data['repair'] === true;
-    if (service === undefined || service.drpnodes.length === 0 || isRepair) return;
+    if (service === undefined || service.drpnodes.length === 0) return;
     const isThere = service.drpnodes.includes(node);
     const needsOrder = isThere || this.#away.has(service.name);
     const isReturn = [...this.#switches.values()].some(
       (one) => one.node === node && one.group.has(service.name),
     );
-    if (needsOrder && !isReturn && !this.#ordered.has(service.name)) {
+    const isOrdered = this.#ordered.has(service.name);
+    if (needsOrder && !isOrdered && !isExcused(unordered, {isRepair, isReturn})) {
       const text = isThere
         ? 'the service was started at the disaster site'
         : 'the service was moved back to the main site';
@@ -100,6 +112,7 @@ export class BySite implements Observer {
         text: `${text} without an operator's command`,
       });
     }
+    if (isRepair) return;
     this.#ordered.delete(service.name);
     if (!isThere) this.#away.delete(service.name);
   }

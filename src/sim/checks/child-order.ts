@@ -11,9 +11,9 @@ import {isDown} from '../../state/claims.ts';
 import type {RecordEntry} from '../../state/types.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
-import {areInStep, Duties, type Duty} from './duties.ts';
+import {areInStep, type AtService, type Duty} from './duties.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /** A state that is this old is known to all nodes, ms. */
 const toldMs = 2_000;
@@ -23,20 +23,33 @@ const safetyReasons: ReadonlySet<string> = new Set([
   'reservation-lost',
 ]);
 
+export const hastyStop: readonly Excuse<AtService & {readonly reason: string}>[] = [
+  {
+    when: 'The parent must stop at once: its lease or reservation is lost, or it runs twice.',
+    covers: ({reason}) => safetyReasons.has(reason),
+  },
+  {
+    when: 'The probe of the parent has given no clear answer within the last 2 s.',
+    covers: ({ledger: {world}, node, service}) =>
+      world
+        .machine(node)
+        .resourcesOf(service.name)
+        .some((one) => one.unaskableUntilMs > world.clock.nowMs() - toldMs),
+  },
+];
+
 export class ChildOrder implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
-  readonly #duties: Duties;
   readonly #report: Report;
-  /** The stops of running services that should wait, as `node/service`. */
-  readonly #orderly = new Set<string>();
+  /** The reason of each stop of a running service that has not begun, by `node/service`. */
+  readonly #stops = new Map<string, string>();
   /** When each service last left a state in which it may have been up. */
   readonly #upMs = new Map<string, number>();
 
   constructor(ledger: Ledger, contact: Contact, report: Report) {
     this.#ledger = ledger;
     this.#contact = contact;
-    this.#duties = new Duties(ledger, report);
     this.#report = report;
   }
 
@@ -45,9 +58,10 @@ export class ChildOrder implements Observer {
       if (effect.type === 'record') this.#note(effect.entry, atMs);
       if (effect.type !== 'run-plan' || effect.plan.kind !== 'stop') continue;
       const {service} = effect.plan;
-      if (this.#orderly.delete(`${node}/${service}`)) this.#checkStop(node, service, atMs);
+      const reason = this.#stops.get(`${node}/${service}`);
+      this.#stops.delete(`${node}/${service}`);
+      if (reason !== undefined) this.#checkStop(node, service, reason);
     }
-    this.#duties.look(atMs, () => this.#orphans());
   }
 
   #note({kind, node, service, data, cause}: RecordEntry, atMs: number): void {
@@ -55,8 +69,8 @@ export class ChildOrder implements Observer {
     const key = `${node}/${service}`;
     if (mayBeUp(data['from'])) this.#upMs.set(key, atMs);
     const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
-    if (stops && !safetyReasons.has(cause.reason)) this.#orderly.add(key);
-    else this.#orderly.delete(key);
+    if (stops) this.#stops.set(key, cause.reason);
+    else this.#stops.delete(key);
     if (data['to'] !== 'STARTING') return;
     for (const tie of tiesToParents(this.#ledger.world.config.services, service)) {
       if (tie.kind === 'soft' || !this.#isCalm()) continue;
@@ -66,17 +80,13 @@ export class ChildOrder implements Observer {
     }
   }
 
-  #checkStop(node: NodeName, service: ServiceName, atMs: number): void {
-    const {world} = this.#ledger;
+  #checkStop(node: NodeName, service: ServiceName, reason: string): void {
+    const ledger = this.#ledger;
+    const {world} = ledger;
+    const atMs = world.clock.nowMs();
     const ties = tiesToChildren(world.config.services, service);
     if (ties.length === 0 || !this.#isCalm()) return;
-    if (
-      world
-        .machine(node)
-        .resourcesOf(service)
-        .some((one) => one.unaskableUntilMs > atMs - toldMs)
-    )
-      return;
+    if (isExcused(hastyStop, {ledger, node, service: ledger.first(service), reason})) return;
     const sinceMs = this.#ledger.state(node, service)!.sinceMs;
     for (const tie of ties) {
       const {name, nodes, resources} = tie.child;
@@ -115,7 +125,7 @@ export class ChildOrder implements Observer {
     return upMs > atMs - toldMs || mayBeUp(this.#ledger.state(node, parent.name)?.state);
   }
 
-  #orphans(): readonly Duty[] {
+  duties(): readonly Duty[] {
     const ledger = this.#ledger;
     const {services} = ledger.world.config;
     const ties = services

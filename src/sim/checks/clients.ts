@@ -5,9 +5,7 @@
  * - L11: if another node is reachable for clients, the service moves there soon.
  */
 
-import {view} from '../../engine/index.ts';
 import type {RecordEntry} from '../../state/types.ts';
-import {isPlain} from '../../config/service/placement.ts';
 import {siteNodes} from '../../config/service/sites.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -15,8 +13,9 @@ import {interfaceLookMs} from '../../base/common/reach.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import type {Contact} from './contact.ts';
+import * as duties from './duties.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /** Whether clients can reach a node, and since when. */
 interface Way {
@@ -29,12 +28,16 @@ interface Way {
   otherMs: number;
 }
 
-const lookEveryMs = 1_000;
-/**
- * Rule L11 is suspended for this many ms after an operator's command. The operator may have moved
- * the service to a node that clients can not reach.
- */
-const orderMs = 60_000;
+export const unmoved: readonly Excuse<duties.AtService>[] = [
+  duties.notAutomatic,
+  duties.manualTakeover,
+  duties.tied,
+  ...duties.unable,
+  duties.drained,
+  duties.otherVersion,
+  duties.unsettled,
+];
+
 /**
  * Rule L10 demands a minimum time between two moves of a service. The check shortens that time by
  * this factor, so that it does not report a node only because its clock runs slightly fast.
@@ -47,13 +50,6 @@ export class Clients implements Observer {
   readonly #report: Report;
   readonly #ways = new Map<NodeName, Way>();
   readonly #moves = new Map<ServiceName, {count: number; atMs: number}>();
-  /**
-   * For each `node/service`, the time since which clients can not reach the service on that node,
-   * although it could move to a node that they can reach.
-   */
-  readonly #outMs = new Map<string, number>();
-  #nextMs = 0;
-  #orderedMs = -Infinity;
 
   constructor(ledger: Ledger, contact: Contact, report: Report) {
     this.#ledger = ledger;
@@ -65,10 +61,6 @@ export class Clients implements Observer {
     return this.#ledger.world;
   }
 
-  onAsked(_node: NodeName, _id: number, _command: unknown, atMs: number): void {
-    this.#orderedMs = atMs;
-  }
-
   onEffects({node, effects, atMs}: Turn): void {
     if (this.#world.config.services.every(({track}) => track === undefined)) return;
     this.#followWays(atMs);
@@ -77,9 +69,6 @@ export class Clients implements Observer {
       if (effect.entry.cause.reason !== 'clients-elsewhere') continue;
       if (effect.entry.kind === 'command') this.#checkMove(node, effect.entry, atMs);
     }
-    if (atMs < this.#nextMs) return;
-    this.#nextMs = atMs + lookEveryMs;
-    for (const service of this.#world.config.services) this.#checkServed(service, atMs);
   }
 
   #followWays(atMs: number): void {
@@ -140,32 +129,29 @@ export class Clients implements Observer {
   }
 
   #complain(
-    rule: 'S13' | 'L10' | 'L11',
+    rule: 'S13' | 'L10',
     {node, name}: {readonly node: NodeName; readonly name: ServiceName},
     text: string,
   ): void {
     this.#report({rule, node, service: name, text});
   }
 
-  #checkServed(service: ServiceConfig, atMs: number): void {
+  duties(): readonly duties.Duty[] {
+    const tracked = this.#world.config.services.filter(({track}) => track !== undefined);
+    return tracked.flatMap((service) => service.nodes.flatMap((node) => this.#open(service, node)));
+  }
+
+  #open(service: ServiceConfig, node: NodeName): readonly duties.Duty[] {
+    const ledger = this.#ledger;
     const {name, nodes} = service;
-    for (const node of nodes) {
-      const key = `${node}/${name}`;
-      const isOut = this.#ledger.state(node, name)?.state === 'STARTED' && !this.#isServed(node);
-      const better = siteNodes(service, node).find((one) => one !== node && this.#isServed(one));
-      const isFree = atMs - this.#orderedMs >= orderMs && better !== undefined;
-      if (!isOut || !isFree || !this.#couldMove(service, node, better)) {
-        this.#outMs.delete(key);
-        continue;
-      }
-      const sinceMs = this.#outMs.get(key) ?? atMs;
-      this.#outMs.set(key, sinceMs);
-      if (atMs - sinceMs <= this.#boundMs(service)) continue;
-      const text =
-        `clients have been unable to reach the service for ${Math.round(atMs - sinceMs)} ` +
-        `ms, although they can reach ${better}`;
-      this.#complain('L11', {node, name}, text);
-    }
+    if (this.#isServed(node) || ledger.state(node, name)?.state !== 'STARTED') return [];
+    const better = siteNodes(service, node).find((one) => one !== node && this.#isServed(one));
+    if (better === undefined || ledger.state(better, name)?.state !== 'STOPPED') return [];
+    const others = nodes.filter((other) => other !== node);
+    if (this.#contact.contactMs(node, others) < this.#world.config.timing.deadMs) return [];
+    if (nodes.some((one) => isExcused(unmoved, {ledger, node: one, service}))) return [];
+    const text = `clients still can not reach the service, although they can reach ${better}`;
+    return [{rule: 'L11', node, service: name, text, limitMs: this.#boundMs(service)}];
   }
 
   #isServed(node: NodeName): boolean {
@@ -182,31 +168,5 @@ export class Clients implements Observer {
     const patienceMs = Math.max(track?.delayMs ?? 0, deadMs);
     const moves = this.#moves.get(name)?.count ?? 0;
     return patienceMs * 2 ** moves + holdDownMsMax + 4 * deadMs + 3 * graceMs;
-  }
-
-  /**
-   * True if nothing prevents moving the service from `node` to `to`: all nodes hear each other,
-   * nothing is frozen, and the service is stopped on `to`.
-   */
-  #couldMove(service: ServiceConfig, node: NodeName, to: NodeName): boolean {
-    const world = this.#world;
-    const {orchestrate, placement, track, nodes, name} = service;
-    if (track === undefined || orchestrate !== 'ha' || !isPlain(placement)) return false;
-    if (world.config.takeover !== 'proven') return false;
-    if (this.#ledger.state(to, name)?.state !== 'STOPPED') return false;
-    const others = nodes.filter((other) => other !== node);
-    if (this.#contact.contactMs(node, others) < world.config.timing.deadMs) return false;
-    return nodes.every((one) => this.#isFree(one));
-  }
-
-  #isFree(node: NodeName): boolean {
-    const world = this.#world;
-    const daemon = world.daemon(node);
-    if (daemon === null || daemon.paused || world.version(node) !== 'same') return false;
-    if (world.machine(node).storage.mode !== 'ok') return false;
-    const seen = view(daemon.engine, daemon.nowMs());
-    const self = seen.nodes.find(({local}) => local);
-    const barred = seen.nodes.some(({configSkew, leaving}) => configSkew || leaving);
-    return !barred && self?.frozen === false && !self.drained && seen.clusterFrozen === null;
   }
 }

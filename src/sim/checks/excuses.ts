@@ -3,18 +3,20 @@
  * simulator excuses nothing that the operator is not told.
  */
 
-import {isOutleased, isUnresolved, mayReset, returnMs, survivesKill} from './suspect.ts';
-import type {Suspect} from './suspect.ts';
 import {sharesMachine} from '../../config/check/guard.ts';
+import type {RemediedExcuse} from './rule.ts';
+import {
+  isOutleased,
+  isUnresolved,
+  mayReset,
+  returnMs,
+  stateAmong,
+  stoppingSinceMs,
+  survivesKill,
+} from './suspect.ts';
+import type {Suspect} from './suspect.ts';
 
-interface Excuse {
-  /** The words of the manual. */
-  readonly when: string;
-  readonly remedy: string;
-  readonly covers: (suspect: Suspect) => boolean;
-}
-
-export const excuses: readonly Excuse[] = [
+export const excuses: readonly RemediedExcuse<Suspect>[] = [
   {
     when: 'The class is `address` or `none`, and the nodes do not hear each other.',
     remedy: 'Use `exclusive` or `data`.',
@@ -88,6 +90,22 @@ export const excuses: readonly Excuse[] = [
     when: 'Somebody starts a second copy by hand, until a probe finds it or while it is frozen.',
     remedy: 'Use `ha start`.',
     covers: ({byHand, service, machine, rival}) =>
-      byHand.isExcused(service, machine.node, [machine.node, rival.node]),
+      byHand.isUnnoticed(service, machine.node) ||
+      (byHand.isManual(service, machine.node) &&
+        [machine, rival].some(({node}) => byHand.isFrozen(service, node))),
+  },
+  {
+    when: 'Somebody starts a second copy by hand, and the stop of one copy lasts or has failed.',
+    remedy: 'End it by hand. The status shows STOP_FAILED.',
+    covers: (suspect) =>
+      suspect.byHand.isManual(suspect.service, suspect.machine.node) &&
+      [suspect.machine, suspect.rival].some(
+        (machine) => stateAmong({...suspect, machine}, ['STOPPING', 'STOP_FAILED']) !== undefined,
+      ),
+  },
+  {
+    when: 'After one of these cases a node has begun to stop its copy, and the stop lasts.',
+    remedy: 'Keep `stop_timeout` short.',
+    covers: (suspect) => (stoppingSinceMs(suspect) ?? -1) > suspect.sinceMs,
   },
 ];

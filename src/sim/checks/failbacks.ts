@@ -8,7 +8,7 @@ import type {Command, RecordEntry} from '../../state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
-import type {Report} from './rule.ts';
+import type {Excuse, Report} from './rule.ts';
 
 const failbacksMax = 3;
 /** The longest that doubling makes a delay. */
@@ -29,6 +29,11 @@ const mending: readonly Command['verb'][] = [
   'shutdown',
 ];
 
+export const failingBack: Excuse<{readonly failbackAgeMs: number}> = {
+  when: `A failback of the service began less than ${moveMs / 1_000} s before the end.`,
+  covers: ({failbackAgeMs}) => failbackAgeMs < moveMs,
+};
+
 export class Failbacks implements Observer {
   readonly #report: Report;
   /** Both by `node/service`. */
@@ -41,7 +46,7 @@ export class Failbacks implements Observer {
   }
 
   isMoving(service: ServiceName | null, atMs: number): boolean {
-    return atMs - (this.#movedMs.get(service) ?? -Infinity) < moveMs;
+    return failingBack.covers({failbackAgeMs: atMs - (this.#movedMs.get(service) ?? -Infinity)});
   }
 
   onAsked(_node: NodeName, _id: number, {verb}: Command): void {

@@ -1,11 +1,7 @@
 /**
  * Checks rule S6: a frozen service is neither started nor stopped until an operator unfreezes it.
- * The rule applies as soon as the freeze is saved. The exceptions are:
- * - The commands `stop` and `freeze-stop` still stop the service.
- * - If a daemon exits in the middle of a stop, the restarted daemon completes the stop.
  * Nor does a frozen node start a service by itself, or stop one once the others have answered its
- * freeze. And a node that has heard of a freeze does not take the service over, unless an operator
- * orders that or lifts the freeze.
+ * freeze. And a node that has heard of a freeze does not take the service over.
  */
 
 import type {Command, RecordEntry} from '../../state/types.ts';
@@ -14,17 +10,61 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 import {binds, stands} from '../../state/order-row.ts';
 import type {OrderRow} from '../../state/saved-state.ts';
-import {sharesMachine} from '../../config/check/guard.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
 const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);
 /** The verdicts that rest on what an operator did. */
 const orderedReasons: ReadonlySet<string> = new Set(['operator-confirmed-dead', 'clean-leave']);
-/** The reasons of the stops that a freeze must prevent. */
-const automaticStops: ReadonlySet<string> = new Set(['lease-lost']);
+
+interface Act {
+  readonly kind: ActionPlan['kind'];
+  /** The last command for the service on this node. */
+  readonly verb: Command['verb'] | undefined;
+  readonly isResumed: boolean;
+  readonly isUnfinished: boolean;
+}
+
+export const frozenActs: readonly Excuse<Act>[] = [
+  {
+    when: 'A suspended service is resumed, and gets its addresses back.',
+    covers: ({isResumed}) => isResumed,
+  },
+  {
+    when: 'The stop was ordered, or began before the freeze or the restart of the daemon.',
+    covers: ({kind, verb = 'probe', isUnfinished}) =>
+      kind === 'stop' && (isUnfinished || stopVerbs.has(verb)),
+  },
+];
+
+export const frozenNodeStops: readonly Excuse<{
+  readonly reason: string;
+  readonly isAnswered: boolean;
+}>[] = [
+  {
+    when: 'Only the node is frozen, and the stop has another reason than the end of a lease.',
+    covers: ({reason}) => reason !== 'lease-lost',
+  },
+  {
+    when: 'A lease ends before all nodes have answered the freeze of the node.',
+    covers: ({isAnswered}) => !isAnswered,
+  },
+];
+
+export const frozenTakeovers: readonly Excuse<
+  Pick<Act, 'verb'> & {readonly reason: string; readonly isKnown: boolean}
+>[] = [
+  {
+    when: 'An operator has ordered the takeover, confirmed the owner dead, or shut it down.',
+    covers: ({verb, reason}) => orderedReasons.has(reason) || takeVerbs.has(verb),
+  },
+  {
+    when: 'The node that takes over has not heard of the freeze, or knows that it was lifted.',
+    covers: ({isKnown}) => !isKnown,
+  },
+];
 
 export class FrozenSilence implements Observer {
   readonly #ledger: Ledger;
@@ -106,20 +146,22 @@ export class FrozenSilence implements Observer {
       const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
       const mayStop = !this.#frozen.has(key) || stopVerbs.has(this.#lastVerb.get(key) ?? 'probe');
       if (data['to'] === 'STOPPING' && mayStop) this.#unfinished.add(key);
-      if (!stops || !automaticStops.has(reason) || !this.#isAnswered(node)) return;
+      if (!stops || !this.#frozen.has(node)) return;
+      if (isExcused(frozenNodeStops, {reason, isAnswered: this.#isAnswered(node)})) return;
       const text = `the service is stopped (${reason}) although the node is frozen`;
       this.#report({rule: 'S6', node, service, text});
     } else if (kind === 'verdict' && data['decision'] === 'take') {
       const over = String(data['over']) as NodeName;
-      if (orderedReasons.has(cause.reason) || takeVerbs.has(this.#lastVerb.get(key))) return;
+      if (!this.#running.has(`${over}/${service}`)) return;
       const {turn} = this.#ledger.heardMade(node, over);
       const isHeard = (what: string): boolean => {
         const since = this.#frozen.get(what) ?? Infinity;
         return since <= turn && since > (this.#overruled.get(key) ?? -1);
       };
       const frozen = isHeard(`${over}/${service}`) ? 'service' : isHeard(over) ? 'node' : null;
-      if (frozen === 'node' && this.#isLifted(node, over)) return;
-      if (frozen === null || !this.#running.has(`${over}/${service}`)) return;
+      const isKnown = frozen === 'node' ? !this.#isLifted(node, over) : frozen !== null;
+      const verb = this.#lastVerb.get(key);
+      if (isExcused(frozenTakeovers, {verb, reason: cause.reason, isKnown})) return;
       const text = `the service is taken over from ${over} although the ${frozen} is frozen`;
       this.#report({rule: 'S6', node, service, text});
     }
@@ -127,9 +169,10 @@ export class FrozenSilence implements Observer {
 
   #noteTold(other: NodeName): void {
     for (const node of this.#ledger.world.nodes) {
-      const key = `${node}/${other}`;
       const since = this.#frozen.get(node);
-      if (since === undefined || (this.#told.get(key) ?? -1) >= since) continue;
+      if (since === undefined) continue;
+      const key = `${node}/${other}`;
+      if ((this.#told.get(key) ?? -1) >= since) continue;
       if (this.#ledger.heardMade(other, node).turn > since) this.#told.set(key, this.#ledger.turn);
     }
   }
@@ -141,7 +184,7 @@ export class FrozenSilence implements Observer {
     return ledger.world.nodes.every((other) => {
       const told = this.#told.get(`${node}/${other}`) ?? -1;
       const isAnswered = told >= since && ledger.heardMade(node, other).turn > told;
-      return !sharesMachine(ledger.world.config) && (other === node || isAnswered);
+      return other === node || isAnswered;
     });
   }
 
@@ -177,10 +220,10 @@ export class FrozenSilence implements Observer {
   #checkPlan(node: NodeName, {id, service, kind}: ActionPlan): void {
     const verb = this.#lastVerb.get(`${node}/${service}`);
     const key = `${node}/${service}`;
-    if (kind === 'start' && this.#resumed.delete(key)) return;
-    const isRest = this.#unfinished.delete(key);
-    const meant = kind === 'stop' && (isRest || stopVerbs.has(verb ?? 'probe'));
-    if (this.#frozen.has(key) && !meant) {
+    const isResumed = kind === 'start' && this.#resumed.delete(key);
+    const isUnfinished = !isResumed && this.#unfinished.delete(key);
+    if (isExcused(frozenActs, {kind, verb, isResumed, isUnfinished})) return;
+    if (this.#frozen.has(key)) {
       const text = `the daemon issued action ${id} although the service is frozen`;
       this.#report({rule: 'S6', node, service, text});
     }

@@ -17,12 +17,94 @@ import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import {startsService, type Report, type RuleId} from './rule.ts';
+import {flexService, isExcused, repair, startsService} from './rule.ts';
+import type {Excuse, Report, RuleId} from './rule.ts';
 
 /** A tolerance in ms. It allows for a heartbeat in transit, and for an engine that runs late. */
 const slackMs = 100;
 /** The number of starts that are remembered for each service. */
 const startsKept = 16;
+
+/** A start, and another node of its service. */
+interface Passed {
+  readonly ledger: Ledger;
+  readonly service: ServiceConfig;
+  readonly node: NodeName;
+  readonly other: NodeName;
+  /** Of the verdict about the other node, if there is one. */
+  readonly proof: ProofClass | undefined;
+  readonly reason: string | undefined;
+}
+
+/** The starts that take a service from nobody. */
+export const ownStarts = [repair, flexService];
+
+export const unrecorded: readonly Excuse<ActionPlan>[] = [
+  {
+    when: 'A stop has no record. It must also work while the disk fails.',
+    covers: ({kind}) => kind === 'stop',
+  },
+];
+
+export const unproved: readonly Excuse<Passed>[] = [
+  {
+    when: 'The main site needs no verdict about the disaster site, which starts only by order.',
+    covers: ({service: {drpnodes}, node, other}) =>
+      drpnodes.includes(other) && !drpnodes.includes(node),
+  },
+];
+
+export const heardLately: readonly Excuse<Passed>[] = [
+  {
+    when: 'The node that was heard lately has shut down, was confirmed dead, or is fenced and off.',
+    covers: ({ledger, other, reason}) =>
+      reason === 'clean-leave' ||
+      reason === 'operator-confirmed-dead' ||
+      (reason === 'fenced' && !ledger.world.machine(other).powered),
+  },
+  {
+    when: 'The proof is P0 or P1, and a second machine with the same name hides the heard node.',
+    covers: ({ledger, proof}) => (proof === 'P0' || proof === 'P1') && ledger.isCloneRemembered(),
+  },
+];
+
+export const unstopped: readonly Excuse<Passed>[] = [
+  {
+    when: 'The program has outlived its stop command, and its check wrongly says "down".',
+    covers: ({ledger, other, service}) =>
+      ledger.world
+        .machine(other)
+        .resourcesOf(service.name)
+        .some((one) => one.isHidden),
+  },
+];
+
+export const pastFailedStop: readonly Excuse<Passed & {readonly latchedTurn: number}>[] = [
+  {
+    when: 'The node of the failed stop is proved to be off (P4).',
+    covers: ({proof}) => proof === 'P4',
+  },
+  {
+    when: 'No frame has told the starting node of the failed stop.',
+    covers: ({ledger, node, other, latchedTurn}) =>
+      ledger.heardMade(node, other).turn < latchedTurn,
+  },
+];
+
+export const unknownEpoch: readonly Excuse<
+  Known & {readonly node: NodeName; readonly earlier: Start}
+>[] = [
+  {
+    when: 'No frame has told the node of the earlier start.',
+    covers: ({node, earlier, heardMs}) =>
+      earlier.node !== node && heardMs.get(earlier.node)! <= earlier.atMs + slackMs,
+  },
+  {
+    when: 'The earlier epoch was lost with a state directory.',
+    covers: ({node, earlier, epochs}) =>
+      earlier.plan.epoch > (earlier.node === node ? epochs.own : epochs.highest),
+  },
+];
 
 export class Grants implements Observer {
   readonly #ledger: Ledger;
@@ -57,7 +139,8 @@ export class Grants implements Observer {
       if (effect.type !== 'run-plan' || !startsService(effect.plan)) continue;
       const {plan} = effect;
       const record = recordOf(plan, effects);
-      if (record?.data['repair'] === true || this.#ledger.isFlex(plan.service)) continue;
+      const isRepair = record?.data['repair'] === true;
+      if (isExcused(ownStarts, {isRepair, service: this.#ledger.first(plan.service)})) continue;
       const heardMs = this.#ledger.world.nodes.map(
         (other) => [other, this.#ledger.heardMade(node, other).atMs] as const,
       );
@@ -79,9 +162,7 @@ export class Grants implements Observer {
     const start = {node, plan, atMs};
     const record = this.#ledger.plan(node, plan.id);
     if (record === undefined) {
-      // The action has no saved record. That is allowed for a stop, which must work even if the
-      // disk fails, but never for a start.
-      if (plan.kind === 'start')
+      if (!isExcused(unrecorded, plan))
         this.#fail(
           'S2',
           start,
@@ -99,7 +180,8 @@ export class Grants implements Observer {
         `the first start script ran before the new epoch (start number ${plan.epoch}) was saved`,
       );
     }
-    if (isStart && !this.#ledger.isFlex(plan.service)) this.#checkEpoch(start);
+    const known = this.#decided.get(key);
+    if (isStart && known !== undefined) this.#checkEpoch(start, known);
   }
 
   #checkPeers(start: Start, reason: string, effects: readonly Effect[]): void {
@@ -109,11 +191,20 @@ export class Grants implements Observer {
     if (service === undefined) return;
     for (const other of service.nodes) {
       if (other === start.node) continue;
-      this.#checkPeer(start, service, {other, verdict: verdictOver(other, start.plan, effects)});
-      const machine = world.machine(other);
-      // See `excuses.ts`.
-      if (machine.resourcesOf(service.name).some((one) => one.isHidden)) continue;
-      if (reason === 'handed-over' && machine.isActive(service.name)) {
+      const verdict = verdictOver(other, start.plan, effects);
+      const proof = verdict?.data['proof'] as ProofClass | undefined;
+      const {node} = start;
+      const passed = {
+        ledger: this.#ledger,
+        service,
+        node,
+        other,
+        proof,
+        reason: verdict?.cause.reason,
+      };
+      this.#checkPeer(start, passed);
+      const isActive = world.machine(other).isActive(service.name);
+      if (reason === 'handed-over' && isActive && !isExcused(unstopped, passed)) {
         this.#fail(
           'S9',
           start,
@@ -123,27 +214,20 @@ export class Grants implements Observer {
     }
   }
 
-  #checkPeer(
-    start: Start,
-    service: ServiceConfig,
-    {other, verdict}: {readonly other: NodeName; readonly verdict: RecordEntry | undefined},
-  ): void {
+  #checkPeer(start: Start, passed: Passed): void {
     const {world} = this.#ledger;
+    const {service, other, proof} = passed;
     // Use the dead times configured on the starting node, because configurations may differ between
     // nodes.
     const {links, disks} = world.daemon(start.node)?.engine.config ?? world.config;
     const media = [...links, ...disks];
     const silentMs = start.atMs - this.#ledger.heardMs(start.node, other);
-    const proof = verdict?.data['proof'] as ProofClass | undefined;
-    const latched = this.#latched.get(`${other}/${service.name}`) ?? Infinity;
-    if (this.#ledger.heardMade(start.node, other).turn >= latched && proof !== 'P4') {
+    const latchedTurn = this.#latched.get(`${other}/${service.name}`);
+    if (latchedTurn !== undefined && !isExcused(pastFailedStop, {...passed, latchedTurn})) {
       this.#fail('S10', start, `the service was started although ${other} could not stop it`);
     }
-    if (verdict === undefined || proof === undefined) {
-      // A node at the main site may start the service without a verdict about a node at the
-      // disaster site. That is safe because the disaster site starts a service only on an
-      // operator's command.
-      if (service.drpnodes.includes(other) && !service.drpnodes.includes(start.node)) return;
+    if (proof === undefined) {
+      if (isExcused(unproved, passed)) return;
       const unseenMs = start.atMs - this.#ledger.seenMs(start.node, other);
       if (unseenMs < longestDeadMs(media) + slackMs) return;
       this.#fail(
@@ -164,13 +248,7 @@ export class Grants implements Observer {
       );
     }
     const heard = silentMs < Math.min(...media.map((one) => one.deadMs)) * 0.999 - slackMs;
-    const {reason} = verdict.cause;
-    // A node can not read the slot of an original whose clone it knows. P0 and P1 do not need that.
-    const isConfused = proofRank(proof) < proofRank('P2') && this.#ledger.isCloneRemembered();
-    // The last slot of a fenced node may be read only long after it was written.
-    const isLastWord = reason === 'fenced' && !world.machine(other).powered;
-    if (isLastWord) return;
-    if (heard && !isConfused && reason !== 'clean-leave' && reason !== 'operator-confirmed-dead') {
+    if (heard && !isExcused(heardLately, passed)) {
       this.#fail(
         'S2',
         start,
@@ -180,23 +258,11 @@ export class Grants implements Observer {
     }
   }
 
-  /**
-   * Checks rule S3: a new start must have a higher epoch than every earlier start that the starting
-   * node knows of. Earlier starts that it could not know of are ignored. For example, a peer may
-   * start the service and go silent before reporting that start. Both starts can then have the same
-   * epoch, and the order of the nodes decides which node keeps the service.
-   */
-  #checkEpoch({node, plan, atMs}: Start): void {
+  #checkEpoch({node, plan, atMs}: Start, decided: Known): void {
     const known = this.#starts.get(plan.service) ?? [];
-    const decided = this.#decided.get(`${node}/${plan.id}`);
     for (const earlier of known) {
       const {epoch} = earlier.plan;
-      const newestMs = decided?.heardMs.get(earlier.node) ?? -Infinity;
-      const isKnown =
-        earlier.node === node
-          ? epoch <= (decided?.epochs.own ?? Infinity)
-          : newestMs > earlier.atMs + slackMs && epoch <= (decided?.epochs.highest ?? Infinity);
-      if (!isKnown || plan.epoch > epoch) continue;
+      if (plan.epoch > epoch || isExcused(unknownEpoch, {...decided, node, earlier})) continue;
       const before = `epoch ${epoch} on ${earlier.node}`;
       const text =
         `the service was started with epoch ${plan.epoch}, but an earlier start already had ` +

@@ -2,40 +2,99 @@
 
 import type {Observer} from '../observer.ts';
 import type {World} from '../world.ts';
-import {Alerts} from './alerts.ts';
+import {Alerts, stillOpen, unalerted} from './alerts.ts';
 import {Authenticity} from './authentic.ts';
-import {StallBarrier} from './barrier.ts';
+import {StallBarrier, shortPause, underWay} from './barrier.ts';
 import {Bounds} from './bounds.ts';
 import {ByHand} from './by-hand.ts';
-import {ChildOrder} from './child-order.ts';
+import {ChildOrder, hastyStop} from './child-order.ts';
 import {Circumstances} from './circumstances.ts';
-import {Clients} from './clients.ts';
+import {Clients, unmoved} from './clients.ts';
 import {Contact} from './contact.ts';
-import {Failbacks} from './failbacks.ts';
+import {outOfStep, watchDuties} from './duties.ts';
+import {excuses} from './excuses.ts';
+import {Failbacks, failingBack} from './failbacks.ts';
 import {FenceFirst} from './fencing.ts';
-import {FrozenSilence} from './frozen.ts';
-import {Grants} from './grants.ts';
-import {NeedlessEnd} from './needless-end.ts';
-import {Idle} from './idle.ts';
-import {LeaseMonotony} from './lease.ts';
+import {FrozenSilence, frozenActs, frozenNodeStops, frozenTakeovers} from './frozen.ts';
+import {
+  Grants,
+  heardLately,
+  ownStarts,
+  pastFailedStop,
+  unknownEpoch,
+  unproved,
+  unrecorded,
+  unstopped,
+} from './grants.ts';
+import {NeedlessEnd, doubtfulLease, unleased} from './needless-end.ts';
+import {idleDuties, idleExcuses} from './idle.ts';
+import {LeaseMonotony, earlyStart} from './lease.ts';
 import {Ledger} from './ledger.ts';
-import {checkLiveness} from './liveness.ts';
-import {NeedlessFence} from './needless-fence.ts';
-import {NumberKept} from './number-kept.ts';
+import {checkLiveness, unheard, untrue} from './liveness.ts';
+import {NeedlessFence, fenceExcuses, resetExcuses} from './needless-fence.ts';
+import {holds} from './needs-operator.ts';
+import {NumberKept, noPlace, uncounted} from './number-kept.ts';
 import {Orders} from './orders.ts';
-import {Outage} from './outage.ts';
-import {Overdue} from './overdue.ts';
+import {Outage, unjudged} from './outage.ts';
+import {outageExcuses, staysDown} from './outage-excuses.ts';
+import {Overdue, misplaced, unstarted} from './overdue.ts';
 import {checkRecovery} from './recovery.ts';
-import {Restless} from './restless.ts';
-import {Restraint} from './restraint.ts';
+import {Restless, restarts} from './restless.ts';
+import {Restraint, undamped} from './restraint.ts';
 import {Retries} from './retries.ts';
-import type {Violation} from './rule.ts';
-import {BySite} from './by-site.ts';
+import {flexService, type RuleId, type Violation} from './rule.ts';
+import {BySite, unordered} from './by-site.ts';
 import {SingleEffect} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
+import {unresolved} from './suspect.ts';
 
 export {isSameDefect} from './rule.ts';
 export type {RuleId, Violation} from './rule.ts';
+
+/** All exceptions of each rule. The manual prints them from here. */
+export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
+  S1: [...excuses, ...unresolved],
+  S2: [...ownStarts, ...unrecorded, ...unproved, ...heardLately],
+  S3: [...ownStarts, ...unknownEpoch],
+  S4: [...shortPause, ...underWay],
+  S5: earlyStart,
+  S6: [...frozenActs, ...frozenNodeStops, ...frozenTakeovers],
+  S7: [],
+  S8: [],
+  S9: [...ownStarts, ...unstopped],
+  S10: [...ownStarts, ...pastFailedStop],
+  S11: [],
+  S12: [],
+  S13: [],
+  S14: unordered,
+  S15: [],
+  S16: [...fenceExcuses, ...resetExcuses],
+  S17: [...doubtfulLease, ...unleased],
+  S18: [],
+  S19: [...excuses, ...unresolved],
+  S20: [...excuses, ...unresolved],
+  S21: [...outOfStep, ...hastyStop],
+  L1: holds,
+  L2: [flexService],
+  L3: undamped,
+  L4: [...unheard, ...untrue, failingBack],
+  L5: [],
+  L6: [...outageExcuses, ...staysDown, ...unjudged],
+  L7: idleExcuses,
+  L8: restarts,
+  L9: [],
+  L10: [],
+  L11: unmoved,
+  L12: unstarted,
+  L13: misplaced,
+  L14: [],
+  L15: [],
+  L16: [...unalerted, ...stillOpen],
+  L17: [...outOfStep, ...uncounted, ...noPlace],
+  L18: outOfStep,
+  X1: [],
+  X2: [],
+};
 
 export interface Checks {
   /**
@@ -59,6 +118,14 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const orders = new Orders(ledger, report);
   const failbacks = new Failbacks(report);
   const alerts = hasAlerts ? new Alerts(world, report) : null;
+  const timed = [
+    new Overdue(ledger),
+    new Clients(ledger, contact, report),
+    new NumberKept(ledger, contact),
+    new ChildOrder(ledger, contact, report),
+  ];
+  const open = () => idleDuties(ledger, contact).concat(...timed.map((one) => one.duties()));
+  watchDuties(world, open, report);
   return {
     observers: [
       ledger,
@@ -76,14 +143,10 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       new NeedlessEnd(ledger, contact, report),
       new Outage(ledger, report),
       new StopOrder(ledger, report),
-      new Overdue(ledger, report),
       new Authenticity(report),
       new Bounds(ledger, report),
       new Restraint(ledger, report),
-      new Idle(ledger, contact, report),
-      new Clients(ledger, contact, report),
-      new NumberKept(ledger, contact, report),
-      new ChildOrder(ledger, contact, report),
+      ...timed,
       failbacks,
       new Restless(world, report),
       new Retries(world, report),
@@ -93,9 +156,9 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     violations,
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
-      // A failback may be due at any time, also in the last seconds of a run.
       checkLiveness(world, (found) => {
-        if (!failbacks.isMoving(found.service, world.clock.nowMs())) report(found);
+        const isMoving = failbacks.isMoving(found.service, world.clock.nowMs());
+        if (found.rule !== 'L4' || !isMoving) report(found);
       });
       if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();

@@ -6,18 +6,44 @@
  */
 
 import {isLeased, Rights} from '../../ownership/rights.ts';
-import type {ClusterConfig} from '../../config/types.ts';
+import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
-import type {Circumstances} from './circumstances.ts';
+import type {Circumstances, Sight} from './circumstances.ts';
 import type {Ledger} from './ledger.ts';
-import {startsService, type Report} from './rule.ts';
+import {flexService, isExcused, startsService, type Excuse, type Report} from './rule.ts';
 
 const leaseReasons: ReadonlySet<string> = new Set([
   'disk-lease-expired',
   'arbiter-granted',
   'quorum-granted',
 ]);
+
+interface Holder {
+  readonly ledger: Ledger;
+  readonly service: ServiceConfig;
+  readonly node: NodeName;
+  /** How the starting node saw it. */
+  readonly sight: Sight | undefined;
+}
+
+/** Rule S1 judges what comes of these. */
+export const earlyStart: readonly Excuse<Holder>[] = [
+  flexService,
+  {
+    when: 'The daemon of the owner was paused or dead within the last lease and its wait.',
+    covers: ({ledger, node}) =>
+      ledger.blind(node).untilMs > ledger.world.clock.nowMs() - returnMs(ledger.world.config),
+  },
+  {
+    when: 'One of the nodes has a copy of the shared disk, and there was no time to notice that.',
+    covers: ({sight}) => sight?.hasUnseenCopy === true,
+  },
+  {
+    when: 'The owner was told that the starting node is dead, and they do not hear each other.',
+    covers: ({sight}) => sight?.believesUsDead === true && !sight.isHeard,
+  },
+];
 
 export class LeaseMonotony implements Observer {
   readonly #ledger: Ledger;
@@ -32,8 +58,7 @@ export class LeaseMonotony implements Observer {
 
   onScript(call: ScriptCall): void {
     const {node, plan} = call;
-    if (call.action !== 'start' || !startsService(plan) || this.#ledger.isFlex(plan.service))
-      return;
+    if (call.action !== 'start' || !startsService(plan)) return;
     const verdicts = this.#ledger.verdicts(node, plan.service);
     for (const verdict of verdicts) {
       if (verdict.epoch !== plan.epoch || !leaseReasons.has(verdict.reason)) continue;
@@ -50,17 +75,10 @@ export class LeaseMonotony implements Observer {
     if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
     const state = this.#ledger.state(holder, call.plan.service)?.state;
     if (state !== 'STARTED' && state !== 'STARTING') return;
-    // Skip the check if the daemon that holds the lease was recently paused or restarted. It could
-    // not act during that time, so it gets about one lease duration afterwards to renew the lease.
-    // Rule S1 reports it if the service runs twice meanwhile.
-    if (this.#ledger.blind(holder).untilMs > call.atMs - returnMs(world.config)) return;
-    // If the two do not share their disk, they do not speak of the same lease. Rule
-    // S1 judges what comes of that.
     const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
     const sight = start?.sights.get(machine);
-    if (sight?.hasUnseenCopy === true) return;
-    // The holder was told that this node is dead, and so needs no lease: see `excuses.ts`.
-    if (sight?.believesUsDead === true && !sight.isHeard) return;
+    const found = {ledger: this.#ledger, service: service.config, node: holder, sight};
+    if (isExcused(earlyStart, found)) return;
     const restMs = machine.virtualMs(new Rights(engine).untilMs(service)) - call.atMs;
     if (restMs <= 0) return;
     this.#report({

@@ -4,6 +4,7 @@
  * from the events of the simulation, never from an engine's internal state.
  */
 
+import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {RecordEntry} from '../../state/types.ts';
 import type {FenceReport} from '../../failover/types.ts';
@@ -181,12 +182,10 @@ export class Ledger implements Observer {
     return this.#facts.get(`${node}/${service}`);
   }
 
-  /** True if the service has instances on several nodes, which are no rivals. */
-  isFlex(service: ServiceName): boolean {
+  /** The service as it was before any edit. */
+  first(service: ServiceName): ServiceConfig {
     const first = this.world.firstName(service);
-    return this.world.firstConfig.services.some(
-      ({name, flex}) => name === first && flex !== undefined,
-    );
+    return this.world.firstConfig.services.find(({name}) => name === first)!;
   }
 
   isNodeFrozen(node: NodeName): boolean {

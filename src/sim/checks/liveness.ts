@@ -9,16 +9,40 @@ import type {EngineView, InstanceView} from '../../state/view.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {World} from '../world.ts';
-import type {Report} from './rule.ts';
+import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
 type Views = ReadonlyMap<NodeName, EngineView>;
+
+export const unheard: readonly Excuse<{readonly world: World; readonly node: NodeName}>[] = [
+  {
+    when: 'A node is off, in a cluster with fencing. The other nodes are still checked.',
+    covers: ({world, node}) => !world.machine(node).powered && world.config.fences.length > 0,
+  },
+];
+
+export const untrue: readonly Excuse<{
+  readonly service: ServiceConfig;
+  readonly seen: EngineView;
+  readonly isActive: boolean;
+}>[] = [
+  {
+    when: 'A resource has no probe, so the node can not know whether it runs.',
+    covers: ({service}) =>
+      service.resources.some((one) => one.type === 'script' && one.probe === 'none'),
+  },
+  {
+    when: 'A resource has died on a frozen node, which still says STARTED.',
+    covers: ({seen, isActive}) =>
+      !isActive &&
+      (seen.clusterFrozen !== null || seen.nodes.some(({local, frozen}) => local && frozen)),
+  },
+];
 
 export function checkLiveness(world: World, report: Report): void {
   const views = new Map<NodeName, EngineView>();
   for (const node of world.nodes) {
     const daemon = world.daemon(node);
-    // Skip a node that is powered off. Even after all repairs, another node may have fenced it.
-    if (!world.machine(node).powered && world.config.fences.length > 0) continue;
+    if (isExcused(unheard, {world, node})) continue;
     if (daemon === null) {
       report({
         rule: 'L4',
@@ -34,7 +58,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const service of world.config.services) {
     checkConverged(views, service, report);
     checkTrue(world, views, {service, report});
-    if (service.flex === undefined) checkOnce(views, service, report);
+    if (!flexService.covers({service})) checkOnce(views, service, report);
     checkMoves(views, service, report);
   }
 }
@@ -96,18 +120,13 @@ function checkTrue(
   asked: {readonly service: ServiceConfig; readonly report: Report},
 ): void {
   const {service, report} = asked;
-  if (service.resources.some((one) => one.type === 'script' && one.probe === 'none')) return;
   for (const [node, seen] of views) {
     const state = instance(seen, service, node)?.state;
     const active = world.machine(node).isActive(service.name);
-    const self = seen.nodes.find((one) => one.local);
-    // A frozen node does not react to a failed resource. It can therefore report STARTED for a
-    // service that is down, and this check does not count that as an error.
-    const frozen = self?.frozen === true || seen.clusterFrozen !== null;
     const wrong =
-      (state === 'STARTED' && !active && !frozen) ||
+      (state === 'STARTED' && !active) ||
       ((state === 'STOPPED' || state === 'START_FAILED' || state === 'START_READY') && active);
-    if (!wrong) continue;
+    if (!wrong || isExcused(untrue, {service, seen, isActive: active})) continue;
     const text =
       `the daemon reports the service as ${state}, ` +
       `but its resources are ${active ? 'active' : 'down'}`;

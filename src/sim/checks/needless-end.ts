@@ -13,8 +13,9 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
+import {cloned, oldFiles, storageFaulty, type AtNode} from './duties.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /** The actions that disturb a lease for a moment, and leave no lasting fault. */
 const jolts: ReadonlySet<Action['verb']> = new Set(['rollback', 'disk', 'etcd-members', 'clone']);
@@ -24,6 +25,23 @@ const absenceShare = 1 / 8;
 const toldBeats = 4;
 /** The time in which the guard learns of a stop that has succeeded, ms. */
 const learnMs = 3_000;
+
+export const doubtfulLease: readonly Excuse<AtNode>[] = [
+  storageFaulty,
+  oldFiles,
+  cloned,
+  {
+    when: 'The cluster has a quorum, and the nodes do not all hear each other well.',
+    covers: ({ledger}) => ledger.world.config.quorum !== null,
+  },
+];
+
+export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
+  {
+    when: 'The guard only removes the addresses of class `address`, which has no lease.',
+    covers: ({kind}) => kind === 'unplugged',
+  },
+];
 
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
@@ -72,8 +90,7 @@ export class NeedlessEnd implements Observer {
 
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
-    // An address of class `address` has no lease.
-    if (kind === 'stopped' || kind === 'unplugged' || kind === 'resumed') return;
+    if (kind === 'stopped' || kind === 'resumed' || isExcused(unleased, {kind})) return;
     const why = this.#whyMayRun(node, service, atMs);
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
@@ -94,8 +111,7 @@ export class NeedlessEnd implements Observer {
     const others = service?.nodes.filter((other) => other !== node) ?? [];
     const contactMs = this.#contact.contactMs(node, others);
     if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
-    // Nobody can tell whether an acknowledgement is meant for a node or for its clone.
-    if (this.#ledger.isCloneRemembered()) return;
+    if (cloned.covers({ledger: this.#ledger})) return;
     const text = 'the service is given up for a lost lease, although all nodes hear each other';
     this.#report({rule: 'S17', node, service: name, text});
   }
@@ -141,13 +157,12 @@ export class NeedlessEnd implements Observer {
   }
 
   #isHeard(node: NodeName): boolean {
-    const {world} = this.#ledger;
-    const toldMs = toldBeats * world.config.timing.beatMs;
-    return world.nodes.every(
+    const ledger = this.#ledger;
+    const toldMs = toldBeats * ledger.world.config.timing.beatMs;
+    return ledger.world.nodes.every(
       (other) =>
-        world.machine(other).storage.mode === 'ok' &&
-        world.configured(other).config === world.config &&
-        (other === node || this.#ledger.contactMs(node, other) > toldMs),
+        !isExcused([storageFaulty, oldFiles], {ledger, node: other}) &&
+        (other === node || ledger.contactMs(node, other) > toldMs),
     );
   }
 
@@ -157,10 +172,7 @@ export class NeedlessEnd implements Observer {
     const {disks, etcd} = world;
     const writes = disks.every((disk) => disk.mode(node) === 'ok' && !disk.isCopy(node));
     return (
-      world.machine(node).storage.mode === 'ok' &&
-      world.nodes.every((one) => world.configured(one).config === world.config) &&
-      !this.#ledger.isCloneRemembered() &&
-      world.config.quorum === null &&
+      !isExcused(doubtfulLease, {ledger: this.#ledger, node}) &&
       (disks.length > 0 ? writes : etcd?.serves(node) === true)
     );
   }

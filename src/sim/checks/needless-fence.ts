@@ -1,8 +1,7 @@
 /**
  * Checks rule S16: no node is switched off while its frames reach the machine that fences it, and
  * none resets itself while all living nodes hear it. The rule looks at the moment when the power
- * goes, not at the decision. docs/safety.md prints the exceptions, so the simulator excuses nothing
- * that the operator is not told.
+ * goes, not at the decision.
  */
 
 import type {Command} from '../../state/types.ts';
@@ -13,7 +12,7 @@ import type {Sender} from '../network.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import {PairMap} from './pair-map.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type RemediedExcuse, type Report} from './rule.ts';
 
 /** What had happened when a node that is heard lost its power. */
 interface Victim {
@@ -28,21 +27,14 @@ interface Victim {
 /** The time in which a daemon reads a frame and ends an agent, ms. */
 const reactMs = 20;
 
-interface Excuse<Case> {
-  /** The words of the manual. */
-  readonly when: string;
-  readonly remedy: string;
-  readonly covers: (found: Case) => boolean;
-}
-
-export const fenceExcuses: readonly Excuse<Victim>[] = [
+export const fenceExcuses: readonly RemediedExcuse<Victim>[] = [
   {
     when: 'An operator has ordered it.',
     remedy: 'Try `ha fence NODE --dry-run` first.',
     covers: ({isOrdered}) => isOrdered,
   },
   {
-    when: 'It could not stop a service.',
+    when: 'It could not stop a service, now or earlier.',
     remedy: 'Set `stop_failed = latch`.',
     covers: ({hasFailedStop}) => hasFailedStop,
   },
@@ -67,9 +59,9 @@ interface Reset {
   readonly isConfused: boolean;
 }
 
-export const resetExcuses: readonly Excuse<Reset>[] = [
+export const resetExcuses: readonly RemediedExcuse<Reset>[] = [
   {
-    when: 'The stop or the check of one of its services fails or hangs.',
+    when: 'The stop or the check of one of its services has been faulty since its boot.',
     remedy: 'Repair the script.',
     covers: ({hasDisobeyed}) => hasDisobeyed,
   },
@@ -145,7 +137,7 @@ export class NeedlessFence implements Observer {
       hasFailedStop: this.#failedStops.has(node),
       heardForMs: sentMs - sinceMs,
     };
-    if (fenceExcuses.some(({covers}) => covers(victim))) return;
+    if (isExcused(fenceExcuses, victim)) return;
     const text = `${node} is switched off although its frames reach this machine`;
     this.#report({rule: 'S16', node: by, service: null, text});
   }
@@ -167,7 +159,7 @@ export class NeedlessFence implements Observer {
         ledger.isCloneRemembered() ||
         others.some((other) => world.configured(other).config.digest !== config.digest),
     };
-    if (resetExcuses.some(({covers}) => covers(reset))) return;
+    if (isExcused(resetExcuses, reset)) return;
     const text = 'the node resets itself although all nodes hear it and its services obey';
     this.#report({rule: 'S16', node, service: null, text});
   }

@@ -15,6 +15,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {World} from '../world.ts';
+import type {Excuse} from './rule.ts';
 
 /** From the least to the worst. What excuses one also excuses those before it. */
 export const harms = ['delay', 'restart', 'reset'] as const;
@@ -35,13 +36,6 @@ export interface Hiccup {
   /** True if etcd had a takeover claim against the owner when its service was stopped. */
   readonly isClaimed: boolean;
   readonly suffered: ReadonlySet<Harm>;
-}
-
-interface OutageExcuse {
-  /** The words of the manual. */
-  readonly when: string;
-  readonly costs: Harm;
-  readonly covers: (hiccup: Hiccup) => boolean;
 }
 
 function hasWatchdog({world, owner, service}: Hiccup): boolean {
@@ -85,7 +79,7 @@ function isDaemonAway({verbs}: Hiccup): boolean {
   return verbs.has('pause') || verbs.has('suspend') || verbs.has('kill-daemon');
 }
 
-export const outageExcuses: readonly OutageExcuse[] = [
+export const outageExcuses: readonly (Excuse<Hiccup> & {readonly costs: Harm})[] = [
   {
     when: 'The service can not be suspended, and only the reserve of its lease is left.',
     costs: 'restart',
@@ -154,7 +148,7 @@ function fits({world, service: {placement}}: Hiccup, node: NodeName): boolean {
 }
 
 /** After an excused restart or reset the service comes back by itself, except in these cases. */
-export const staysDown: readonly Omit<OutageExcuse, 'costs'>[] = [
+export const staysDown: readonly Excuse<Hiccup>[] = [
   {
     when: 'Its node was reset, and it lacks `orchestrate = ha` or `takeover = proven`.',
     covers: ({world, service, suffered}) =>

@@ -12,7 +12,7 @@ import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import {harms, outageExcuses, staysDown, type Harm, type Hiccup} from './outage-excuses.ts';
-import type {Report} from './rule.ts';
+import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
 const hiccups: ReadonlySet<Action['verb']> = new Set([
   'pause',
@@ -37,8 +37,19 @@ const words: Readonly<Record<Harm, string>> = {
   reset: 'the node was reset',
 };
 
-/** After a node has gone or come, the cluster gets this many dead times to settle. */
-const settleDeads = 4;
+export const unjudged: readonly Excuse<
+  Pick<Hiccup, 'world' | 'service'> & {readonly calmMs: number}
+>[] = [
+  flexService,
+  {
+    when: 'The fault begins within 4 dead times after a takeover, or after a node went or came.',
+    covers: ({world, calmMs}) => calmMs < 4 * world.config.timing.deadMs,
+  },
+  {
+    when: 'The cluster has `rough=yes`, which is a lasting fault.',
+    covers: ({world}) => world.shape.rough === true,
+  },
+];
 
 /** One renewal of each lease, or a heartbeat and its answer, and the way there and back. */
 export function resumeMs({timing, disks, arbiter}: ClusterConfig): number {
@@ -68,7 +79,7 @@ export class Outage implements Observer {
   readonly #episodes = new Map<ServiceName, Episode>();
   /** The nodes that were told to shut down, and have had no new daemon since. */
   readonly #left = new Set<NodeName>();
-  #isJudged: boolean;
+  #isJudged = true;
   #changedMs = 0;
   /** When the present fault began. Null while there is none. */
   #faultSinceMs: number | null = null;
@@ -78,7 +89,6 @@ export class Outage implements Observer {
   constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
     this.#report = report;
-    this.#isJudged = ledger.world.shape.rough !== true;
   }
 
   onAction(atMs: number, action: Action): void {
@@ -134,11 +144,11 @@ export class Outage implements Observer {
 
   #begin(atMs: number): void {
     const {world} = this.#ledger;
-    if (atMs - this.#changedMs < settleDeads * world.config.timing.deadMs) return;
     for (const service of world.config.services) {
       const {name} = service;
       const [owner, rival] = world.nodes.filter((node) => world.machine(node).isActive(name));
-      if (owner === undefined || rival !== undefined || service.flex !== undefined) continue;
+      if (owner === undefined || rival !== undefined) continue;
+      if (isExcused(unjudged, {world, service, calmMs: atMs - this.#changedMs})) continue;
       if (this.#episodes.has(name) || this.#ledger.state(owner, name)?.state !== 'STARTED')
         continue;
       this.#episodes.set(name, {
@@ -221,7 +231,7 @@ export class Outage implements Observer {
   #close(episode: Episode): void {
     if (this.#episodes.get(episode.service.name) !== episode) return;
     const isDown = this.#judge(episode) && !this.#serves(episode);
-    if (isDown && !staysDown.some(({covers}) => covers(episode))) {
+    if (isDown && !isExcused(staysDown, episode)) {
       this.#break(episode, 'the service stays down');
     }
     this.#episodes.delete(episode.service.name);
@@ -232,11 +242,11 @@ export class Outage implements Observer {
     if (this.#episodes.get(episode.service.name) !== episode) return false;
     const worst = harms.findLast((harm) => episode.suffered.has(harm));
     if (worst === undefined) return true;
-    const isExcused = outageExcuses.some(
+    const isCovered = outageExcuses.some(
       ({costs, covers}) => harms.indexOf(costs) >= harms.indexOf(worst) && covers(episode),
     );
-    if (!isExcused) this.#break(episode, words[worst]);
-    return isExcused;
+    if (!isCovered) this.#break(episode, words[worst]);
+    return isCovered;
   }
 
   #break({owner, service, faultMs}: Episode, what: string): void {

@@ -7,34 +7,32 @@
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Command} from '../../state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
-import {isPlain} from '../../config/service/placement.ts';
-import {isMute} from './unclear-probe.ts';
+import * as duties from './duties.ts';
+import {isExcused, type Excuse} from './rule.ts';
 
-const lookEveryMs = 1_000;
-/** The time limit is this many dead times, and three grace times. */
-const deadTimes = 6;
+export const unstarted: readonly Excuse<duties.AtService>[] = [
+  duties.notAutomatic,
+  duties.manualTakeover,
+  duties.tied,
+  duties.noInstance,
+  duties.unclearProbe,
+  ...duties.unable,
+  duties.drained,
+  {when: 'The service has a disaster site.', covers: ({service}) => service.drpnodes.length > 0},
+];
 
-const texts = {
-  L12: 'the service is still down, although all other nodes were confirmed dead',
-  L13: 'the service still runs against its affinity',
-} as const;
+export const misplaced = [...duties.unable, duties.oldFiles];
 
 export class Overdue implements Observer {
   readonly #ledger: Ledger;
-  readonly #report: Report;
   readonly #confirming = new Map<number, NodeName>();
   /** For each node, the nodes that were confirmed dead there and have been off since. */
   readonly #confirmed = new Map<NodeName, Set<NodeName>>();
-  /** Since when each duty has been due. The keys are `rule/node/service`. */
-  #dueMs = new Map<string, number>();
-  #nextMs = 0;
 
-  constructor(ledger: Ledger, report: Report) {
+  constructor(ledger: Ledger) {
     this.#ledger = ledger;
-    this.#report = report;
   }
 
   onAsked(_node: NodeName, id: number, command: Command): void {
@@ -48,7 +46,6 @@ export class Overdue implements Observer {
   }
 
   onDaemon(node: NodeName, event: DaemonEvent): void {
-    this.#dueMs.clear();
     // After its own reboot a node may need a new confirmation.
     if (event === 'power-off') this.#confirmed.delete(node);
     if (event === 'power-on') for (const dead of this.#confirmed.values()) dead.delete(node);
@@ -58,60 +55,36 @@ export class Overdue implements Observer {
     this.#confirmed.delete(node);
   }
 
-  onEffects({atMs}: Turn): void {
-    if (atMs < this.#nextMs) return;
-    this.#nextMs = atMs + lookEveryMs;
-    const {world} = this.#ledger;
-    const before = this.#dueMs;
-    this.#dueMs = new Map();
-    for (const node of world.nodes) {
-      const {services, timing} = world.configured(node).config;
-      for (const service of services) {
-        const rule = this.#dutyOf(node, service);
-        if (rule === null) continue;
-        const key = `${rule}/${node}/${service.name}`;
-        const sinceMs = before.get(key) ?? atMs;
-        if (atMs - sinceMs <= deadTimes * timing.deadMs + 3 * timing.graceMs) {
-          this.#dueMs.set(key, sinceMs);
-        } else this.#report({rule, node, service: service.name, text: texts[rule]});
+  duties(): readonly duties.Duty[] {
+    const ledger = this.#ledger;
+    const open: duties.Duty[] = [];
+    for (const node of ledger.world.nodes) {
+      for (const service of ledger.world.configured(node).config.services) {
+        if (this.#mustStart(node, service) && !isExcused(unstarted, {ledger, node, service})) {
+          const text = 'the service is still down, although all other nodes were confirmed dead';
+          open.push({rule: 'L12', node, service: service.name, text});
+        }
+        if (this.#mustStop(node, service) && !isExcused(misplaced, {ledger, node})) {
+          const text = 'the service still runs against its affinity';
+          open.push({rule: 'L13', node, service: service.name, text});
+        }
       }
     }
+    return open;
   }
 
-  #dutyOf(node: NodeName, service: ServiceConfig): keyof typeof texts | null {
-    const ledger = this.#ledger;
-    const isDue = isPlain(service.placement)
-      ? this.#mustStart(node, service) && 'L12'
-      : this.#mustStop(node, service) && 'L13';
-    if (isDue === false) return null;
-    const isAble =
-      ledger.world.daemon(node)?.paused === false &&
-      ledger.world.machine(node).storage.mode === 'ok' &&
-      !ledger.isNodeFrozen(node) &&
-      !ledger.isCloneRemembered();
-    return isAble ? isDue : null;
-  }
-
-  #mustStart(node: NodeName, {name, nodes, drpnodes, orchestrate}: ServiceConfig): boolean {
-    const {world} = this.#ledger;
-    if (this.#confirmed.get(node)?.size !== world.nodes.length - 1) return false;
-    if (orchestrate !== 'ha' || !nodes.includes(node) || drpnodes.length > 0) return false;
+  #mustStart(node: NodeName, {name, nodes}: ServiceConfig): boolean {
+    if (this.#confirmed.get(node)?.size !== this.#ledger.world.nodes.length - 1) return false;
     const state = this.#ledger.state(node, name)?.state;
-    return (
-      (state === 'STOPPED' || state === 'START_READY') &&
-      !world.machine(node).lacksInstance(name) &&
-      world.config.takeover === 'proven' &&
-      world.machine(node).storage.facts().node.drained === null &&
-      !isMute(world.daemon(node)?.engine.byName.get(name)?.probe ?? null)
-    );
+    return nodes.includes(node) && (state === 'STOPPED' || state === 'START_READY');
   }
 
   #mustStop(node: NodeName, {name, placement}: ServiceConfig): boolean {
     const runs = (service: ServiceName, on: NodeName): boolean =>
       this.#ledger.state(on, service)?.state === 'STARTED';
     const {world} = this.#ledger;
-    const isSkewed = world.nodes.some((one) => world.configured(one).config !== world.config);
-    if (!runs(name, node) || isSkewed) return false;
+    const hasAffinity = placement.hardAffinity.length + placement.hardAntiAffinity.length > 0;
+    if (!hasAffinity || !runs(name, node)) return false;
     const heard = world.nodes.filter(
       (other) => other !== node && this.#ledger.contactMs(node, other) > 0,
     );

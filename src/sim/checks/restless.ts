@@ -1,21 +1,40 @@
 /**
  * Checks rule L8: a service must not keep restarting without a cause. After each fault, repair or
- * command, only a few starts are allowed. This check ignores two cases, which other rules cover:
- * - retries after a failed start (L9), and the starts of a child that follows its parent
- * - services of class `address` or `none`, which packet loss can cause to move repeatedly (L3)
+ * command, only a few starts are allowed.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
-import type {Report} from './rule.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /**
  * Maximum number of starts after one fault, repair or command: two on the old node and two on the
  * new one.
  */
 const startsMax = 4;
+
+interface Restart {
+  readonly world: World;
+  readonly service: ServiceName;
+  readonly isOwed: boolean;
+}
+
+export const restarts: readonly Excuse<Restart>[] = [
+  {
+    when: 'The class is `address` or `none` in the files of a node. Lost packets can move these.',
+    covers: ({world, service}) =>
+      world.nodes
+        .flatMap((node) => world.configured(node).config.services)
+        .filter(({name}) => name === service)
+        .some(({serviceClass}) => proofRank(proofNeeded[serviceClass]) < proofRank('P2')),
+  },
+  {
+    when: 'The start follows a failure of the service, or a stop for its parent.',
+    covers: ({isOwed}) => isOwed,
+  },
+];
 
 export class Restless implements Observer {
   readonly #report: Report;
@@ -28,14 +47,6 @@ export class Restless implements Observer {
   constructor(world: World, report: Report) {
     this.#world = world;
     this.#report = report;
-  }
-
-  /** True if the class of the service needs P2 or more, in the files of every node. */
-  #isWatched(service: ServiceName): boolean {
-    return this.#world.nodes
-      .flatMap((node) => this.#world.configured(node).config.services)
-      .filter(({name}) => name === service)
-      .every(({serviceClass}) => proofRank(proofNeeded[serviceClass]) >= proofRank('P2'));
   }
 
   onAction(atMs: number): void {
@@ -53,8 +64,9 @@ export class Restless implements Observer {
       if (data['to'] === 'START_FAILED') this.#failed.add(`${node}/${service}`);
       if (data['to'] === 'STOPPING' && cause.reason === 'parent-down')
         this.#failed.add(`${node}/${service}`);
-      if (!isStart || service === null || !this.#isWatched(service)) continue;
-      if (this.#failed.delete(`${node}/${service}`)) continue;
+      if (!isStart || service === null) continue;
+      const isOwed = this.#failed.delete(`${node}/${service}`);
+      if (isExcused(restarts, {world: this.#world, service, isOwed})) continue;
       const isFlex = engine.byName.get(service)?.config.flex !== undefined;
       const key = isFlex ? `${node}/${service}` : service;
       const starts = (this.#starts.get(key) ?? 0) + 1;

@@ -6,11 +6,12 @@
  *   failback.
  */
 
+import type {ServiceConfig} from '../../config/types.ts';
 import type {Effect, RecordEntry} from '../../state/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
-import type {Report} from './rule.ts';
+import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
 interface Taken {
   readonly atMs: number;
@@ -20,6 +21,29 @@ interface Taken {
    */
   readonly since: Map<NodeName, number>;
 }
+
+interface Retaken {
+  readonly ledger: Ledger;
+  readonly node: NodeName;
+  readonly service: ServiceConfig;
+  readonly proof: string;
+  readonly taken: Taken;
+}
+
+export const undamped: readonly Excuse<Retaken>[] = [
+  flexService,
+  {
+    when: 'The proof is P4, or it is P2 or P3 and the files do not set `damping`.',
+    covers: ({ledger, proof}) =>
+      proof === 'P4' ||
+      (ledger.world.config.timing.dampsLeases !== true && (proof === 'P2' || proof === 'P3')),
+  },
+  {
+    when: 'The node has not heard that another one has run the service since its last takeover.',
+    covers: ({ledger, node, taken}) =>
+      [...taken.since].every(([other, turn]) => ledger.heardMade(node, other).turn < turn),
+  },
+];
 
 export class Restraint implements Observer {
   readonly #ledger: Ledger;
@@ -73,7 +97,7 @@ export class Restraint implements Observer {
       return;
     }
     if (kind === 'command') this.#drop(`${node}/${service}`);
-    else if (kind === 'verdict' && data['decision'] === 'take' && data['proof'] !== 'P4') {
+    else if (kind === 'verdict' && data['decision'] === 'take') {
       this.#checkDamping(node, service, {atMs, proof: String(data['proof'])});
     } else if (kind === 'transition') {
       if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
@@ -117,19 +141,14 @@ export class Restraint implements Observer {
     {atMs, proof}: {readonly atMs: number; readonly proof: string},
   ): void {
     const key = `${node}/${service}`;
-    this.#taking.add(key);
+    if (proof !== 'P4') this.#taking.add(key);
     const taken = this.#taken.get(key);
-    if (taken === undefined || this.#ledger.isFlex(service)) return;
+    if (taken === undefined) return;
+    const ledger = this.#ledger;
     const sinceMs = atMs - taken.atMs;
-    // This takeover counts as a repeated one only if another node has started the service since
-    // this node's previous takeover, and this node has learned of that start from a heartbeat.
-    const isMove = [...taken.since].some(
-      ([other, turn]) => this.#ledger.heardMade(node, other).turn >= turn,
-    );
-    // The factor 0.998 below tolerates clock drift.
-    const {dampingMs, dampsLeases = false} = this.#ledger.world.config.timing;
-    if (!dampsLeases && (proof === 'P2' || proof === 'P3')) return;
-    if (!isMove || sinceMs >= dampingMs * 0.998) return;
+    // The factor tolerates clock drift.
+    if (sinceMs >= ledger.world.config.timing.dampingMs * 0.998) return;
+    if (isExcused(undamped, {ledger, node, service: ledger.first(service), proof, taken})) return;
     const text = `the service was taken over twice within ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});
   }

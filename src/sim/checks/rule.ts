@@ -1,3 +1,4 @@
+import type {ServiceConfig} from '../../config/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 
@@ -58,6 +59,34 @@ export interface Violation {
    */
   readonly kind?: string;
 }
+
+/**
+ * A case in which a rule does not apply. The manual prints each (`excusesOf` in index.ts), so the
+ * simulator excuses nothing that the reader is not told.
+ */
+export interface Excuse<Case> {
+  /** The words of the manual. */
+  readonly when: string;
+  readonly covers: (found: Case) => boolean;
+}
+
+export interface RemediedExcuse<Case> extends Excuse<Case> {
+  readonly remedy: string;
+}
+
+export function isExcused<Case>(excuses: readonly Excuse<Case>[], found: Case): boolean {
+  return excuses.some(({covers}) => covers(found));
+}
+
+export const flexService: Excuse<{readonly service: Pick<ServiceConfig, 'flex'>}> = {
+  when: 'The service is a clone. Its instances are no rivals.',
+  covers: ({service}) => service.flex !== undefined,
+};
+
+export const repair: Excuse<{readonly isRepair: boolean}> = {
+  when: 'The start only restarts a failed resource of a service that runs on the node.',
+  covers: ({isRepair}) => isRepair,
+};
 
 export type Report = (violation: Omit<Violation, 'atMs'>) => void;
 

@@ -12,8 +12,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import {excuses} from './excuses.ts';
-import type {Report} from './rule.ts';
-import {stoppingSinceMs} from './suspect.ts';
+import {isExcused, type Report} from './rule.ts';
 import type {Suspect} from './suspect.ts';
 
 /** While a service runs twice, its excuse is checked at this interval, ms. */
@@ -125,9 +124,7 @@ export class SingleEffect implements Observer {
       const rival = pair[1 - index]!;
       return {...common, machine, rival, sight, ownSight: starts[index]?.sights.get(rival) ?? null};
     });
-    if (suspects.some((suspect) => excuses.some(({covers}) => covers(suspect)))) return true;
-    // A stop that begins during a double run ends one whose cause was judged before.
-    return suspects.some((suspect) => (stoppingSinceMs(suspect) ?? -1) > sinceMs);
+    return suspects.some((suspect) => isExcused(excuses, suspect));
   }
 
   /** The class under which the latest of these instances was started. */

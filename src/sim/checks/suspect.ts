@@ -1,6 +1,5 @@
 /**
- * One of two machines that run the same service, and the questions that the excuses and the known
- * findings ask about it.
+ * One of two machines that run the same service, and what the excuses ask about it.
  */
 
 import {resetBarrier} from '../../config/check/guard.ts';
@@ -10,7 +9,9 @@ import type {ServiceState} from '../../base/common/words.ts';
 import type {Machine} from '../machine.ts';
 import type {ByHand} from './by-hand.ts';
 import type {Circumstances, Sight} from './circumstances.ts';
+import {cloned} from './duties.ts';
 import type {KnownState, Ledger} from './ledger.ts';
+import {isExcused, type Excuse} from './rule.ts';
 
 export interface Suspect {
   readonly ledger: Ledger;
@@ -43,7 +44,7 @@ export function isOutleased({sight, ownSight, sinceMs, nowMs}: Suspect): boolean
 }
 
 /** The service's state on this node, under one of its names, if it is one of `states`. */
-function stateAmong(
+export function stateAmong(
   {ledger, machine, service}: Suspect,
   states: readonly ServiceState[],
 ): KnownState | undefined {
@@ -67,7 +68,7 @@ function configOf({ledger, machine}: Suspect): ClusterConfig {
 }
 
 /** The time in which a node reacts to what it hears, ms. */
-export function settleMs(suspect: Suspect): number {
+function settleMs(suspect: Suspect): number {
   const {beatMs, stallMs} = configOf(suspect).timing;
   return 3 * beatMs + stallMs + 1_000;
 }
@@ -95,11 +96,6 @@ export function survivesKill({machine, service}: Suspect): boolean {
   return machine.resourcesOf(service.name).some((resource) => resource.survivesKill);
 }
 
-/** True if an earlier daemon has left a script running that this daemon can not find or kill. */
-function hasLingeringScript({machine, service}: Suspect): boolean {
-  return machine.resourcesOf(service.name).some((resource) => resource.lingers);
-}
-
 /** True if the daemon does not know that the service runs, because its probe gives no answer. */
 function isUnknownToDaemon(suspect: Suspect): boolean {
   const {ledger, machine, service, nowMs} = suspect;
@@ -112,28 +108,44 @@ function isUnknownToDaemon(suspect: Suspect): boolean {
   return isUnknown && resources.some((one) => nowMs < one.unaskableUntilMs + noticeMs);
 }
 
-/**
- * True until this node must have ended its copy: the two nodes have not been in contact for long,
- * or it is at work on the stop, or it can not or may not stop the service.
- */
+/** What lets a double run go on although the nodes hear each other again. */
+export const unresolved: readonly Excuse<Suspect>[] = [
+  cloned,
+  {
+    when: 'After a split: the contact or a state is newer than 3 beats, `stall` and 1 s.',
+    covers: (suspect) => {
+      const {ledger, machine, rival, service, nowMs} = suspect;
+      const changedMs = ledger.world
+        .namesOf(service.name)
+        .flatMap((name) => ledger.state(machine.node, name)?.sinceMs ?? []);
+      const ageMs = changedMs.length === 0 ? 0 : nowMs - Math.max(...changedMs);
+      return Math.min(ageMs, ledger.contactMs(machine.node, rival.node)) < settleMs(suspect);
+    },
+  },
+  {
+    when: 'After a split: a copy is frozen, is being stopped, or could not be stopped.',
+    covers: (suspect) =>
+      stateAmong(suspect, ['STOP_FAILED', 'FROZEN_START']) !== undefined ||
+      stoppingSinceMs(suspect) !== null,
+  },
+  {
+    when: 'After a split: an earlier daemon has left a script that can not be found or killed.',
+    covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.lingers),
+  },
+  {
+    when: 'After a split: a copy is UNKNOWN, because its probe gives no answer.',
+    covers: isUnknownToDaemon,
+  },
+  {
+    when: 'After a split: a write to the state directory has failed within the last seconds.',
+    covers: (suspect) =>
+      suspect.nowMs <
+      suspect.ledger.storageFailedMs(suspect.machine.node) + commitMsMax + settleMs(suspect),
+  },
+];
+
 export function isUnresolved(suspect: Suspect): boolean {
-  const {ledger, machine, rival, service, nowMs} = suspect;
-  const withinMs = settleMs(suspect);
-  const changedMs = ledger.world
-    .namesOf(service.name)
-    .map((name) => ledger.state(machine.node, name)?.sinceMs ?? -Infinity);
-  return (
-    // Beside a clone, a node may discard the frames of the original.
-    ledger.isCloneRemembered() ||
-    ledger.contactMs(machine.node, rival.node) < withinMs ||
-    changedMs.every((ms) => ms === -Infinity) ||
-    nowMs - Math.max(...changedMs) < withinMs ||
-    stateAmong(suspect, ['STOP_FAILED', 'FROZEN_START']) !== undefined ||
-    stoppingSinceMs(suspect) !== null ||
-    hasLingeringScript(suspect) ||
-    isUnknownToDaemon(suspect) ||
-    nowMs < ledger.storageFailedMs(machine.node) + commitMsMax + withinMs
-  );
+  return isExcused(unresolved, suspect);
 }
 
 function probeMs({resources}: ServiceConfig): number {
