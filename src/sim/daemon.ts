@@ -295,11 +295,11 @@ export class Daemon implements ShellProcess {
     const {observer, machine, clock} = this.#ports;
     const {engine} = this;
     // The checks know a service by the name that the engine has for it.
-    const shown = effects.map((one) =>
-      one.type === 'run-plan' && engine.byOldName.size > 0
+    const renamed = (one: Effect): Effect =>
+      one.type === 'run-plan'
         ? {...one, plan: {...one.plan, service: engineName(engine, one.plan.service)}}
-        : one,
-    );
+        : one;
+    const shown = engine.byOldName.size > 0 ? effects.map(renamed) : effects;
     const turn = {node: machine.node, engine, input, effects: shown, atMs: clock.nowMs()};
     observer.onTurn(turn);
     const done = input.type === 'drained' ? () => this.#goOn() : noop;

@@ -51,6 +51,8 @@ export interface Observer {
   onTurn?(turn: Turn): void;
   /** Like `onTurn`, but skips the turns in which the engine decided nothing (about half of all). */
   onEffects?(turn: Turn): void;
+  /** Like `onEffects`, but also skips the turns with nothing but frames, probes and renewals. */
+  onDecision?(turn: Turn): void;
   /** Like `onEffects`, for the engine of a clone. No other handler sees what a clone decides. */
   onCloneEffects?(turn: Turn): void;
   /** Called before and after an engine receives a forged packet. */

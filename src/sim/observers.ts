@@ -1,84 +1,57 @@
 /** Combines several observers, and calls them one after the other. */
 
+import type {Effect} from '../state/types.ts';
 import type {Observer} from './observer.ts';
+
+type Handler = (...news: readonly unknown[]) => void;
+
+const routine: ReadonlySet<Effect['type']> = new Set([
+  'send',
+  'write-slot',
+  'guard',
+  'probe',
+  'check-ready',
+  'ask-arbiter',
+  'feed-watchdog',
+]);
 
 /** Returns one observer that forwards each event to all `observers` that have a handler for it. */
 export function combine(observers: readonly Observer[]): Required<Observer> {
-  const turns = observers.filter((one) => one.onTurn !== undefined);
-  const speaking = observers.filter((one) => one.onEffects !== undefined);
-  const heards = observers.filter((one) => one.onHeard !== undefined);
-  const wires = observers.filter((one) => one.onWire !== undefined);
-  return {
-    onTurn: (turn) => {
-      for (const one of turns) one.onTurn!(turn);
-    },
-    onEffects: (turn) => {
-      for (const one of speaking) one.onEffects!(turn);
-    },
-    onHeard: (heard) => {
-      for (const one of heards) one.onHeard!(heard);
-    },
-    onWire: (from, to, atMs) => {
-      for (const one of wires) one.onWire!(from, to, atMs);
-    },
-    onForgery: (...news) => {
-      for (const one of observers) one.onForgery?.(...news);
-    },
-    onDurable: (...news) => {
-      for (const one of observers) one.onDurable?.(...news);
-    },
-    onScript: (call) => {
-      for (const one of observers) one.onScript?.(call);
-    },
-    onTruth: (...news) => {
-      for (const one of observers) one.onTruth?.(...news);
-    },
-    onDaemon: (...news) => {
-      for (const one of observers) one.onDaemon?.(...news);
-    },
-    onGuard: (...news) => {
-      for (const one of observers) one.onGuard?.(...news);
-    },
-    onStorage: (...news) => {
-      for (const one of observers) one.onStorage?.(...news);
-    },
-    ...ofFencing(observers),
-    onAction: (...news) => {
-      for (const one of observers) one.onAction?.(...news);
-    },
-    onCloneEffects: (...news) => {
-      for (const one of observers) one.onCloneEffects?.(...news);
-    },
-    onStateReplaced: (...news) => {
-      for (const one of observers) one.onStateReplaced?.(...news);
-    },
-    onObeyed: (...news) => {
-      for (const one of observers) one.onObeyed?.(...news);
-    },
-    onAsked: (...news) => {
-      for (const one of observers) one.onAsked?.(...news);
-    },
-    onReply: (...news) => {
-      for (const one of observers) one.onReply?.(...news);
-    },
+  const all = <Name extends keyof Observer>(name: Name): Required<Observer>[Name] => {
+    const handlers = observers.flatMap(
+      (one) => (one[name] as Handler | undefined)?.bind(one) ?? [],
+    );
+    const call: Handler = (...news) => {
+      for (const handler of handlers) handler(...news);
+    };
+    return call;
   };
-}
-
-function ofFencing(
-  observers: readonly Observer[],
-): Pick<Required<Observer>, 'onFenceBegin' | 'onReadOff' | 'onSwitchOff' | 'onFenceEnd'> {
+  const [onEffects, onDecision] = [all('onEffects'), all('onDecision')];
   return {
-    onFenceBegin: (...news) => {
-      for (const one of observers) one.onFenceBegin?.(...news);
+    onEffects: (turn) => {
+      onEffects(turn);
+      if (turn.effects.some(({type}) => !routine.has(type))) onDecision(turn);
     },
-    onReadOff: (...news) => {
-      for (const one of observers) one.onReadOff?.(...news);
-    },
-    onSwitchOff: (...news) => {
-      for (const one of observers) one.onSwitchOff?.(...news);
-    },
-    onFenceEnd: (...news) => {
-      for (const one of observers) one.onFenceEnd?.(...news);
-    },
+    onDecision,
+    onTurn: all('onTurn'),
+    onHeard: all('onHeard'),
+    onWire: all('onWire'),
+    onForgery: all('onForgery'),
+    onDurable: all('onDurable'),
+    onScript: all('onScript'),
+    onTruth: all('onTruth'),
+    onDaemon: all('onDaemon'),
+    onGuard: all('onGuard'),
+    onStorage: all('onStorage'),
+    onFenceBegin: all('onFenceBegin'),
+    onReadOff: all('onReadOff'),
+    onSwitchOff: all('onSwitchOff'),
+    onFenceEnd: all('onFenceEnd'),
+    onAction: all('onAction'),
+    onCloneEffects: all('onCloneEffects'),
+    onStateReplaced: all('onStateReplaced'),
+    onObeyed: all('onObeyed'),
+    onAsked: all('onAsked'),
+    onReply: all('onReply'),
   };
 }

@@ -3,7 +3,7 @@
  * duration of their scripts. It is converted to a normal configuration.
  */
 
-import {retryDefaults, suspendTimeoutOf} from '../config/service/deadlines.ts';
+import {retryDefaults} from '../config/service/deadlines.ts';
 import {diskConfig} from '../config/cluster/disk-lease.ts';
 import type {Place} from '../config/findings/place.ts';
 import {baseDefaults} from '../config/resources/base.ts';
@@ -194,7 +194,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
   );
   const quorum = shape.quorum === undefined ? null : quorumOf(shape.quorum, {nodes, links, timing});
   const services = shape.services.map((service) => serviceOf(service, nodes));
-  return {
+  return uniform<ClusterConfig>({
     ...clusterSettings(nodes),
     name: simClusterName,
     nodes,
@@ -211,26 +211,36 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     watchdogs: watchdogsOf(shape, nodes),
     pings: shape.ping === true ? pingsOf(nodes, timing) : new Map(),
     arbiter: shape.etcd === true ? arbiterOf(shape, nodes) : null,
-    ...(shape.reset === 'no' ? {neverReset: nodes} : {}),
+    neverReset: shape.reset === 'no' ? nodes : undefined,
     digest: digestText(JSON.stringify(shape)),
-  };
+  });
+}
+
+/**
+ * Lets an absent field be `undefined`. All clusters then have objects of one layout, as in a real
+ * daemon, and V8 need not compile the engine anew for each.
+ */
+function uniform<Config>(config: {
+  readonly [Key in keyof Config]: Config[Key] | (undefined extends Config[Key] ? undefined : never);
+}): Config {
+  return config as Config;
 }
 
 function timingOf(shape: ClusterShape): Timing {
   const {beatMs, deadMs} = profiles[shape.profile];
   const delayMs = clusterKeys.delay.default;
-  return {
+  return uniform<Timing>({
     beatMs,
     deadMs,
     delayMs,
     stallMs: beatMs,
     graceMs: 2 * beatMs + delayMs + beatMs,
     dampingMs: shape.dampingMs,
-    ...(shape.dampingMs !== defaultShape.dampingMs && {dampsLeases: true}),
+    dampsLeases: shape.dampingMs === defaultShape.dampingMs ? undefined : true,
     startupFencingMs: clusterKeys.startup_fencing.default,
     holdDownMsMax: clusterKeys.hold_down.default,
     clockErrorRatio,
-  };
+  });
 }
 
 function fenceOf(node: NodeName, action: 'off' | 'reboot'): FenceConfig {
@@ -331,20 +341,9 @@ function placementOf(shape: ServiceShape): Placement {
   };
 }
 
-function trackOf({trackMs: delayMs}: ServiceShape): Pick<ServiceConfig, 'track'> {
-  return delayMs === undefined ? {} : {track: {devices: ['eth1'], usesPing: true, delayMs}};
-}
-
-function memoryOf({
-  failureMemoryMs,
-  retryDelayMaxMs = retryDefaults.retryDelayMaxMs,
-}: ServiceShape): Pick<ServiceConfig, 'failureMemoryMs' | 'retry'> {
-  if (failureMemoryMs !== null) return {failureMemoryMs};
-  return {failureMemoryMs: 0, retry: {...retryDefaults, retryDelayMaxMs}};
-}
-
 function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConfig {
-  const {name, serviceClass, orchestrate, monitorMs, restarts, origin} = shape;
+  const {name, serviceClass, orchestrate, monitorMs, restarts, origin, trackMs, failbackMs} = shape;
+  const {failureMemoryMs, retryDelayMaxMs = retryDefaults.retryDelayMaxMs} = shape;
   const resources = Array.from({length: shape.resources}, (_, index): ScriptResource => ({
     ...baseDefaults,
     type: 'script',
@@ -361,7 +360,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
   const listed = shape.nodes.length === 0 ? nodes : shape.nodes.map((number) => nodeNamed(number));
   const drpnodes = (shape.drp ?? []).map((number) => nodeNamed(number));
   const order = [...listed.filter((node) => !drpnodes.includes(node)), ...drpnodes];
-  return {
+  return uniform<ServiceConfig>({
     name: serviceName(name),
     nodes: order,
     serviceClass,
@@ -369,18 +368,20 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     resources,
     monitorMs,
     restarts,
-    ...memoryOf(shape),
+    failureMemoryMs: failureMemoryMs ?? 0,
+    retry: failureMemoryMs === null ? {...retryDefaults, retryDelayMaxMs} : undefined,
     monitorActions: [],
     origin,
     placement: placementOf(shape),
-    ...(shape.flex !== undefined && {flex: shape.flex}),
-    ...suspendTimeoutOf(shape.suspendMs),
-    ...trackOf(shape),
-    ...(shape.failbackMs !== undefined && {failback: {delayMs: shape.failbackMs}}),
-    ...(shape.triggers === true ? {triggers: everyTrigger} : {}),
+    flex: shape.flex,
+    suspendMs: shape.suspendMs ?? undefined,
+    track:
+      trackMs === undefined ? undefined : {devices: ['eth1'], usesPing: true, delayMs: trackMs},
+    failback: failbackMs === undefined ? undefined : {delayMs: failbackMs},
+    triggers: shape.triggers && everyTrigger,
     drpnodes,
     filesCopy: null,
     digest: digestText(JSON.stringify(shape)),
     place,
-  };
+  });
 }

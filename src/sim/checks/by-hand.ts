@@ -29,7 +29,7 @@ export class ByHand implements Observer {
     this.#ledger = ledger;
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onDecision({node, effects, atMs}: Turn): void {
     for (const effect of effects) this.#noteFreeze(node, effect, atMs);
   }
 

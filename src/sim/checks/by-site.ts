@@ -118,7 +118,7 @@ export class BySite implements Observer {
   }
 
   /** Records the services that have started successfully at the disaster site. */
-  onEffects({node, effects}: Turn): void {
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service: name, data} = effect.entry;

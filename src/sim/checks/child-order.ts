@@ -53,7 +53,7 @@ export class ChildOrder implements Observer {
     this.#report = report;
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onDecision({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'record') this.#note(effect.entry, atMs);
       if (effect.type !== 'run-plan' || effect.plan.kind !== 'stop') continue;

@@ -165,7 +165,7 @@ export class Circumstances implements Observer {
     }
   }
 
-  onEffects(turn: Turn): void {
+  onDecision(turn: Turn): void {
     this.#noteStarts(turn, false);
   }
 

@@ -61,9 +61,12 @@ export class Clients implements Observer {
     return this.#ledger.world;
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
-    if (this.#world.config.services.every(({track}) => track === undefined)) return;
-    this.#followWays(atMs);
+  /** The observers are told before the world changes. */
+  onAction(atMs: number): void {
+    this.#world.clock.at(atMs, () => this.#followWays(atMs));
+  }
+
+  onDecision({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record') continue;
       if (effect.entry.cause.reason !== 'clients-elsewhere') continue;

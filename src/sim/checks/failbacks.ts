@@ -66,7 +66,7 @@ export class Failbacks implements Observer {
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
   }
 
-  onEffects(turn: Turn): void {
+  onDecision(turn: Turn): void {
     for (const effect of turn.effects) {
       if (effect.type !== 'record') continue;
       const {kind, cause, service, data} = effect.entry;

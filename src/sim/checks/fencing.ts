@@ -60,7 +60,7 @@ export class FenceFirst implements Observer {
     if (event === 'up') this.#upMs.set(node, atMs);
   }
 
-  onEffects({node, effects}: Turn): void {
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'record') this.#checkVerdict(node, effect.entry);
     }

@@ -115,8 +115,11 @@ export class FrozenSilence implements Observer {
     }
   }
 
-  onEffects({node, effects}: Turn): void {
-    this.#noteTold(node);
+  onEffects({node}: Turn): void {
+    if (this.#frozen.size > 0) this.#noteTold(node);
+  }
+
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'persist-service') {
         this.#mark(`${node}/${effect.service}`, effect.facts.frozen !== null);

@@ -133,7 +133,7 @@ export class Grants implements Observer {
     }
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onDecision({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'record') this.#noteTransition(node, effect.entry);
       if (effect.type !== 'run-plan' || !startsService(effect.plan)) continue;

@@ -96,7 +96,7 @@ export class NeedlessEnd implements Observer {
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
   }
 
-  onEffects({node, effects}: Turn): void {
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service, cause} = effect.entry;

@@ -119,7 +119,7 @@ export class NeedlessFence implements Observer {
     if (kind === 'reset') this.#checkReset(node);
   }
 
-  onEffects({node, effects}: Turn): void {
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'self-fence') this.#checkReset(node);
       if (effect.type === 'fence') this.#shots.of(node, effect.node).isAgentAlone = false;

@@ -54,7 +54,7 @@ export class Restless implements Observer {
     this.#sinceMs = atMs;
   }
 
-  onEffects({node, engine, effects, atMs}: Turn): void {
+  onDecision({node, engine, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service, data, cause} = effect.entry;

@@ -45,7 +45,7 @@ export class Retries implements Observer {
     this.#failedMs.clear();
   }
 
-  onEffects({node, effects, atMs}: Turn): void {
+  onDecision({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service, data} = effect.entry;

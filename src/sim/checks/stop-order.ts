@@ -52,7 +52,7 @@ export class StopOrder implements Observer {
     for (const holders of this.#holders.values()) holders.delete(node);
   }
 
-  onEffects({node, effects}: Turn): void {
+  onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type === 'persist-service' && effect.facts.frozen !== null)
         this.#holders.get(effect.service)?.add(node);
