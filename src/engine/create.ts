@@ -83,7 +83,6 @@ export function buildEngine(options: EngineOptions): Engine {
     announce: true,
     news: createNews(nowMs),
     answerFromMs: nowMs,
-    ...nothingSaid,
     serviceDueMs: nowMs,
     peerDueMs: nowMs,
     expectDueMs: nowMs,
@@ -97,19 +96,21 @@ export function buildEngine(options: EngineOptions): Engine {
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
     standing: createStanding(options.facts.node.orders),
-    ...notLeaving,
     watchdog: createWatchdog(),
     guard: createGuard(),
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null, reachable: null},
     arbiter: createArbiter(nowMs),
-    ...noTrouble,
     deferred: [],
     stall: new Stall(),
     judgedAny: false,
     readyNewsCount: 0,
     alarms: new Map(),
     out: [],
+    // Spreads come last: V8 adds each field after a spread one by one, and reads it more slowly.
+    ...nothingSaid,
+    ...notLeaving,
+    ...noTrouble,
   };
   for (const name of config.nodes) if (name !== node) addPeer(engine, name);
   recordStart(engine);
@@ -243,7 +244,6 @@ export function addPeer(engine: Engine, name: NodeName): void {
     hash: hashName(name),
     stateSinceMs: engine.nowMs,
     incarnation: 0,
-    ...savedEnding(engine, name),
     left: false,
     keepingUntilMs: keptUntilMs(engine, name, 0),
     spared: null,
@@ -283,6 +283,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     judged: new Map(),
     knownDigest: 0,
     complete: false,
+    ...savedEnding(engine, name),
   };
   engine.peers.set(name, peer);
   planTests(engine, peer);
@@ -351,7 +352,6 @@ export function addService(
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
     side: null,
-    ...nothingAdrift,
     replica: new Replica(replicationOf, facts.ahead ?? null),
     holders: new Holders(facts),
     held: new Set(facts.held),
@@ -359,7 +359,6 @@ export function addService(
     planCount: 0,
     startGrounds: {},
     progress: null,
-    ...nothingSeen,
     look: createLook(engine, facts.unlooked === true),
     reach: createReach(),
     failback: createFailback(facts.failback),
@@ -367,7 +366,6 @@ export function addService(
     restarts: new Map(),
     fallback: null,
     told: new Announcement(),
-    ...nothingPending,
     ordered: new StartOrder(),
     freezeAfterStart: null,
     takenOverAtMs: null,
@@ -377,6 +375,9 @@ export function addService(
     dueMs: engine.nowMs,
     announceLeft: 0,
     autostarted: false,
+    ...nothingAdrift,
+    ...nothingSeen,
+    ...nothingPending,
   };
   enter(engine, service);
   return service;

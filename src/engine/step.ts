@@ -212,7 +212,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
     wakeOverdue(engine);
     refreshAlarms(engine);
   }
-  tendGuard(engine, reading.rights, beat);
+  tendGuard(engine, reading, beat);
   if (!isReviewing(engine)) continueLeave(engine);
   tendWatchdog(engine, reading, beat);
   if (engine.fenced !== null) return [];

@@ -154,7 +154,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   if (extensionsAt > end) return 'malformed';
   const extensions = readExtensions(view, {start: extensionsAt, end, claimsCount});
   if (typeof extensions === 'string') return extensions;
-  const claims = readClaims(view, {...extensions, start: claimsAt, count: claimsCount});
+  const claims = readClaims(view, {start: claimsAt, count: claimsCount}, extensions);
   if (claims === null) return 'malformed';
   if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, claims);
   return {
@@ -170,14 +170,14 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     claimsTotal,
     leaseMs: view.getUint32(at.lease),
     watchdogMs: view.getUint32(at.watchdog),
+    peerPort: view.getUint16(at.peerPort),
+    heard,
+    claims,
+    ...extensions.ofNode,
     ...readGuard(view.getUint16(at.flags)),
     ...((view.getUint16(at.flags) & layout.flagBit.orders) !== 0 && {
       orders: readOrders(view, extensionsAt, end),
     }),
-    peerPort: view.getUint16(at.peerPort),
-    ...extensions.ofNode,
-    heard,
-    claims,
   };
 }
 
@@ -229,15 +229,8 @@ const noLooks: readonly LookNumber[] = [];
 
 function readClaims(
   view: DataView,
-  {
-    start,
-    count,
-    unableAt,
-    unguardedAt,
-    reachAt,
-    readyAt,
-    looksAt,
-  }: Extensions & {start: number; count: number},
+  {start, count}: {start: number; count: number},
+  {unableAt, unguardedAt, reachAt, readyAt, looksAt}: Extensions,
 ): ServiceClaim[] | null {
   const claims: ServiceClaim[] = [];
   const checks = (view.getUint16(layout.at.flags) & layout.flagBit.checks) !== 0;

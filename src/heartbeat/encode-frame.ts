@@ -81,9 +81,9 @@ export function encodeFrameInto(
   frame: Frame,
   options: EncodeOptions,
 ): Omit<EncodedFrame, 'bytes'> {
-  const {frameBytes, ...written} = writeFrame(frame, options);
+  const {frameBytes, claimsWritten, pieceWritten} = writeFrame(frame, options);
   target.set(scratch.subarray(0, frameBytes), position);
-  return written;
+  return {claimsWritten, pieceWritten};
 }
 
 /** Writes the heartbeat into the shared buffer. */

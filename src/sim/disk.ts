@@ -155,10 +155,11 @@ export class SharedDisk {
   }
 
   #volume(number: number): Volume {
+    const known = this.#volumes.get(number);
+    if (known !== undefined) return known;
     const {device, slotBlocks} = this.config;
     const empty = {bytes: new Uint8Array(slotBlocks * recordBytes), writtenMs: null};
-    const volume =
-      this.#volumes.get(number) ?? new Map([...device.keys()].map((node) => [node, empty]));
+    const volume = new Map<NodeName, SlotImage>([...device.keys()].map((node) => [node, empty]));
     this.#volumes.set(number, volume);
     return volume;
   }

@@ -17,6 +17,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {hasMedium, isAlone, isBeyondLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothRights} from '../../ownership/deadline.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
+import type {Reading} from '../../ownership/evidence.ts';
 import {isLeased, mayAttestP3, Rights} from '../../ownership/rights.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
@@ -66,46 +67,48 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
  * Gives the guard its order: about all services at each beat and when a lease was renewed, else
  * about those that have changed. Called once per turn, before the heartbeats are sent.
  */
-export function tendGuard(engine: Engine, presumed: Rights, beat: boolean): void {
+export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
   const {guard, nowMs} = engine;
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
-  const rights = {presumed, proven: new Rights(engine, 'proven')};
-  const isRenewed = Math.abs(rights.proven.stamp - guard.stamp) >= beatMs / 2;
+  const proven = new Rights(engine, 'proven');
+  const isRenewed = Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.isStale = true;
   guard.isAlone = alone;
   const isAll = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
   if (!isAll && guard.changed.size === 0) return;
+  const rights = {presumed: reading.rights, proven};
   noteTold(engine);
-  const changed = [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
+  const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const terms = new Map<string, Term & {readonly services: ServiceName[]}>();
   const released: ServiceName[] = [];
-  for (const service of isAll ? engine.services : changed) {
+  for (const service of isAll ? engine.services : changed()) {
     const term = tend(engine, service, rights);
     if (term === null) released.push(service.config.name);
     else {
       const key = JSON.stringify(term);
-      if (!terms.has(key)) terms.set(key, {...term, services: []});
+      if (!terms.has(key)) terms.set(key, {services: [], ...term});
       terms.get(key)!.services.push(service.config.name);
     }
   }
   if (isAll) forgetRemoved(engine);
-  if (isAll) guard.stamp = rights.proven.stamp;
+  if (isAll) guard.stamp = proven.stamp;
   guard.isStale = false;
   guard.changed.clear();
-  const order = {atMs: nowMs, quietMs: beatMs + stallMs, mayReset: noResetWhy(engine) === null};
   const watched = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
   const resumed = guard.resumed.size > 0 ? {resumed: [...guard.resumed]} : {};
   guard.resumed.clear();
   engine.out.push({
     type: 'guard',
     order: {
-      ...order,
-      ...watched,
-      ...resumed,
+      atMs: nowMs,
+      quietMs: beatMs + stallMs,
+      mayReset: noResetWhy(engine) === null,
       terms: [...terms.values()],
       released: isAll ? 'others' : released,
+      ...watched,
+      ...resumed,
     },
   });
 }

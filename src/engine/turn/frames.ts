@@ -132,14 +132,9 @@ function sendOnLinks(engine: Engine, all: boolean): void {
     let written = 0;
     for (const medium of engine.media) {
       if (medium.kind !== 'link') continue;
-      const frame = frameOf(engine, medium, claims);
-      const {bytes, claimsWritten, pieceWritten} = encodeFrame(
-        {...frame, orders, ...offWords(engine)},
-        {
-          budgetBytes: frameBytesMax,
-          auth: engine.auth,
-        },
-      );
+      const frame = Object.assign(frameOf(engine, medium, claims), {orders}, offWords(engine));
+      const options = {budgetBytes: frameBytesMax, auth: engine.auth};
+      const {bytes, claimsWritten, pieceWritten} = encodeFrame(frame, options);
       written = claimsWritten;
       pieceSent = pieceWritten;
       engine.isPartial ||= claimsWritten < engine.services.length;
@@ -212,19 +207,19 @@ function frameOf(
     },
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),
     configDigest: config.digest,
-    ...proposalWord(engine),
     claimsDigest: ownDigest(engine),
     claimsTotal: engine.services.length,
     // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: attestedMs(engine),
-    ...guardWord(engine),
     orders: ordersWord(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),
     claims,
+    ...guardWord(engine),
+    ...proposalWord(engine),
   };
 }
 
