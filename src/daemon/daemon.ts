@@ -334,6 +334,7 @@ export class Daemon {
       options: this.#setup.options,
       keys: () => this.#keys,
       proposed: () => this.#files.proposed?.config ?? null,
+      tree: () => this.#files.watch.tree,
       registry: this.#services.registry,
       news: this.#services.news.copies,
       recheck: (service) => this.#requests.probe(service, 'sync'),

@@ -5,6 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
+import {TreeWatch} from '../../src/daemon/files/tree.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
 import type {AlarmView} from '../../src/state/view.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
@@ -15,9 +16,11 @@ import {naming} from '../naming.ts';
 const node2 = nodeName('node2');
 let directory: string;
 let compare: Compare;
+let watch: TreeWatch;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'ha-compare-'));
+  watch = new TreeWatch(directory);
 });
 afterEach(async () => {
   vi.useRealTimers();
@@ -46,6 +49,7 @@ function compareWith(ports: Partial<ComparePorts>): Compare {
     peer: () => null,
     reload: unused,
     log: unused,
+    tree: () => watch.tree,
     hide: (value) => value,
     skewed: () => [],
     alarms: () => [],
@@ -101,9 +105,7 @@ test('a look that throws shows nothing as known, and the next one is made', asyn
 test('files are not read again for each piece of news, but when they may be others', async () => {
   // Only this test reads: the look that follows each piece of news would do so as well.
   vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout']});
-  let nowMs = 0;
-  // A look at the clock takes 50 ms, and so does reading the files.
-  compare = compareWith({nowMs: () => (nowMs += 50)});
+  compare = compareWith({});
   const sumOf = async (): Promise<string | undefined> => (await compare.own()).files['web']?.sum;
   const write = (text: string): void => writeFileSync(join(directory, 'web.conf'), text);
   write('# first');
@@ -115,7 +117,8 @@ test('files are not read again for each piece of news, but when they may be othe
   const second = await sumOf();
   expect(second).not.toBe(first);
   write('# third');
-  nowMs += 10_000;
+  expect(await sumOf()).toBe(second);
+  await watch.read();
   expect(await sumOf()).not.toBe(second);
 });
 

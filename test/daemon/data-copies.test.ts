@@ -100,6 +100,7 @@ function pair(
       reasonOf: () => null,
       heardNodes: () => [],
       startedEpoch: () => 3,
+      tree: () => new Map(),
       runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null, recheck}),
       recheck,
       saysReady: () => true,

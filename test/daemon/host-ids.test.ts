@@ -53,6 +53,7 @@ function twoThatCompare(): readonly [Compare, Compare] {
         node,
         config: () => config,
         peer: () => client,
+        tree: () => new Map(),
         skewed: () => [],
         alarms: () => [],
         wallMs: () => 0,

@@ -63,7 +63,7 @@ export class Applier {
       () => member.inTurn(open),
       () => undefined,
     );
-    this.#survey.soon();
+    this.#survey.begin();
   }
 
   /** Runs a reload, and notes which files it has loaded. */

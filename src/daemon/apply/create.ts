@@ -15,7 +15,7 @@ export interface ApplierSetup extends Pick<
   'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed'
 > {
   readonly log: Pick<Log, 'warn'>;
-  readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed'>;
+  readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed' | 'watch'>;
   readonly engine: () => Engine;
   readonly note: ConfFilesPorts['note'];
 }
@@ -23,6 +23,7 @@ export interface ApplierSetup extends Pick<
 export function createApplier({log, engine, files, note, ...ports}: ApplierSetup): Applier {
   return new Applier({
     ...ports,
+    watch: () => files().watch,
     inForce: () => files().inForce,
     isProposing: () => files().proposed !== null,
     isSkewed: () => [...engine().peers.values()].some((peer) => isAlive(peer) && peer.isSkewed),

@@ -1,7 +1,7 @@
 /**
  * Watches the configuration files, so that a bad edit is noticed before the daemon next starts.
  * There are two kinds of checks, and neither blocks the event loop:
- * - The quick check runs periodically, and uses stat(2) to detect changes.
+ * - The quick check follows each listing of the directory, and uses stat(2) for other paths.
  * - The full check runs after a change, and parses all files in a separate process.
  */
 
@@ -11,13 +11,8 @@ import {mapBounded} from '../../config/io/bounded.ts';
 import {settled} from '../../base/host/faults.ts';
 import {judgeFiles, type Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';
+import {tickMs, type Item, type TreeWatch} from './tree.ts';
 
-/**
- * The minimum pause between two quick checks, ms. With many files the pause is longer:
- * `pauseMsPerFile` for each file.
- */
-const pauseMs = 5_000;
-const pauseMsPerFile = 20;
 const soonMs = 1_000;
 /** The pause after a full check that failed or timed out, ms. */
 const failedPauseMs = 300_000;
@@ -26,15 +21,10 @@ const failedPauseMs = 300_000;
  * block all of Node's I/O threads.
  */
 const parallelMax = 2;
-/**
- * How far a file's time stamp can lag behind the real time of the change, ms. The kernel stamps a
- * file with the time of its last timer tick. So a file that changed just after a check began can
- * look older than the check.
- */
-const tickMs = 20;
 
 export interface WatchPorts {
   readonly options: Pick<DaemonOptions, 'conf' | 'nodeName'>;
+  readonly watch: TreeWatch;
   readonly cluster: () => string;
   readonly judged: (judged: Judged) => void;
   readonly failed: (why: string) => void;
@@ -52,10 +42,11 @@ export class FilesWatch {
   #print: string | null = null;
   /**
    * Counts the calls of `told` (a full check of the files) and `askAgain` (a refused reload). If
-   * the count changes while `#look` is reading the files, `#look` discards its result as stale.
+   * the count changes while `look` is reading the files, `look` discards its result as stale.
    */
   #answers = 0;
-  #timer: NodeJS.Timeout | null = null;
+  /** No check begins before this time of the monotonic clock. */
+  #restMs = 0;
   /** True while a check runs. If a file system hangs, it may never end. */
   #isLooking = false;
   readonly #closing = new AbortController();
@@ -73,7 +64,7 @@ export class FilesWatch {
     this.#paths = paths;
     this.#judgedMs = sinceMs;
     this.#print = null;
-    this.#plan();
+    this.#restMs = 0;
   }
 
   /**
@@ -81,34 +72,18 @@ export class FilesWatch {
    * if they have not changed.
    */
   askAgain(): void {
-    this.#answers += 1;
-    this.#judgedMs = 0;
-    this.#print = null;
-    this.#plan(soonMs);
+    this.told({paths: this.#paths}, 0);
+    this.#ports.watch.next(soonMs);
   }
 
   close(): void {
     this.#closing.abort();
-    if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
-  #plan(afterMs = Math.max(pauseMs, this.#paths.length * pauseMsPerFile)): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    if (this.#closing.signal.aborted) return;
-    this.#timer = setTimeout(() => {
-      // The previous check is still stuck, perhaps on a hung file system. Starting another would
-      // only block more I/O threads.
-      if (this.#isLooking) {
-        this.#plan();
-        return;
-      }
-      // Schedule the next check first, so that watching continues even if this check throws.
-      this.#plan(failedPauseMs);
-      void this.#look();
-    }, afterMs).unref();
-  }
-
-  async #look(): Promise<void> {
+  /** Call this after each regular listing. */
+  async look(): Promise<void> {
+    // Beside a check that is stuck on a hung file system, another would only block more threads.
+    if (this.#isLooking || performance.now() < this.#restMs) return;
     const answers = this.#answers;
     const sinceMs = Date.now();
     this.#isLooking = true;
@@ -118,14 +93,12 @@ export class FilesWatch {
       (why) => why,
     );
     this.#isLooking = false;
-    // Discard a stale result: a full check or a reload has happened in the meantime, and has
-    // already scheduled the next check.
-    if (answers !== this.#answers || this.#closing.signal.aborted) return;
-    if (judged === null) this.#plan();
-    else if (typeof judged === 'string') {
+    // Discard a stale result: a full check or a reload has happened in the meantime.
+    if (judged === null || answers !== this.#answers || this.#closing.signal.aborted) return;
+    if (typeof judged === 'string') {
       this.#print = null;
+      this.#restMs = performance.now() + failedPauseMs;
       this.#ports.failed(judged);
-      this.#plan(failedPauseMs);
     } else {
       this.told(judged, sinceMs);
       this.#ports.judged(judged);
@@ -134,7 +107,8 @@ export class FilesWatch {
 
   async #isChanged(nowMs: number): Promise<boolean> {
     const before = this.#print;
-    const {print, changedMs} = await printOf(this.#paths, nowMs);
+    const listed = new Map([...this.#ports.watch.tree.values()].map((item) => [item.source, item]));
+    const {print, changedMs} = await printOf(this.#paths, listed, nowMs);
     this.#print = print;
     return before === null ? changedMs > this.#judgedMs - tickMs : print !== before;
   }
@@ -147,22 +121,25 @@ export class FilesWatch {
 /** Returns a fingerprint that changes when a file changes, and the time of the newest change. */
 async function printOf(
   paths: readonly string[],
+  listed: ReadonlyMap<string, Item>,
   nowMs: number,
 ): Promise<{readonly print: string; readonly changedMs: number}> {
   const folders = new Set(paths.flatMap(above));
   for (const path of paths) folders.delete(path);
   let changedMs = 0;
+  const noted = (stamp: string, atMs: number): string => {
+    // A time in the future means that the clock was set back, and says nothing about the file.
+    if (atMs <= nowMs) changedMs = Math.max(changedMs, atMs);
+    return stamp;
+  };
   const marks = await mapBounded([...paths, ...folders], parallelMax, async (path) => {
+    const item = folders.has(path) ? undefined : listed.get(path);
+    if (item !== undefined && item.kind !== 'link') return noted(item.stamp, item.changedMs!);
     try {
       const {ino, mode, uid, gid, size, mtimeMs, ctimeMs} = await stat(path);
       const who = `${ino} ${mode} ${uid} ${gid}`;
-      // For a parent folder, use only the inode, the mode and the owner. A folder's size and time
-      // stamps also change when an unrelated file in it is created or removed.
-      if (folders.has(path)) return who;
-      // Ignore a timestamp in the future. It means that the clock was set back, and says nothing
-      // about when the file changed.
-      if (ctimeMs <= nowMs) changedMs = Math.max(changedMs, ctimeMs);
-      return `${who} ${size} ${mtimeMs} ${ctimeMs}`;
+      // The size and the times of a parent folder also change with any unrelated file in it.
+      return folders.has(path) ? who : noted(`${who} ${size} ${mtimeMs} ${ctimeMs}`, ctimeMs);
     } catch (error) {
       return String((error as NodeJS.ErrnoException).code);
     }

@@ -6,8 +6,7 @@ import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './histor
 import {readHistory, useNext, writeNext} from './history-file.ts';
 import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
 import {messageOf, type ApplyPorts} from './ports.ts';
-import {contentOf, itemAt, listTree, parallelMax, type Item, type Tree} from './tree.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {contentOf, itemAt, parallelMax, type Item, type Tree} from './tree.ts';
 import {isConfigFile} from '../../config/service/service-names.ts';
 
 export interface Loaded {
@@ -15,9 +14,6 @@ export interface Loaded {
   readonly by: string;
   readonly atMs: number;
 }
-
-/** The time limit for reading the directory, ms. */
-const readMs = 20_000;
 
 export class OwnFiles {
   readonly #ports: ApplyPorts;
@@ -33,8 +29,6 @@ export class OwnFiles {
   /** Maps the scripts that the configuration names, but that are not carried, to checksums. */
   scripts: Marks = new Map();
   #scriptItems: ReadonlyMap<string, Item> = new Map();
-  /** The reads that hang. No read begins beside them, because each blocks a thread. */
-  readonly #hung = new Set<Promise<unknown>>();
 
   constructor(ports: ApplyPorts) {
     this.#ports = ports;
@@ -47,13 +41,17 @@ export class OwnFiles {
     else this.#ports.warn(`${read.error}; this node continues without its history`);
   }
 
-  /** Rejects if the directory can not be read. */
-  async read(): Promise<Snapshot> {
+  /**
+   * Rejects if the directory can not be read. `isListed`: the watch has just listed it. That only
+   * counts if nothing has changed, because the watch may have seen half of an installation.
+   */
+  async read(isListed = false): Promise<Snapshot> {
+    const watch = this.#ports.watch();
     const {conf} = this.#ports.place;
     try {
-      this.tree = await this.#inTime(() => listTree(conf, this.tree));
+      if (!isListed || watch.tree !== this.tree) this.tree = await watch.read();
       const kept = filesOf(this.history.generations);
-      this.disk = await this.#inTime(() => snapshotOf(this.tree, conf, kept));
+      this.disk = await watch.inTime(() => snapshotOf(this.tree, conf, kept));
       return this.disk;
     } catch (error) {
       this.disk = null;
@@ -64,7 +62,7 @@ export class OwnFiles {
 
   /** Returns the marks of some paths, without reading the rest of the directory. */
   readPaths(paths: readonly string[]): Promise<Marks> {
-    return this.#inTime(async () => {
+    return this.#ports.watch().inTime(async () => {
       const tree = new Map<string, Item>();
       await mapBounded(paths, parallelMax, async (path) => {
         const source = `${this.#ports.place.conf}/${path}`;
@@ -129,20 +127,8 @@ export class OwnFiles {
     // A script that can not be read is not compared. Its service reports the fault.
     const readAll = (): Promise<unknown> =>
       mapBounded([...new Set(all)], parallelMax, (path) => readOne(path).catch(() => undefined));
-    await this.#inTime(readAll);
+    await this.#ports.watch().inTime(readAll);
     this.#scriptItems = items;
     this.scripts = scripts;
-  }
-
-  async #inTime<Value>(read: () => Promise<Value>): Promise<Value> {
-    const late = new Error(`reading the files takes more than ${readMs} ms`);
-    if (this.#hung.size > 0) throw late;
-    const reading = read();
-    const value = await Deadline.in(readMs).race(reading);
-    if (value !== undefined) return value;
-    const forget = (): boolean => this.#hung.delete(reading);
-    this.#hung.add(reading);
-    reading.then(forget, forget);
-    throw late;
   }
 }

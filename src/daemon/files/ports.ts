@@ -8,9 +8,11 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Conf} from './read-conf.ts';
 import type {SyncPorts} from '../sync/ports.ts';
 import type {Place} from './stage.ts';
+import type {TreeWatch} from './tree.ts';
 
 export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' | 'wallMs'> {
   readonly place: Place;
+  readonly watch: () => TreeWatch;
   /** The configuration in force. */
   readonly config: () => ClusterConfig;
   /** The same, with the files that it was read from. */

@@ -1,5 +1,5 @@
 /**
- * Watches the files of this node, asks the other nodes for theirs, and keeps the alarms about
+ * Follows the files of this node, asks the other nodes for theirs, and keeps the alarms about
  * differences. A node whose state has changed asks the others at once, and they ask back.
  */
 
@@ -31,9 +31,6 @@ export interface SurveyParts {
   ) => Promise<string | null>;
 }
 
-/** The pause between two looks at the directory, ms. It is longer with many files. */
-const pauseMs = 5_000;
-const pauseMsPerFile = 20;
 /** The other nodes are asked at least so often, ms. */
 const askEveryMs = 60_000;
 /** Changes within so many ms are handled together. */
@@ -63,6 +60,11 @@ export class Survey {
   get own(): NodeFiles {
     const {ports, files, member} = this.#parts;
     return ownState(ports, files, member.claim?.change ?? null);
+  }
+
+  begin(): void {
+    this.#parts.ports.watch().listen(() => this.#start(true));
+    this.soon();
   }
 
   /** Call this when something may have changed, here or on another node. */
@@ -116,29 +118,32 @@ export class Survey {
     this.#dueMs = dueMs;
     this.#timer = setTimeout(() => {
       this.#dueMs = Infinity;
-      this.#later(Math.max(pauseMs, this.#parts.files.tree.size * pauseMsPerFile));
-      this.#isWanted = this.#looking !== null;
-      this.#looking ??= this.#lookSafely();
+      this.#start(false);
     }, afterMs).unref();
   }
 
-  async #lookSafely(): Promise<void> {
+  #start(isListed: boolean): void {
+    this.#isWanted = this.#looking !== null;
+    this.#looking ??= this.#lookSafely(isListed);
+  }
+
+  async #lookSafely(isListed: boolean): Promise<void> {
     await settled(
       'comparing the files with the other nodes',
-      () => this.#look(),
+      () => this.#look(isListed),
       () => undefined,
     );
     this.#looking = null;
     if (this.#isWanted) this.#later(gatherMs);
   }
 
-  async #look(): Promise<void> {
+  async #look(isListed: boolean): Promise<void> {
     const {ports, files, member} = this.#parts;
     await member.inTurn(() => member.tidy());
     if (member.claim !== null) return this.#watchLock();
     await member.inTurn(async () => {
       // The finding says so if the files can not be read.
-      const disk = await files.read().catch(() => null);
+      const disk = await files.read(isListed).catch(() => null);
       if (disk !== null) await files.readScripts(disk).catch(() => undefined);
     });
     const print = (): string => `${printOf(this.own)} ${JSON.stringify([...ports.peers()])}`;

@@ -1,6 +1,6 @@
 /**
- * Lists the configuration directory. A file is read only when its content is needed, and only once
- * as long as it does not change.
+ * Lists the configuration directory, and watches it for all who must notice a change. A file is
+ * read only when its content is needed, and only once as long as it does not change.
  */
 
 import type {Stats} from 'node:fs';
@@ -9,6 +9,8 @@ import {isBackup} from '../../config/edit/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
 import {fileBytesMax} from '../../config/read/limits.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {apart} from '../../base/host/faults.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';
 import {isConfigFile} from '../../config/service/service-names.ts';
@@ -21,6 +23,8 @@ export interface Item {
   readonly source: string;
   /** Changes when the file changes. Empty if the file is too new for that to be certain. */
   readonly stamp: string;
+  /** When it last changed in any way, ms since 1970. */
+  readonly changedMs?: number;
   /** True if `source` is a symbolic link that was followed. */
   readonly isLinked?: boolean;
   content?: Content;
@@ -37,10 +41,79 @@ export type Tree = ReadonlyMap<string, Item>;
 /** Small, so that a hung file system can not block all of Node's I/O threads for long. */
 export const parallelMax = 3;
 /** The kernel stamps a file with its last timer tick. Two changes within one tick look alike. */
-const tickMs = 20;
+export const tickMs = 20;
+/** The pause between two listings, ms. It is longer with many files. */
+const pauseMs = 5_000;
+const pauseMsPerFile = 20;
+/** The time limit for reading the directory, ms. */
+const readMs = 20_000;
 const nothing: Content = {bytes: Buffer.alloc(0), sum: noSum};
 
-/** Rejects if the directory can not be read, or has too many entries. */
+export class TreeWatch {
+  /** The last listing: the same object as long as nothing changes, and a new one after a failure. */
+  tree: Tree = new Map();
+  readonly #directory: string;
+  readonly #listeners: (() => unknown)[] = [];
+  /** The reads that hang. No read begins beside them, because each blocks a thread. */
+  readonly #hung = new Set<Promise<unknown>>();
+  #timer: NodeJS.Timeout | undefined;
+  #closed = false;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  /** Has the listener called after each regular listing, also after one that has failed. */
+  listen(listener: () => unknown): void {
+    this.#listeners.push(listener);
+    this.next();
+  }
+
+  /** Plans the next regular listing. */
+  next(afterMs = Math.max(pauseMs, this.tree.size * pauseMsPerFile)): void {
+    clearTimeout(this.#timer);
+    if (!this.#closed) this.#timer = setTimeout(() => void this.#poll(), afterMs).unref();
+  }
+
+  /** Lists the directory now. Rejects if it can not be read. */
+  async read(): Promise<Tree> {
+    try {
+      return (this.tree = await this.inTime(() => listTree(this.#directory, this.tree)));
+    } catch (error) {
+      this.tree = new Map();
+      throw error;
+    }
+  }
+
+  async inTime<Value>(read: () => Promise<Value>): Promise<Value> {
+    const late = new Error(`reading the files takes more than ${readMs} ms`);
+    if (this.#hung.size > 0) throw late;
+    const reading = read();
+    const value = await Deadline.in(readMs).race(reading);
+    if (value !== undefined) return value;
+    const forget = (): boolean => this.#hung.delete(reading);
+    this.#hung.add(reading);
+    reading.then(forget, forget);
+    throw late;
+  }
+
+  close(): void {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+  }
+
+  async #poll(): Promise<void> {
+    await this.read().catch(() => undefined); // The survey reports it.
+    if (this.#closed) return;
+    this.next();
+    for (const listener of this.#listeners) apart('noticing changed files', listener);
+  }
+}
+
+/**
+ * Returns `before` if nothing has changed. Rejects if the directory can not be read, or has too many
+ * entries.
+ */
 export async function listTree(directory: string, before: Tree): Promise<Tree> {
   const tree = new Map<string, Item>();
   const {most} = limits.files.appliedFiles;
@@ -56,7 +129,9 @@ export async function listTree(directory: string, before: Tree): Promise<Tree> {
     });
     folders = paths.filter((path) => tree.get(path)?.kind === 'folder').map((path) => `${path}/`);
   }
-  return tree;
+  const isSame =
+    tree.size === before.size && [...tree].every(([at, one]) => before.get(at) === one);
+  return isSame ? before : tree;
 }
 
 async function pathsIn(directory: string, folder: string): Promise<readonly string[]> {
@@ -88,7 +163,7 @@ export async function itemAt(source: string, follows: boolean, known?: Item): Pr
   const isNew = Math.abs(Date.now() - ctimeMs) < tickMs;
   const stamp = isNew ? '' : `${ino} ${found.mode} ${size} ${mtimeMs} ${ctimeMs}`;
   if (stamp !== '' && known?.stamp === stamp && known.isLinked === isLinked) return known;
-  const item = {mode: found.mode & 0o777, size, source, stamp, isLinked};
+  const item = {mode: found.mode & 0o777, size, source, stamp, changedMs: ctimeMs, isLinked};
   if (found.isSymbolicLink()) return {...item, kind: 'link', mode: 0};
   if (found.isDirectory()) return {...item, kind: 'folder'};
   return found.isFile() ? {...item, kind: 'file'} : null;

@@ -10,6 +10,7 @@ import {filesAlarm, type FilesAlarm, type FilesState} from '../files/files-alarm
 import {FilesWatch} from '../files/files-watch.ts';
 import type {StartConf} from '../files/former-files.ts';
 import {textsDigest, type Judged} from '../files/judge-files.ts';
+import {TreeWatch} from '../files/tree.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {Reload, type ReloadPorts, type Verdict} from './reload.ts';
 
@@ -24,9 +25,10 @@ export interface ConfFilesPorts extends Omit<ReloadPorts, 'judged' | 'used'> {
 }
 
 export class ConfFiles {
+  readonly watch: TreeWatch;
   readonly #ports: ConfFilesPorts;
   readonly #reload: Reload;
-  readonly #watch: FilesWatch;
+  readonly #check: FilesWatch;
   readonly #saver: AcceptedSaver;
   #state: Omit<FilesState, 'isKept'>;
   #standing: {readonly alarm: FilesAlarm; readonly sinceMs: number} | null = null;
@@ -37,8 +39,10 @@ export class ConfFiles {
     const judged = (verdict: Verdict): void => this.#judged(verdict);
     this.#reload = new Reload({...ports, judged, used: (conf) => this.#saver.keep(conf)}, start);
     this.#saver = new AcceptedSaver(options.state, log, ports.saved);
-    this.#watch = new FilesWatch({
+    this.watch = new TreeWatch(options.conf);
+    this.#check = new FilesWatch({
       options,
+      watch: this.watch,
       cluster: () => config().name,
       judged: (seen) => this.#seen(seen),
       failed: (why) => log.warn(why),
@@ -50,7 +54,8 @@ export class ConfFiles {
   begin(): void {
     const {start} = this.#ports;
     if (start.former === null) this.#saver.keep(start);
-    this.#watch.told(start.proposed ?? start, start.former === null ? start.readMs : 0);
+    this.#check.told(start.proposed ?? start, start.former === null ? start.readMs : 0);
+    this.watch.listen(() => this.#check.look());
     this.#reload.begin(start);
     this.#tell();
   }
@@ -82,17 +87,18 @@ export class ConfFiles {
   }
 
   async close(): Promise<void> {
-    this.#watch.close();
+    this.watch.close();
+    this.#check.close();
     await this.#saver.close();
   }
 
   #judged(verdict: Verdict): void {
     if ('taken' in verdict) {
       this.#state = {refusal: null, formerAt: null};
-      this.#watch.told(verdict.taken, verdict.taken.readMs);
+      this.#check.told(verdict.taken, verdict.taken.readMs);
     } else {
       this.#state = {...this.#state, refusal: verdict.refusal};
-      this.#watch.askAgain();
+      this.#check.askAgain();
     }
     this.#tell();
   }

@@ -23,6 +23,7 @@ import {digestText} from '../../base/common/hash.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import type {Tree} from '../files/tree.ts';
 import {bundleEntries, clusterEntries} from './entries.ts';
 import type {KnownHostIds} from './host-ids.ts';
 import type {LastRuns, ToldRuns} from './last-runs.ts';
@@ -59,12 +60,6 @@ const everyMs = 60_000;
 /** Changes that occur within this many ms are handled together. */
 const gatherMs = 200;
 const askMs = 5_000;
-/**
- * Checksums are cached, to limit the time spent reading files. The cache time is the time that the
- * computation took, multiplied by this factor, but at most `everyMs`. For example, checksums that
- * took 2 s are cached for 20 s.
- */
-const keepFactor = 10;
 /** Maximum number of services whose files are read at the same time. */
 const readsParallel = 4;
 /** Maximum number of services whose files are compared key by key. */
@@ -75,8 +70,8 @@ export interface ComparePorts extends SyncPorts {
   /** Returns the nodes whose heartbeats show that their configuration differs from ours. */
   readonly skewed: () => readonly NodeName[];
   readonly changed: () => void;
-  /** The monotonic clock. Tests replace it. */
-  readonly nowMs?: () => number;
+  /** The listing of the directory. It is another object once a file has changed. */
+  readonly tree: () => Tree;
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
   readonly runs?: Pick<LastRuns, 'told' | 'take'>;
@@ -89,6 +84,7 @@ export class Compare {
   #read: {
     readonly services: readonly ServiceConfig[];
     readonly files: NodeSums['files'];
+    readonly tree: Tree;
     readonly untilMs: number;
   } | null = null;
   /**
@@ -118,23 +114,24 @@ export class Compare {
   }
 
   async #filesOf(services: readonly ServiceConfig[]): Promise<NodeSums['files']> {
-    const {nowMs: clock = () => performance.now()} = this.#ports;
-    const sinceMs = clock();
+    const tree = this.#ports.tree();
     const known = this.#read;
     const changes = this.#changes;
-    if (known?.services === services && sinceMs < known.untilMs) return known.files;
+    const isSame = known?.services === services && known.tree === tree;
+    if (isSame && performance.now() < known.untilMs) return known.files;
+    let untilMs = Infinity;
     const files: Record<string, {sum: string; changedMs: number}> = {};
     const copied = services.filter(({filesCopy}) => filesCopy !== null);
     await mapBounded(copied, readsParallel, async ({name}) => {
       const read = await readBundle(this.#ports.directory, name);
+      // The file system may only have been slow.
+      if (!read.ok) untilMs = performance.now() + everyMs;
       if (!read.ok || read.value === null) return;
       files[name] = {sum: sumOf(read.value), changedMs: changedMsOf(read.value)};
     });
-    const nowMs = clock();
-    const untilMs = nowMs + Math.min(everyMs, keepFactor * (nowMs - sinceMs));
     // If a file changed while it was read, it is unknown which version was read. So the result is
     // not cached.
-    if (changes === this.#changes) this.#read = {services, files, untilMs};
+    if (changes === this.#changes) this.#read = {services, files, tree, untilMs};
     return files;
   }
 

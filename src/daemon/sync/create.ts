@@ -28,7 +28,16 @@ import {LastRuns} from './last-runs.ts';
 
 export interface CopiesSetup extends Pick<
   CopiesPorts,
-  'node' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed' | 'look' | 'news' | 'proposed'
+  | 'node'
+  | 'wallMs'
+  | 'config'
+  | 'peer'
+  | 'reload'
+  | 'changed'
+  | 'look'
+  | 'news'
+  | 'proposed'
+  | 'tree'
 > {
   readonly options: DaemonOptions;
   readonly log: Log;

@@ -2,12 +2,14 @@
 
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {FilesWatch} from '../../../src/daemon/files/files-watch.ts';
+import {TreeWatch} from '../../../src/daemon/files/tree.ts';
 
 /** The calls of stat(2) that have not ended yet. */
 const hanging = vi.hoisted((): (() => void)[] => []);
 
 vi.mock('node:fs/promises', async (original) => ({
   ...(await original<object>()),
+  readdir: () => Promise.resolve([]),
   stat: () =>
     new Promise((_, reject) => {
       hanging.push(() => reject(new Error('no answer')));
@@ -18,7 +20,10 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test('a file system that hangs blocks two threads, however long it hangs', async () => {
+  const tree = new TreeWatch('/etc/ha');
+  tree.listen(() => watch.look());
   const watch = new FilesWatch({
+    watch: tree,
     options: {conf: '/etc/ha', nodeName: 'node1'},
     cluster: () => 'blue',
     judged: () => undefined,
@@ -39,5 +44,6 @@ test('a file system that hangs blocks two threads, however long it hangs', async
   }
   await vi.advanceTimersByTimeAsync(5_000);
   expect(hanging).toHaveLength(2);
+  tree.close();
   watch.close();
 });

@@ -205,7 +205,7 @@ describe('files of a service', () => {
 describe('an installation that release 0.3 has left', () => {
   const paths = (files: Tree): string[] => Object.keys(files).map((one) => one.replace(/\/$/, ''));
 
-  /** `now` is in the directory, `waiting` in the part of the staging folder that is still needed. */
+  /** `now` is in the directory, `waiting` in the part of the stage that is still needed. */
   async function finished(
     direction: 'forth' | 'back',
     [before, after]: readonly [Tree, Tree],
