@@ -5,26 +5,24 @@
 
 import {hex32} from '../base/common/hash.ts';
 import {frameBytesMax, nodesMax, servicesMax} from '../base/common/limits.ts';
-import {err, ok} from '../base/common/result.ts';
-import type {Result} from '../base/common/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
-import {reachWords} from '../base/common/reach.ts';
-import type {Reach} from '../base/common/reach.ts';
+import {reachWords, type Reach} from '../base/common/reach.ts';
 import {readyClaimOf} from '../base/common/readiness.ts';
 import {serviceStates} from '../base/common/words.ts';
 import * as layout from './layout.ts';
-import type {
-  Authenticator,
-  DropReason,
-  Frame,
-  FrameFlags,
-  Heard,
-  LookNumber,
-  ServiceClaim,
-  OffWord,
-  ProposalWord,
+import {
+  proposalSteps,
+  type Authenticator,
+  type DropReason,
+  type Frame,
+  type FrameFlags,
+  type Heard,
+  type LookNumber,
+  type ServiceClaim,
+  type OffWord,
+  type ProposalWord,
 } from './types.ts';
-import {proposalSteps} from './types.ts';
 import {readOff} from './off-words.ts';
 import {readOrders} from './orders-word.ts';
 import {readBids} from './bids.ts';

@@ -3,8 +3,7 @@
 import {hashName} from '../base/common/hash.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {recordBytes} from './layout.ts';
-import {LinkTrack} from './link-track.ts';
-import type {MediumSpec} from './link-track.ts';
+import {LinkTrack, type MediumSpec} from './link-track.ts';
 import {never} from './sent-ring.ts';
 import type {Heard} from './types.ts';
 

@@ -4,8 +4,7 @@
  */
 
 import {servicesMax} from '../base/common/limits.ts';
-import {isOurCluster, isZero, peekHeader, verifyTag} from './decode-frame.ts';
-import type {FrameHeader} from './decode-frame.ts';
+import {isOurCluster, isZero, peekHeader, verifyTag, type FrameHeader} from './decode-frame.ts';
 import {recordBytes} from './layout.ts';
 import {readFrame} from './read-frame.ts';
 import type {Authenticator, DropReason, Frame} from './types.ts';

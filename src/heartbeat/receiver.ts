@@ -20,8 +20,7 @@ import {peekLiveness, readPages} from './read-slot.ts';
 import type {Dropped, ReceiveOptions, Received, ReceivedSlot} from './received.ts';
 import {never, type SentRing} from './sent-ring.ts';
 import {slotFault} from './slot.ts';
-import {dropReasons} from './types.ts';
-import type {Authenticator, DropReason, Frame, Heard} from './types.ts';
+import {dropReasons, type Authenticator, type DropReason, type Frame, type Heard} from './types.ts';
 
 /** The state of this node against which heartbeats are checked. */
 export interface OwnTrack extends OwnLife {

@@ -3,8 +3,7 @@
  * error, because a journal is often read after a crash.
  */
 
-import {hashFits, parseLine} from './chain.ts';
-import type {ChainPoint, HashText} from './chain.ts';
+import {hashFits, parseLine, type ChainPoint, type HashText} from './chain.ts';
 import type {JournalRecord} from './types.ts';
 
 /**

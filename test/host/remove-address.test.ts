@@ -4,7 +4,7 @@ import {execFileSync, spawnSync} from 'node:child_process';
 import {readFileSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, test} from 'vitest';
-import {devicesIn} from '../../src/base/host/address-programs.ts';
+import {devicesIn} from '../../src/base/host/remove-address.ts';
 import {parseAddress} from '../../src/base/common/ip-address.ts';
 import {noForwarding} from '../no-forwarding.ts';
 

@@ -9,8 +9,7 @@ import {ask} from '../../base/host/query.ts';
 import type {WatchdogDevice} from '../../base/os/parts/watchdog.ts';
 import {system} from '../../base/os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';
-import {gradeWatchdog} from '../watchdog.ts';
-import type {WatchdogNature, WatchdogReport} from '../watchdog.ts';
+import {gradeWatchdog, type WatchdogNature, type WatchdogReport} from '../watchdog.ts';
 import {Deadline} from '../../base/host/deadline.ts';
 
 const {watchdog} = system;

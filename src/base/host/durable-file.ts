@@ -4,8 +4,7 @@
  */
 
 import {constants} from 'node:fs';
-import {open, rename} from 'node:fs/promises';
-import type {FileHandle} from 'node:fs/promises';
+import {open, rename, type FileHandle} from 'node:fs/promises';
 import {dirname} from 'node:path';
 
 const {O_WRONLY, O_CREAT, O_TRUNC, O_APPEND, O_NOFOLLOW} = constants;

@@ -7,8 +7,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
-import {programUrl, startHelper} from '../../base/host/start-helper.ts';
-import type {Helper} from '../../base/host/start-helper.ts';
+import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {at, recordBytes} from '../layout.ts';

@@ -5,8 +5,7 @@
  */
 
 import {isIPv6} from 'node:net';
-import {networkInterfaces} from 'node:os';
-import type {NetworkInterfaceInfo} from 'node:os';
+import {networkInterfaces, type NetworkInterfaceInfo} from 'node:os';
 import {watchCarrier} from '../../base/host/interface-state.ts';
 import {settled} from '../../base/host/faults.ts';
 import {isLinkLocal} from '../../base/common/ip-address.ts';

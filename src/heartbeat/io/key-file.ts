@@ -8,13 +8,11 @@
 
 import {randomBytes} from 'node:crypto';
 import {constants} from 'node:fs';
-import {open} from 'node:fs/promises';
-import type {FileHandle} from 'node:fs/promises';
+import {open, type FileHandle} from 'node:fs/promises';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {HaError, Result} from '../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 
 /** One version of the cluster key. */
 export interface ClusterKey {

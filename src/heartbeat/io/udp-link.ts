@@ -16,8 +16,7 @@ import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {withScope} from '../../base/common/ip-address.ts';
 import {nodesMax} from '../../base/common/limits.ts';
-import {InterfaceWatch} from './interface-watch.ts';
-import type {InterfaceState} from './interface-watch.ts';
+import {InterfaceWatch, type InterfaceState} from './interface-watch.ts';
 import {UdpSocket} from './udp-socket.ts';
 
 export interface UdpLinkOptions {

@@ -3,8 +3,7 @@
  * to `onFault` and never thrown. Host names are never resolved.
  */
 
-import {createSocket} from 'node:dgram';
-import type {Socket} from 'node:dgram';
+import {createSocket, type Socket} from 'node:dgram';
 import {isIP} from 'node:net';
 import {backoff} from '../../base/common/backoff.ts';
 import type {Endpoint} from '../../config/types.ts';

@@ -6,21 +6,80 @@
  */
 
 import {constants} from 'node:fs';
-import {mkdir, open, unlink} from 'node:fs/promises';
+import {mkdir, open, unlink, type FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
-import type {FileHandle} from 'node:fs/promises';
 import {apart} from '../../base/host/faults.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
-import {linkRecord} from '../chain.ts';
-import type {ChainPoint} from '../chain.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {linkRecord, chainOrigin, parseLine, type ChainPoint} from '../chain.ts';
 import type {JournalEntry, JournalRecord} from '../types.ts';
 import type {JournalFault} from '../verify.ts';
-import {findEnd} from './find-end.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {listParts, partName, sha256Text} from './journal-directory.ts';
-import type {JournalPart} from './journal-directory.ts';
+import {listParts, partName, sha256Text, type JournalPart} from './journal-directory.ts';
 import {storageError} from './storage-error.ts';
+import {readBackward} from './read-backward.ts';
+
+interface JournalEnd {
+  readonly point: ChainPoint;
+  /**
+   * The size in bytes of an incomplete line at the end of the newest file. This line must be
+   * removed.
+   */
+  readonly tornBytes: number;
+  readonly faults: readonly JournalFault[];
+}
+
+/**
+ * Finds the last record of an existing journal, and any damaged or incomplete lines after it. Only
+ * the end of the journal is read, so that the daemon starts fast.
+ *
+ * Reads the journal backwards until it finds a valid record. `parts` lists the files, oldest first.
+ * Throws if a file can not be read.
+ */
+async function findEnd(parts: readonly JournalPart[]): Promise<JournalEnd> {
+  const newest = parts.at(-1);
+  let tornBytes = 0;
+  let badCount = 0;
+  for (const part of parts.toReversed()) {
+    for await (const piece of readBackward(part.path)) {
+      if (part === newest) tornBytes = piece.unfinishedBytes;
+      const last = lastRecord(piece.lines);
+      badCount += last.badCount;
+      if (last.record === null) continue;
+      // Skip one sequence number for each damaged line, because the line was probably a record.
+      // `verifyText` expects one number per line too, and would otherwise report a gap.
+      const point = {seq: last.record.seq + badCount, hash: last.record.hash};
+      return {point, tornBytes, faults: faultsOf(point.seq, tornBytes, badCount)};
+    }
+  }
+  const seq = (parts[0]?.firstSeq ?? chainOrigin.seq + 1) - 1 + badCount;
+  return {point: {...chainOrigin, seq}, tornBytes, faults: faultsOf(seq, tornBytes, badCount)};
+}
+
+/**
+ * Finds the newest valid record in `lines`, which are sorted newest first. `badCount` is the number
+ * of damaged lines that were skipped to reach it.
+ */
+function lastRecord(lines: readonly string[]): {record: JournalRecord | null; badCount: number} {
+  for (const [badCount, line] of lines.entries()) {
+    const record = parseLine(line);
+    if (record !== null) return {record, badCount};
+  }
+  return {record: null, badCount: lines.length};
+}
+
+function faultsOf(lastSeq: number, tornBytes: number, badCount: number): readonly JournalFault[] {
+  const faults: JournalFault[] = [];
+  if (badCount > 0) {
+    const expectedSeq = lastSeq - badCount + 1;
+    const text = `the last ${badCount} lines are damaged, starting at record ${expectedSeq}`;
+    faults.push({kind: 'corrupt', line: 0, expectedSeq, text});
+  }
+  if (tornBytes > 0) {
+    const text = `record ${lastSeq + 1} was incomplete: ${tornBytes} bytes removed`;
+    faults.push({kind: 'torn', line: 0, expectedSeq: lastSeq + 1, text});
+  }
+  return faults;
+}
 
 export interface JournalOptions {
   /** The directory is created with mode 0700 if it is missing. Its parent must exist. */

@@ -6,13 +6,11 @@
 import {stat} from 'node:fs/promises';
 import {basename} from 'node:path';
 import {limits} from '../../base/common/limit-table.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {isEnded, parseLine} from '../chain.ts';
 import {concerns} from '../concerns.ts';
 import type {JournalRecord} from '../types.ts';
-import {listParts} from './journal-directory.ts';
-import type {JournalPart} from './journal-directory.ts';
+import {listParts, type JournalPart} from './journal-directory.ts';
 import {readBackward} from './read-backward.ts';
 import {storageError} from './storage-error.ts';
 

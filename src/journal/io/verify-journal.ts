@@ -2,10 +2,8 @@
 
 import {readFile, stat} from 'node:fs/promises';
 import {basename} from 'node:path';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
-import {chainOrigin} from '../chain.ts';
-import type {ChainPoint} from '../chain.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
+import {chainOrigin, type ChainPoint} from '../chain.ts';
 import {verifyText} from '../verify.ts';
 import {listParts, sha256Text} from './journal-directory.ts';
 import {storageError} from './storage-error.ts';

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {shutdownFault, type Ask} from '../../../src/daemon/start/shutdown-limits.ts';
-import {shutdownLimits} from '../../../src/base/os/freebsd/shutdown-limits.ts';
+import {shutdownLimits} from '../../../src/base/os/freebsd/machine.ts';
 
 const host =
   (rc: string, init: string): Ask =>

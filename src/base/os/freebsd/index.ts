@@ -5,12 +5,22 @@ import type {OperatingSystem} from '../port.ts';
 import {columns, psProcesses} from '../ps-table.ts';
 import {commonLimits, shellRunningAs} from '../shell-run-as.ts';
 import {events} from './events.ts';
-import {lacks} from './lacks.ts';
 import {machine} from './machine.ts';
 import {storage} from './mounts.ts';
 import {network} from './network.ts';
 import {watchdog} from './watchdog.ts';
-import {zfs} from './zfs.ts';
+import type {Lack} from '../../common/lack.ts';
+import {onlyOnLinux} from '../parts/lacks.ts';
+import type {Zfs} from '../parts/zfs.ts';
+
+const zfs: Zfs = {
+  poolStates: null,
+  volumes: '/dev/zvol',
+  hasBlkid: false,
+  newHostId: 'uuidgen >/etc/hostid; service hostid start',
+};
+
+const lacks: readonly Lack[] = [...onlyOnLinux];
 
 /**
  * The options and columns are those of bin/ps/ps.c and keyword.c. procfs is never read: it is

@@ -9,8 +9,28 @@ import {lacks} from './lacks.ts';
 import {machine} from './machine.ts';
 import {storage} from './mounts.ts';
 import {network} from './network.ts';
-import {watchdog} from './watchdog.ts';
-import {zfs} from './zfs.ts';
+import type {Zfs} from '../parts/zfs.ts';
+import type {Watchdogs} from '../parts/watchdog.ts';
+
+const lack = 'illumos has no watchdog that ha can feed';
+
+/** illumos and Solaris have no watchdog that a program could feed. */
+const watchdog: Watchdogs = {
+  lack,
+  pathOf: (path) => path,
+  open: () => Promise.reject(new Error(lack)),
+  facts: () => Promise.reject(new Error(lack)),
+  isCounting: async () => false,
+  isVirtual: async () => null,
+};
+
+/** ZFS on illumos. On x86 a boot creates the host id if its file is missing. */
+const zfs: Zfs = {
+  poolStates: null,
+  volumes: '/dev/zvol/rdsk',
+  hasBlkid: false,
+  newHostId: 'rm -f /etc/hostid; init 6',
+};
 
 /** ps has columns only with a dash (cmd/ps/ps.c), and environments only without one (ucbps.c). */
 const processes = psProcesses({

@@ -1,7 +1,6 @@
 /** Checks in /sys whether an interface is up and has carrier (Linux). */
 
-import {open} from 'node:fs/promises';
-import type {FileHandle} from 'node:fs/promises';
+import {open, type FileHandle} from 'node:fs/promises';
 
 export const interfacesFolder = '/sys/class/net';
 

@@ -3,7 +3,6 @@
 import type {OperatingSystem} from '../port.ts';
 import {machine} from './machine.ts';
 import {network} from './network.ts';
-import {zfs} from './zfs.ts';
 import {processes} from './processes.ts';
 import {runningAs} from './run-as.ts';
 import {arrayDisks} from './array-disks.ts';
@@ -12,6 +11,14 @@ import {storage} from './storage.ts';
 import {cgroups} from './cgroups.ts';
 import {events} from './events.ts';
 import {listedWriters} from './access-list.ts';
+import type {Zfs} from '../parts/zfs.ts';
+
+const zfs: Zfs = {
+  poolStates: '/proc/spl/kstat/zfs',
+  volumes: '/dev/zvol',
+  hasBlkid: true,
+  newHostId: 'rm -f /etc/hostid; zgenhostid',
+};
 
 export const linux: OperatingSystem = {
   name: 'linux',
