@@ -109,7 +109,7 @@ bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 #define isCountedOut(x) (x.ending == CONFIRMATION) /* of the other one */
 #define hasRight(x) (!needsLease(inForce(x)) || holds(x) || x.promised || isCountedOut(x))
 
-/* ---- Signs of life: src/ownership/signs-of-life.ts ---- */
+/* ---- Signs of life: src/judge/signs-of-life.ts ---- */
 
 #define isHeard (me.claim != OFF)
 #ifdef NO_VETO /* planted: an ending counts whatever shows that the node lives */
@@ -120,7 +120,7 @@ bit twoOwners, staleResumed, epochSinks, epochNotHigher;
 #define signOfLife (isHeard || me.seesLease)
 #endif
 
-/* ---- The expired lease: src/ownership/judge.ts ---- */
+/* ---- The expired lease: src/judge/judge.ts ---- */
 
 #define expiredUnder(c) \
   (needsLease(c) && holdsUnder(me, c) && it.slot[diskOf(c)] > 0 && !it.lease[diskOf(c)])

@@ -14,7 +14,7 @@ import type {
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
-} from './types.ts';
+} from '../judge/types.ts';
 
 /**
  * Increase this number whenever a field of the question is removed, or changes its meaning. A new

@@ -4,7 +4,7 @@
  * services of one class share the result.
  */
 
-import {judge} from './judge.ts';
+import {judge} from '../judge/judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,
@@ -12,7 +12,7 @@ import type {
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
-} from '../arbitration/types.ts';
+} from '../judge/types.ts';
 import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/times/inequalities.ts';
 import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';

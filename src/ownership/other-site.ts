@@ -8,8 +8,8 @@
  * also needs no proof if the silent disaster node last reported the service as down.
  */
 
-import {proofNeeded, proofRank} from '../arbitration/types.ts';
-import type {Verdict} from '../arbitration/types.ts';
+import {proofNeeded, proofRank} from '../judge/types.ts';
+import type {Verdict} from '../judge/types.ts';
 import {isAcross, isDisasterNode} from '../config/service/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isDown} from '../state/claims.ts';

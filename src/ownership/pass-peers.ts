@@ -3,7 +3,7 @@
  * either be alive and not run the service, or be proven to have stopped it.
  */
 
-import type {Verdict} from '../arbitration/types.ts';
+import type {Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Reading} from './evidence.ts';

@@ -10,7 +10,7 @@ import type {Over} from './refusal.ts';
 import type {PermitScope} from '../fsm/types.ts';
 import {StartRequest} from './start-request.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Verdict} from '../arbitration/types.ts';
+import type {Verdict} from '../judge/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';

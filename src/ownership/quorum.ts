@@ -5,7 +5,7 @@
  * then looks shorter than it was, never longer.
  */
 
-import type {PeerEvidence} from '../arbitration/types.ts';
+import type {PeerEvidence} from '../judge/types.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';

@@ -1,6 +1,6 @@
 /** Why this node may not start a service now, and the proofs on which it may. */
 
-import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
+import type {JudgeQuestion, Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Cause} from '../base/common/words.ts';
 import {cause} from '../state/emit.ts';

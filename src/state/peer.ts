@@ -1,6 +1,6 @@
 /** What the engine knows about another node. */
 
-import type {JudgeQuestion, Verdict} from '../arbitration/types.ts';
+import type {JudgeQuestion, Verdict} from '../judge/types.ts';
 import type {FenceConfig, ServiceClass} from '../config/types.ts';
 import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';

@@ -1,6 +1,6 @@
 /** What the engine knows about a service on its own node. */
 
-import type {Verdict} from '../arbitration/types.ts';
+import type {Verdict} from '../judge/types.ts';
 import type {MonitorAction, ServiceConfig} from '../config/types.ts';
 import type {Grounds} from '../failover/grounds.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';

@@ -5,7 +5,7 @@
 
 import type {Alarm} from '../base/common/problem-codes.ts';
 import type {ServiceClass} from '../config/types.ts';
-import type {ProofClass, Verdict} from '../arbitration/types.ts';
+import type {ProofClass, Verdict} from '../judge/types.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
 import type {GuardNews} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';

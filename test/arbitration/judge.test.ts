@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
-import {judge} from '../../src/ownership/judge.ts';
-import {proofClasses, proofNeeded, proofRank} from '../../src/arbitration/types.ts';
+import {judge} from '../../src/judge/judge.ts';
+import {proofClasses, proofNeeded, proofRank} from '../../src/judge/types.ts';
 import {serviceClasses} from '../../src/config/types.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {keepQuestion, parseQuestion, questionVersion} from '../../src/arbitration/question.ts';
-import type {JudgeQuestion} from '../../src/arbitration/types.ts';
+import type {JudgeQuestion} from '../../src/judge/types.ts';
 import {naming} from '../naming.ts';
 import {expiredDisk, questionOf, silentLink} from './question.ts';
 

@@ -1,6 +1,6 @@
 /** A question to the judge in which the other node is silent, and nothing else is known. */
 
-import {judge} from '../../src/ownership/judge.ts';
+import {judge} from '../../src/judge/judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,
@@ -10,7 +10,7 @@ import type {
   PeerEvidence,
   QuorumEvidence,
   Verdict,
-} from '../../src/arbitration/types.ts';
+} from '../../src/judge/types.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 
 export const silentLink: LinkEvidence = {

@@ -5,7 +5,7 @@
 
 import {existsSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import type {PeerEvidence} from '../../src/arbitration/types.ts';
+import type {PeerEvidence} from '../../src/judge/types.ts';
 import {ask, expiredDisk, freshLink, silentLink, verdictOn} from './question.ts';
 import type {Change} from './question.ts';
 

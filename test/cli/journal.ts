@@ -1,7 +1,7 @@
 /** A journal of verdicts as the daemon writes it, for tests of what reads one. */
 
 import {mkdirSync, writeFileSync} from 'node:fs';
-import {judge} from '../../src/ownership/judge.ts';
+import {judge} from '../../src/judge/judge.ts';
 import {keepQuestion} from '../../src/arbitration/question.ts';
 import {chainOrigin, linkRecord} from '../../src/journal/chain.ts';
 import {sha256Text} from '../../src/journal/io/journal-directory.ts';

@@ -158,7 +158,7 @@ describe('docs/architecture.md', () => {
     });
     const simulated = walks
       .flatMap(stationsBelow)
-      .filter((station) => /^src\/(?:engine|ownership|failover\/plan)/.test(fileOf(station)))
+      .filter((station) => /^src\/(?:engine|ownership|judge|failover\/plan)/.test(fileOf(station)))
       .map(({name}) => name);
     expect(simulated.length).toBeGreaterThan(10);
     expect(simulated.filter((name) => !called.has(name))).toEqual([]);

@@ -17,12 +17,12 @@ const context = {service: 'SVC', node: 'NODE', peer: 'NODE'};
 const commandsOf = (reason: string): readonly string[] =>
   remediesFor(reason as ReasonCode, context);
 
-const judging = /\/(?:propose-start|rank|ownership\/[\w-]+)\.ts$/;
+const judging = /\/(?:propose-start|rank|(?:ownership|judge)\/[\w-]+)\.ts$/;
 
 /** Reasons that the engine and the judge give for waiting or refusing. */
 function waitingReasons(): readonly string[] {
   const pattern = /(?:\bno|frozen|wait|refusal)\(\s*(?:'\w+',\s*)?'([a-z-]+)'/g;
-  const given = readFiles('src/engine', 'src/ownership', 'src/arbitration')
+  const given = readFiles('src/engine', 'src/ownership', 'src/judge', 'src/arbitration')
     .filter(({path}) => judging.test(path))
     .flatMap((file) => [...file.text.matchAll(pattern)].map((match) => match[1]!));
   return [...new Set(given)].filter((reason) => reason in reasons);

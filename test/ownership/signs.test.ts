@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {keepQuestion, parseQuestion} from '../../src/arbitration/question.ts';
-import type {PeerEvidence} from '../../src/arbitration/types.ts';
+import type {PeerEvidence} from '../../src/judge/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {arbiter, ask, expiredDisk, questionOf, silentLink} from '../arbitration/question.ts';
 

@@ -56,7 +56,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a lease that nothing enforces passes for proof',
-    file: 'ownership/judge.ts',
+    file: 'judge/judge.ts',
     find: 'if (unguarded === undefined || lease?.decision',
     replace: 'if (unguarded !== null || lease?.decision',
     by: {scenario: 'guard-no-reset'},

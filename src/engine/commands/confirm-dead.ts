@@ -13,7 +13,7 @@ import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/end
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isAlive} from '../../state/peer.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
-import {signOfLife} from '../../ownership/signs-of-life.ts';
+import {signOfLife} from '../../judge/signs-of-life.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';

@@ -3,7 +3,7 @@
  * from no order enters the record: one of the daemon itself, or one that release 0.2 has saved.
  */
 
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
+import {proofNeeded, proofRank} from '../../judge/types.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {forceStandby} from '../resources/standby.ts';

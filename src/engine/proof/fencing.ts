@@ -26,7 +26,7 @@ import type {Asked, Input} from '../../state/types.ts';
 import type {FenceView} from '../../state/view.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
-import {signOfLife} from '../../ownership/signs-of-life.ts';
+import {signOfLife} from '../../judge/signs-of-life.ts';
 import {remember} from '../../ownership/epoch.ts';
 
 /**

@@ -6,7 +6,7 @@
  */
 
 import {keepQuestion} from '../../arbitration/question.ts';
-import type {Verdict} from '../../arbitration/types.ts';
+import type {Verdict} from '../../judge/types.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {judgedBurst, judgedEveryMs, judgedNamesMax} from '../../base/common/limits.ts';
 import {record} from '../../state/emit.ts';

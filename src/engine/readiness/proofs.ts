@@ -3,7 +3,7 @@
  * now. Readiness and "takeover possible" both come from here. No verdict does.
  */
 
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
+import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {resetBarrier} from '../../config/check/guard.ts';
 import {isAcross} from '../../config/service/sites.ts';
 import {takeoverOf, type Takeover} from '../../config/times/takeover.ts';
@@ -21,7 +21,7 @@ export const allMeans: Means = {isConnected: true, hasLease: true, hasFence: tru
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
 /**
- * This follows ownership/judge-fence.ts: a node that can not use its disks or its etcd may be the
+ * This follows judge/judge-fence.ts: a node that can not use its disks or its etcd may be the
  * one that is cut off, so it does not fence either.
  */
 export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {

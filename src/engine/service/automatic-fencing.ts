@@ -11,7 +11,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {proofNeeded, proofRank} from '../../arbitration/types.ts';
+import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {biasMs} from '../../config/times/fence-time.ts';
 import {isAcross} from '../../config/service/sites.ts';
 import type {ServiceClass} from '../../config/types.ts';

@@ -4,7 +4,7 @@
  */
 
 import {isByOrder} from '../../config/service/placement.ts';
-import {proofRank, type ProofClass, type Verdict} from '../../arbitration/types.ts';
+import {proofRank, type ProofClass, type Verdict} from '../../judge/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../../state/emit.ts';

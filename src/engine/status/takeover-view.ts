@@ -3,7 +3,7 @@
  * would have. A passive node knows that from its own tests. The active node is told by the others.
  */
 
-import {proofRank} from '../../arbitration/types.ts';
+import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/service/sites.ts';
 import type {Takeover} from '../../config/times/takeover.ts';
 import {lacksCopy} from '../../ownership/copies.ts';

@@ -5,8 +5,8 @@
  * verdict can change.
  */
 
-import {judge} from '../../ownership/judge.ts';
-import type {Verdict} from '../../arbitration/types.ts';
+import {judge} from '../../judge/judge.ts';
+import type {Verdict} from '../../judge/types.ts';
 import {shotOf} from './fencing.ts';
 import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';
 import type {Phase} from './evidence.ts';

@@ -13,7 +13,7 @@ import type {
   JudgeQuestion,
   LinkEvidence,
   QuorumEvidence,
-} from '../../arbitration/types.ts';
+} from '../../judge/types.ts';
 import {holdOf} from '../../config/times/guard-hold.ts';
 import {
   contenderWaitMs,

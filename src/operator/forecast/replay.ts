@@ -4,9 +4,9 @@
  * the rules change, the release notes must say so.
  */
 
-import {judge} from '../../ownership/judge.ts';
+import {judge} from '../../judge/judge.ts';
 import {parseQuestion} from '../../arbitration/question.ts';
-import type {JudgeQuestion} from '../../arbitration/types.ts';
+import type {JudgeQuestion} from '../../judge/types.ts';
 
 /** The fields of a recorded verdict that `ha replay` needs. */
 export interface VerdictRecord {

@@ -1,5 +1,5 @@
 import type {ReasonCode} from '../base/common/reasons.ts';
-import type {ProofClass, Verdict} from '../arbitration/types.ts';
+import type {ProofClass, Verdict} from './types.ts';
 
 /** The result of one takeover rule: a verdict without its list of evidence. */
 export interface Part {

@@ -8,7 +8,7 @@
 import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
-import type {PeerEvidence} from '../arbitration/types.ts';
+import type {PeerEvidence} from './types.ts';
 
 /**
  * Permits the takeover if the peer must have lost quorum, and otherwise waits. Loss of quorum is a

@@ -10,7 +10,7 @@
 import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
-import type {DiskEvidence, PeerEvidence} from '../arbitration/types.ts';
+import type {DiskEvidence, PeerEvidence} from './types.ts';
 
 /**
  * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no

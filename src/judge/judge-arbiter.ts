@@ -9,7 +9,7 @@
 import {formatAge} from '../base/common/duration.ts';
 import type {Part} from './part.ts';
 import {restOfPromise} from './promise-rest.ts';
-import type {PeerEvidence} from '../arbitration/types.ts';
+import type {PeerEvidence} from './types.ts';
 
 /**
  * Decides from the arbiter's entries whether to take over, wait or refuse. Returns null if no

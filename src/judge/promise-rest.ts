@@ -1,4 +1,4 @@
-import type {PeerEvidence} from '../arbitration/types.ts';
+import type {PeerEvidence} from './types.ts';
 
 /**
  * Returns for how many more ms the peer's services might still be running. By acknowledging the

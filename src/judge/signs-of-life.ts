@@ -4,7 +4,7 @@
  * out, so this is asked before any proof is weighed.
  */
 
-import type {LinkEvidence, PeerEvidence} from '../arbitration/types.ts';
+import type {LinkEvidence, PeerEvidence} from './types.ts';
 import type {Part} from './part.ts';
 import {formatAge} from '../base/common/duration.ts';
 import {refusal} from './part.ts';

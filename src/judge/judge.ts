@@ -16,7 +16,7 @@ import {judgeDisks} from './judge-disk.ts';
 import {judgeQuorum} from './judge-quorum.ts';
 import {judgeFence, sayFenceFailed} from './judge-fence.ts';
 import type {Part} from './part.ts';
-import {proofNeeded, proofRank} from '../arbitration/types.ts';
+import {proofNeeded, proofRank} from './types.ts';
 import type {
   Evidence,
   JudgeQuestion,
@@ -24,7 +24,7 @@ import type {
   PeerEvidence,
   ProofClass,
   Verdict,
-} from '../arbitration/types.ts';
+} from './types.ts';
 import {isFresh, restOfDisk, signOfLife} from './signs-of-life.ts';
 import {refusal, take} from './part.ts';
 

@@ -4,10 +4,9 @@
  * null or an empty list.
  */
 
-import type {ServiceClass} from '../config/types.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {ProofClass} from '../base/common/proof.ts';
+import type {ProofClass, proofNeeded} from '../base/common/proof.ts';
 
 export {proofClasses, proofNeeded, proofRank} from '../base/common/proof.ts';
 export type {ProofClass} from '../base/common/proof.ts';
@@ -212,7 +211,7 @@ export interface OwnEvidence {
 
 export interface JudgeQuestion {
   readonly service: ServiceName;
-  readonly serviceClass: ServiceClass;
+  readonly serviceClass: keyof typeof proofNeeded;
   readonly takeover: 'proven' | 'manual';
   readonly peer: PeerEvidence;
   readonly own: OwnEvidence;

@@ -5,8 +5,8 @@
  */
 
 import type {Part} from './part.ts';
-import {proofNeeded, proofRank} from '../arbitration/types.ts';
-import type {JudgeQuestion} from '../arbitration/types.ts';
+import {proofNeeded, proofRank} from './types.ts';
+import type {JudgeQuestion} from './types.ts';
 
 /**
  * Returns the decision to fence the peer. Returns null if the peer should not be fenced, and the
