@@ -207,7 +207,7 @@ inline useDisk(n, other) {
 #define rightHolds(n) (leaseHolds(n) || echo[n] < DEAD || longLeft[n] > STOP)
 #endif
 
-/* src/judge/judge-disk.ts: what the disk proves to n. */
+/* src/judge/leases.ts: what the disk proves to n. */
 #ifdef BLIND          /* planted: a slot that cannot be read counts as unchanged */
 #define diskProves(n) (seen[n] && same[n] >= waitOf(n))
 #else

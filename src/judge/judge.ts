@@ -11,12 +11,7 @@
 
 import {proofMeanings, byAddition} from '../base/common/proof.ts';
 import type {ReasonCode} from '../base/common/reasons.ts';
-import {judgeArbiter, judgeLeases} from './judge-arbiter.ts';
-import {judgeDisks} from './judge-disk.ts';
-import {judgeQuorum} from './judge-quorum.ts';
-import {judgeFence, sayFenceFailed} from './judge-fence.ts';
-import type {Part} from './part.ts';
-import {proofNeeded, proofRank} from './types.ts';
+import {proofNeeded, proofRank, refusal, take, type Part} from './types.ts';
 import type {
   Evidence,
   JudgeQuestion,
@@ -26,7 +21,7 @@ import type {
   Verdict,
 } from './types.ts';
 import {isFresh, restOfDisk, signOfLife} from './signs-of-life.ts';
-import {refusal, take} from './part.ts';
+import {judgeLeases} from './leases.ts';
 
 /**
  * The verdict on one peer for one service, with its reason, the rules that decided, and the
@@ -166,10 +161,7 @@ function judgeProof(question: JudgeQuestion): Part {
   // A peer that announced maintenance keeps its services running after its lease expires, so its
   // lease proves nothing. `judgeWords` has already handled a maintenance that is still in progress.
   // So any maintenance that is seen here has run past its announced end.
-  const lease =
-    peer.keepingMs === null
-      ? enforced(peer, judgeLeases([judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)]))
-      : overdue(peer);
+  const lease = peer.keepingMs === null ? enforced(peer, judgeLeases(peer)) : overdue(peer);
   if (lease?.decision === 'take' && isEnough(question, lease)) return enough(question, lease);
   return judgeFence(question, lease) ?? sayFenceFailed(question, judgeRest(question, lease));
 }
@@ -297,4 +289,49 @@ function gather(peer: PeerEvidence): Evidence[] {
   const says = arbiter.markedMs === null ? (arbiter.present ? 'alive' : 'no lease') : 'marked out';
   const third = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
   return [...links, ...disks, third];
+}
+
+/**
+ * Returns the decision to fence the peer (rule D10), or null. A node with faults of its own never
+ * fences, because it may be the one that is cut off. `disk` is the decision from all leases.
+ */
+function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
+  const {peer, own, serviceClass, takeover} = question;
+  const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
+  const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
+  // The peer is already being fenced, perhaps by order of an operator. So this node waits for the
+  // result.
+  if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
+  if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return null;
+  if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
+  const isCut = own.isolated || own.pingReachable === false;
+  if (peer.keepingMs !== null || isCut || disk?.reason === 'disk-unreadable') return null;
+  // A peer that renews its lease in the arbiter is alive, so it is not fenced. A node that cannot
+  // reach the arbiter may be cut off itself, so it must not fence others.
+  if (peer.arbiter?.present === true || disk?.reason === 'arbiter-unreachable') return null;
+  return {...base, detail: `${peer.node} is silent and will be fenced`};
+}
+
+/**
+ * Extends the message of a refused takeover with the reason why fencing did not help: either
+ * fencing failed, or it is paused because the peer was fenced recently.
+ */
+function sayFenceFailed(question: JudgeQuestion, part: Part): Part {
+  const {peer, own} = question;
+  const {fence, node} = peer;
+  const isTold = fence === 'failed' || fence === 'damped';
+  if (!isTold || own.isolated || part.decision !== 'refuse') return part;
+  const clauses = [...part.clauses, 'D10'];
+  if (fence === 'damped') {
+    // Automatic fencing is paused because the peer was fenced recently. Mention the pause only if
+    // this node would otherwise fence the peer. In any other case, the message could lead the
+    // operator to fence the peer by hand when that is not safe. To find out, ask `judgeFence` as if
+    // there were no pause.
+    if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
+    const pause = 'will not be fenced again automatically for a while';
+    const text = `${node} was fenced recently, and ${pause}`;
+    return {...part, reason: 'fenced-recently', detail: `${text}; ${part.detail}`, clauses};
+  }
+  const detail = `${node} is silent and could not be fenced; ${part.detail}`;
+  return {...part, reason: 'fence-failed', detail, clauses};
 }

@@ -4,10 +4,8 @@
  * out, so this is asked before any proof is weighed.
  */
 
-import type {LinkEvidence, PeerEvidence} from './types.ts';
-import type {Part} from './part.ts';
 import {formatAge} from '../base/common/duration.ts';
-import {refusal} from './part.ts';
+import {refusal, type LinkEvidence, type Part, type PeerEvidence} from './types.ts';
 
 /** Returns the refusal for the first sign of life, or null if there is none. */
 export function signOfLife(peer: PeerEvidence): Part | null {

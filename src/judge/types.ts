@@ -7,6 +7,7 @@
 import type {Cause} from '../base/common/words.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ProofClass, proofNeeded} from '../base/common/proof.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
 
 export {proofClasses, proofNeeded, proofRank} from '../base/common/proof.ts';
 export type {ProofClass} from '../base/common/proof.ts';
@@ -235,4 +236,26 @@ export interface Verdict {
   /** The rules of docs/safety.md that led to this decision, such as D4 and D7. */
   readonly clauses: readonly string[];
   readonly evidence: readonly Evidence[];
+}
+
+/** The result of one takeover rule: a verdict without its list of evidence. */
+export interface Part {
+  readonly decision: Verdict['decision'];
+  readonly reason: ReasonCode;
+  readonly detail: string;
+  readonly clauses: readonly string[];
+  readonly proof?: ProofClass;
+  readonly waitMs?: number;
+}
+
+export function take(proof: ProofClass, reason: ReasonCode, detail: string, clause: string): Part {
+  return {decision: 'take', proof, reason, detail, clauses: [clause]};
+}
+
+export function refusal(
+  decision: 'hold' | 'refuse' | 'wait' | 'fence',
+  reason: ReasonCode,
+  ...rest: [string, string]
+): Part {
+  return {decision, reason, detail: rest[0], clauses: [rest[1]]};
 }

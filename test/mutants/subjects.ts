@@ -8,11 +8,7 @@ const judged = [
 const subjects: Readonly<Record<string, readonly string[]>> = {
   'fsm/service-machine.ts': ['test/fsm/service-machine.test.ts'],
   'judge/judge.ts': judged,
-  'judge/judge-arbiter.ts': judged,
-  'judge/judge-disk.ts': judged,
-  'judge/judge-fence.ts': judged,
-  'judge/judge-quorum.ts': judged,
-  'judge/promise-rest.ts': judged,
+  'judge/leases.ts': judged,
   'judge/signs-of-life.ts': judged,
   'arbitration/question.ts': judged,
   'arbitration/etcd-answer.ts': ['test/arbitration/etcd-answer.test.ts'],

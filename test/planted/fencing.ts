@@ -63,14 +63,14 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'a node that may be cut off itself fires',
-    file: 'judge/judge-fence.ts',
+    file: 'judge/judge.ts',
     find: 'own.isolated || own.pingReachable === false',
     replace: 'own.isolated',
     by: {scenario: 'fence-withheld-by-ping'},
   },
   {
     name: 'who renews its lease in the arbiter is fenced',
-    file: 'judge/judge-fence.ts',
+    file: 'judge/judge.ts',
     find: 'peer.arbiter?.present === true || ',
     replace: '',
     by: {scenario: 'fence-withheld-by-etcd'},

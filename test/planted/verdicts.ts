@@ -20,14 +20,14 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'the disk lease needs no attested watchdog',
-    file: 'judge/judge-disk.ts',
+    file: 'judge/leases.ts',
     find: 'usable.every((disk) => disk.watchdogMs > 0)',
     replace: 'usable.length > 0',
     by: {scenario: 'kill-with-disk-lease'},
   },
   {
     name: 'a promise by link is not waited out',
-    file: 'judge/judge-disk.ts',
+    file: 'judge/leases.ts',
     find: '    ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),\n',
     replace: '',
     by: {scenario: 'promise-then-silence'},
@@ -35,14 +35,14 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'who loses the promise is taken to stop at once',
-    file: 'judge/promise-rest.ts',
+    file: 'judge/leases.ts',
     find: 'link.deadMs + stopMs - silent(link)',
     replace: 'link.deadMs - silent(link)',
     by: {scenario: 'promise-then-silence'},
   },
   {
     name: 'the slot counts as unchanged since the last look',
-    file: 'judge/judge-disk.ts',
+    file: 'judge/leases.ts',
     find: 'return unchangedMs(disk) - (disk.readAgeMs ?? Infinity);',
     replace: 'return unchangedMs(disk);',
     by: {scenario: 'partition-then-disk'},

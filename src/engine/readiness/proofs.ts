@@ -21,7 +21,7 @@ export const allMeans: Means = {isConnected: true, hasLease: true, hasFence: tru
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
 /**
- * This follows judge/judge-fence.ts: a node that can not use its disks or its etcd may be the
+ * This follows judge/judge.ts: a node that can not use its disks or its etcd may be the
  * one that is cut off, so it does not fence either.
  */
 export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {

@@ -1,0 +1,221 @@
+/**
+ * Decides whether a silent peer must have stopped its services, because its leases have ended. All
+ * times are measured with this node's clock. What this node can not use proves nothing.
+ * - Disk: a node that is cut off may run services only while it can write to its slot. So a slot
+ *   that stays unchanged for long enough is a proof.
+ * - Arbiter: a missing lease is not enough, because the peer could get a new one at any moment. So
+ *   this node first writes a takeover mark, which denies it one until it has stopped its services.
+ *   The write succeeds only if the peer has used the arbiter before and has no lease now.
+ * - Majority: a node may run services only while a majority acknowledges its heartbeats. So it is a
+ *   proof if a majority, including this node, has not heard the peer for long enough.
+ */
+
+import {formatAge} from '../base/common/duration.ts';
+import type {DiskEvidence, Part, PeerEvidence} from './types.ts';
+
+/**
+ * Combines the decisions from the disk lease, the arbiter and the node majority into one. The most
+ * cautious one wins: a refusal comes first, then a wait. If all permit the takeover, the weakest of
+ * their proofs is used.
+ */
+export function judgeLeases(peer: PeerEvidence): Part | null {
+  const parts = [judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)];
+  const leases = parts.filter((part) => part !== null);
+  const refused = leases.find((part) => part.decision === 'refuse');
+  if (refused !== undefined) return refused;
+  const waits = leases.filter((part) => part.decision === 'wait');
+  const longest = waits.find((part) => part.waitMs === undefined) ?? waits[0];
+  if (longest !== undefined) {
+    const waitMs = Math.max(0, ...waits.map((part) => part.waitMs ?? 0));
+    return longest.waitMs === undefined ? longest : {...longest, waitMs};
+  }
+  const [first, ...others] = leases;
+  if (first === undefined) return null;
+  return others.reduce((weaker, part): Part => {
+    const isWeaker = (part.proof ?? 'P0') < (weaker.proof ?? 'P0');
+    const base = isWeaker ? part : weaker;
+    const clauses = [...new Set([...weaker.clauses, ...part.clauses])];
+    return {...base, detail: `${weaker.detail}; ${part.detail}`, clauses};
+  }, first);
+}
+
+/**
+ * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no
+ * heartbeat disk is configured.
+ */
+function judgeDisks(peer: PeerEvidence): Part | null {
+  if (peer.disks.length === 0) return null;
+  const usable = peer.disks.filter(isUsable);
+  // A majority of the disks must be usable: two of three, both of two, or the only one.
+  if (usable.length * 2 <= peer.disks.length) {
+    const unusable = peer.disks.filter((disk) => !isUsable(disk));
+    const foul = peer.disks.find((disk) => disk.fault !== null);
+    const why =
+      foul?.fault ??
+      'this node can not read the disk, can not write to it, ' +
+        `or has not yet seen a heartbeat of ${peer.node} on it`;
+    const verb = unusable.length === 1 ? 'proves' : 'prove';
+    const detail = `${names(unusable)} ${verb} nothing: ${why}`;
+    return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
+  }
+  const waitMs = Math.max(
+    ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
+    ...usable.map((disk) => restOfPromise(peer, disk.stopMs)),
+  );
+  const lease = usable.some((disk) => disk.isLong) ? 'long lease of the last node' : 'lease of';
+  const rest = `the ${lease} ${peer.node} on ${names(usable)} may still be valid`;
+  const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
+  if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
+  if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
+    return {...wait, detail: `${rest}; this node is waiting for its next read of the disk`};
+  }
+  const attested = usable.every((disk) => disk.watchdogMs > 0);
+  return {
+    decision: 'take',
+    proof: attested ? 'P3' : 'P2',
+    reason: 'disk-lease-expired',
+    detail:
+      `the disk heartbeat of ${peer.node} on ${names(usable)} has not changed for ` +
+      `${formatAge(Math.min(...usable.map(seenUnchangedMs)))}, longer than its lease`,
+    clauses: [attested ? 'D6' : 'D7'],
+  };
+}
+
+/**
+ * True if this node has recently read and written the disk, and has seen a valid record of the peer
+ * on it.
+ */
+function isUsable(disk: DiskEvidence): boolean {
+  const readable = disk.readAgeMs !== null && disk.readAgeMs < disk.deadMs;
+  const writable = disk.writeAgeMs !== null && disk.writeAgeMs < disk.deadMs;
+  return readable && writable && disk.watchedMs > 0 && disk.fault === null;
+}
+
+/**
+ * How long the peer's disk heartbeat had been unchanged at this node's last read. The time since
+ * that read is not counted, because the peer may have written since.
+ */
+function seenUnchangedMs(disk: DiskEvidence): number {
+  return unchangedMs(disk) - (disk.readAgeMs ?? Infinity);
+}
+
+function unchangedMs(disk: DiskEvidence): number {
+  return Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs);
+}
+
+function names(disks: readonly DiskEvidence[]): string {
+  return disks.map((disk) => disk.medium).join(', ');
+}
+
+/**
+ * Decides from the arbiter's entries whether to take over, wait or refuse. Returns null if no
+ * arbiter is configured.
+ */
+function judgeArbiter(peer: PeerEvidence): Part | null {
+  const {arbiter} = peer;
+  if (arbiter === null) return null;
+  const {medium, fault, member} = arbiter;
+  if (fault !== null) {
+    const detail = `${medium} proves nothing about ${peer.node}: ${fault}`;
+    return {decision: 'refuse', reason: 'arbiter-unreachable', detail, clauses: ['D13']};
+  }
+  if (member === null) {
+    const detail = `${peer.node} never had a lease in ${medium}, so a missing lease proves nothing`;
+    return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
+  }
+  if (member.keeping) {
+    const detail = `${peer.node} has recorded in ${medium} that it left its services running`;
+    return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
+  }
+  const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
+  const restMs = restOfPromise(peer, arbiter.stopMs);
+  if (restMs > 0) {
+    const rest = formatAge(restMs);
+    const detail = `${peer.node} might need another ${rest} to stop its services`;
+    return {...wait, detail, waitMs: restMs};
+  }
+  if (arbiter.markedMs === null) {
+    const detail = arbiter.present
+      ? `${peer.node} holds its lease in ${medium}`
+      : `the lease of ${peer.node} in ${medium} has ended, ` +
+        `but this node has not yet marked ${peer.node} as dead in ${medium}`;
+    return {...wait, detail};
+  }
+  const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
+  if (waitMs <= 0) return takeMarked(peer, arbiter.markedMs);
+  const lease = `the long lease of the last node ${peer.node} in ${medium}`;
+  return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
+}
+
+/**
+ * Permits the takeover after this node has written its takeover mark in etcd. `markedMs` is the age
+ * of the mark. etcd accepts the mark only after the peer's lease has expired, so the peer must have
+ * stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3 after
+ * `resetMs`: by then, a peer that failed to stop has been reset.
+ */
+function takeMarked(peer: PeerEvidence, markedMs: number): Part {
+  const {medium, resetMs, member} = peer.arbiter!;
+  const ago = formatAge(markedMs);
+  const noted = `this node marked ${peer.node} as dead in the arbiter ${ago} ago`;
+  const detail = `the lease of ${peer.node} in ${medium} has ended; ${noted}`;
+  const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
+  if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
+  // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must
+  // wait for the rest of `resetMs`.
+  const waitMs = (member?.extraMs ?? 0) + resetMs - markedMs;
+  if (waitMs > 0) return {...take, proof: 'P2', clauses: ['D12', 'D7'], waitMs};
+  return {...take, proof: 'P3', clauses: ['D12', 'D6']};
+}
+
+/**
+ * Permits the takeover if the peer must have lost quorum, and otherwise waits. Loss of quorum is a
+ * proof only if it makes a node stop its services. So this returns null unless the option
+ * `no_quorum` is `stop` or `self-fence`.
+ */
+function judgeQuorum(peer: PeerEvidence): Part | null {
+  const {quorum} = peer;
+  if (quorum === null) return null;
+  const {needed, waitMs, stopMs, stepMs} = quorum;
+  const longestFirst = quorum.quietMs.toSorted((left, right) => right - left);
+  const quietMs = longestFirst[needed - 1];
+  const wait = {decision: 'wait', reason: 'quorum-wait', clauses: ['D22']} as const;
+  if (quietMs === undefined) {
+    const count = longestFirst.length;
+    const detail =
+      `a takeover needs ${needed} nodes to confirm ` +
+      `that ${peer.node} is silent (so far: ${count})`;
+    return {...wait, detail};
+  }
+  const restMs = Math.max(waitMs - quietMs, restOfPromise(peer, stopMs));
+  if (restMs > 0) {
+    const age = formatAge(restMs);
+    const detail =
+      `${peer.node} was recently in contact with a majority, so its services might run for ` +
+      `another ${age}`;
+    // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
+    // change the result.
+    return {...wait, detail, waitMs: Math.max(restMs, stepMs)};
+  }
+  const detail =
+    `${needed} nodes have not heard from ${peer.node} for ${formatAge(quietMs)}, ` +
+    `so ${peer.node} has lost its majority`;
+  return {
+    decision: 'take',
+    proof: 'P2',
+    reason: 'quorum-granted',
+    detail,
+    clauses: ['D22', 'D7'],
+  };
+}
+
+/**
+ * Returns for how many more ms the peer's services might still be running. By acknowledging the
+ * peer's last heartbeat, this node promised not to take over for one dead time. Relying on that
+ * promise, the peer keeps running its services for that long, even if it has lost its lease. It
+ * then needs up to `stopMs` to stop them (rule I13 in docs/safety.md).
+ */
+function restOfPromise(peer: PeerEvidence, stopMs: number): number {
+  const silent = (link: PeerEvidence['links'][number]): number =>
+    Math.min(link.ageMs ?? Infinity, link.watchedMs);
+  return Math.max(0, ...peer.links.map((link) => link.deadMs + stopMs - silent(link)));
+}
