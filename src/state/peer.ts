@@ -9,6 +9,7 @@ import type {NodeState} from './view.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigWord} from './change.ts';
 import type {Answered} from './readiness.ts';
+import type {Means} from '../config/times/takeover.ts';
 
 /** What another node reports about one service. */
 export interface PeerClaim {
@@ -120,14 +121,6 @@ export interface PeerRuntime {
   complete: boolean;
   /** The last verdicts about the node, one for each class of services. */
   readonly judged: Map<ServiceClass, JudgedRuntime>;
-}
-
-/** Which means of proof this node has against a peer. */
-export interface Means {
-  /** False while the ping targets do not answer. */
-  readonly isConnected: boolean;
-  readonly hasLease: boolean;
-  readonly hasFence: boolean;
 }
 
 /** A verdict, and the input from which it was computed. */

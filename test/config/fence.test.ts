@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {namedPaths} from '../../src/config/parse.ts';
 import {inequalities} from '../../src/config/times/rules.ts';
-import {gradeOf, takeoverOf} from '../../src/config/times/takeover.ts';
+import {allMeans, gradeOf, takeoverOf} from '../../src/config/times/takeover.ts';
 import {accept, filesOf, parse, render, twoLinks, webService} from './support.ts';
 
 const fenced = (text: string): string => `${twoLinks}${text}`;
@@ -215,6 +215,18 @@ describe('fencing of every node', () => {
     // Silence 5.05 s, delay 10 s + 2.05 s, two tries of 10 s, and the stall bound.
     expect(takeover.worstMs).toBe(5_050 + 12_050 + 20_000 + 1_000);
     expect(gradeOf(config)).toBe('B');
+  });
+
+  it.each([
+    ['all pass their tests', {}, 'P4'],
+    ['the device fails its test', {hasFence: false}, 'P2'],
+    ['this node may be the one that is cut off', {isConnected: false}, 'P2'],
+    ['this node can not use the disk', {badDiskCount: 1}, 'P1'],
+  ])('counts as the judge would count it if %s', (_title, change, proof) => {
+    const text = `${every('')}[hb#3]\ntype = disk\ndevice = /dev/shared\n`;
+    const means = {...allMeans, ...change};
+    const takeover = takeoverOf(accept({...data, 'cluster.conf': text}), 'data', {means});
+    expect(takeover).toMatchObject({proof, possible: proof === 'P4'});
   });
 
   it('is grade A together with a lease and a watchdog', () => {

@@ -1,14 +1,17 @@
 /**
  * Predicts how a service is taken over from a node that has died without notice: which proof is
- * used, and how long the takeover can take. The table `sources` lists the ways to get a proof.
+ * used, and how long the takeover can take. Whether a proof counts is asked of the real judge.
  */
 
-import type {NodeName} from '../../base/common/ids.ts';
+import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {proofNeeded as needs, proofRank} from '../../base/common/proof.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
+import {expiryMs, healthyMs, questionAt, rereadMs} from './silence.ts';
+import {judge} from '../../judge/judge.ts';
+import type {JudgeQuestion, PeerEvidence} from '../../judge/types.ts';
 
 /**
  * How well a configuration protects data, judged by what it can prove about a silent node:
@@ -48,10 +51,26 @@ export interface Takeover {
   readonly parts: readonly TakeoverPart[];
 }
 
-/**
- * Options for a forecast: the nodes to consider, and the watchdogs and fence devices that can not
- * be relied on. By default, all nodes are considered and all configured devices count as working.
- */
+/** Which of the configured means of proof pass their tests on the node that would take over. */
+export interface Means {
+  /** False while the ping targets do not answer. */
+  readonly isConnected: boolean;
+  readonly badDiskCount: number;
+  readonly hasArbiter: boolean;
+  /** False if the other node has never had a lease in the arbiter. */
+  readonly isMember: boolean;
+  readonly hasFence: boolean;
+}
+
+export const allMeans: Means = {
+  isConnected: true,
+  badDiskCount: 0,
+  hasArbiter: true,
+  isMember: true,
+  hasFence: true,
+};
+
+/** Options for a forecast. By default it is about all nodes, and all devices work. */
 export interface Among {
   /** The nodes that can run the service. */
   readonly nodes?: readonly NodeName[];
@@ -60,8 +79,7 @@ export interface Among {
    * machine stops while the machine is paused.
    */
   readonly weak?: ReadonlySet<NodeName>;
-  /** Nodes that can not be fenced now, although a fence device is configured. */
-  readonly unfenced?: ReadonlySet<NodeName>;
+  readonly means?: Means;
   /** True if the service may outlive its lease. Only a watchdog then makes the lease a proof. */
   readonly unguarded?: boolean;
 }
@@ -70,70 +88,17 @@ interface Question extends Required<Among> {
   readonly config: ClusterConfig;
 }
 
-/** A source that can prove that a silent node no longer runs services. */
+/** A way to a proof that a silent node no longer runs services. */
 interface ProofSource {
   readonly name: string;
   readonly proof: ProofClass;
-  readonly isThere: (question: Question) => boolean;
+  /** What the judge then knows. */
+  readonly evidence: JudgeQuestion;
   /**
    * Returns the waits that are needed to obtain this proof. The steps in an inner list run one
    * after the other. The inner lists run in parallel, so the longest one gives the total time.
    */
   readonly waits: (question: Question) => readonly (readonly TakeoverPart[])[];
-}
-
-/**
- * How long etcd may take to remove an expired lease, ms. It checks for expired leases twice a
- * second, and removes them one by one.
- */
-export const expiryMs = 1_000;
-
-const nothing = (): readonly (readonly TakeoverPart[])[] => [];
-
-/** The sources of a proof, the weakest first. */
-const sources: readonly ProofSource[] = [
-  {name: 'silence', proof: 'P0', isThere: () => true, waits: nothing},
-  {
-    name: 'carrier on our links',
-    proof: 'P1',
-    isThere: ({config}) => config.links.length > 0,
-    waits: nothing,
-  },
-  ...leaseSources('disk lease', ({disks, arbiter}) => disks.length > 0 && arbiter === null),
-  ...leaseSources('etcd lease', ({disks, arbiter}) => disks.length === 0 && arbiter !== null),
-  // If a disk and an arbiter are configured, a node may run services while either lease is valid.
-  // So the other node waits until both leases have expired.
-  ...leaseSources(
-    'disk and etcd lease',
-    ({disks, arbiter}) => disks.length > 0 && arbiter !== null,
-  ),
-  {
-    name: 'node majority',
-    proof: 'P2',
-    isThere: ({config, unguarded}) => config.quorum?.leaseMs != null && !unguarded,
-    waits: quorumWaits,
-  },
-  {name: 'fencing', proof: 'P4', isThere: isFenced, waits: fenceWaits},
-];
-
-function leaseSources(
-  name: string,
-  has: (config: ClusterConfig) => boolean,
-): readonly ProofSource[] {
-  return [
-    {
-      name,
-      proof: 'P2',
-      isThere: ({config, unguarded}) => has(config) && !unguarded,
-      waits: leaseWaits,
-    },
-    {
-      name: `${name} and watchdog`,
-      proof: 'P3',
-      isThere: (question) => has(question.config) && isWatched(question),
-      waits: leaseWaits,
-    },
-  ];
 }
 
 export function takeoverOf(
@@ -147,21 +112,18 @@ export function takeoverOf(
     config,
     isUnwatched ? {...among, weak: new Set(config.nodes)} : among,
   );
-  const present = sources.filter((source) => source.isThere(question));
-  const proof = strongest(present);
-  const proofNeeded = needs[serviceClass];
+  const present = sourcesOf(question);
+  const {takeover} = config;
   const enough = present
-    .filter((source) => proofRank(source.proof) >= proofRank(proofNeeded))
+    .filter(({evidence}) => judge({...evidence, serviceClass, takeover}).decision === 'take')
     .map((source) => ({source, parts: partsOf(question, source)}));
-  const isAllowed = config.takeover === 'proven' && question.nodes.length > 1;
-  // Pick the fastest source among those whose proof is strong enough. On a tie, pick the later one
-  // in the list, which has the stronger proof.
+  // Pick the fastest source. On a tie, pick the later one, which has the stronger proof.
   const first = enough.reduce<(typeof enough)[number] | null>(
     (best, one) => (best === null || sumOf(one.parts) <= sumOf(best.parts) ? one : best),
     null,
   );
-  const base = {serviceClass, proofNeeded, proof};
-  if (!isAllowed || first === null) {
+  const base = {serviceClass, proofNeeded: needs[serviceClass], proof: present.at(-1)!.proof};
+  if (first === null || question.nodes.length < 2) {
     return {...base, source: 'none', possible: false, worstMs: null, parts: []};
   }
   const {source, parts} = first;
@@ -170,33 +132,73 @@ export function takeoverOf(
 
 /** The grade of the configuration for these nodes, regardless of the class of a service. */
 export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
-  const question = questionOf(config, among);
-  const present = sources.filter((source) => source.isThere(question));
-  const proofs = new Set(present.map(({proof}) => proof));
-  if (proofs.has('P4') && proofs.has('P3')) return 'A';
-  const rank = proofRank(strongest(present));
-  if (rank >= proofRank('P3')) return 'B';
-  return rank === proofRank('P2') ? 'C' : 'D';
+  const proofs = new Set(sourcesOf(questionOf(config, among)).map(({proof}) => proof));
+  if (proofs.has('P3')) return proofs.has('P4') ? 'A' : 'B';
+  if (proofs.has('P4')) return 'B';
+  return proofs.has('P2') ? 'C' : 'D';
 }
 
 function questionOf(config: ClusterConfig, among: Among): Question {
-  const {nodes = config.nodes, weak = new Set(), unfenced = new Set()} = among;
-  return {config, nodes, weak, unfenced, unguarded: among.unguarded === true};
+  const {nodes = config.nodes, weak = new Set(), means = allMeans} = among;
+  return {config, nodes, weak, means, unguarded: among.unguarded === true};
 }
 
-function strongest(present: readonly ProofSource[]): ProofClass {
-  return present.reduce<ProofClass>(
-    (best, {proof}) => (proofRank(proof) > proofRank(best) ? proof : best),
-    'P0',
-  );
+/** The sources for which the judge finds a proof, the weakest first. Silence is always one. */
+function sourcesOf(question: Question): readonly ProofSource[] {
+  const {config, nodes, weak, means} = question;
+  const isWatched = nodes.every((node) => config.watchdogs.has(node) && !weak.has(node));
+  const unwatched = longSilence(question, 0);
+  const withPeer = (change: Partial<PeerEvidence>): JudgeQuestion => ({
+    ...unwatched,
+    peer: {...unwatched.peer, ...change},
+  });
+  const judged = (evidence: JudgeQuestion) => ({evidence, proof: judge(evidence).proof});
+  const silence = judged(withPeer({disks: [], arbiter: null, quorum: null}));
+  const name = silence.proof === 'P1' ? 'carrier on our links' : 'silence';
+  const sources: ProofSource[] = [{...silence, name, waits: () => []}];
+  const lease = judged(isWatched ? longSilence(question, watchdogMsMax(config)) : unwatched);
+  if (proofRank(lease.proof) >= proofRank('P2'))
+    sources.push({...lease, ...leaseOf(config, lease.proof)});
+  // Without a watchdog no lease is enough, so the judge says whether it would fence.
+  const hasDevices =
+    means.hasFence && nodes.every((node) => config.fences.some((one) => one.node === node));
+  if (hasDevices && judge(withPeer({fence: 'none'})).decision === 'fence') {
+    sources.push({...judged(withPeer({fence: 'confirmed'})), name: 'fencing', waits: fenceWaits});
+  }
+  return sources;
 }
 
-/**
- * True if every node has a reliable watchdog, which resets the node if the node can not renew its
- * lease.
- */
-function isWatched({config, nodes, weak}: Question): boolean {
-  return nodes.every((node) => config.watchdogs.has(node) && !weak.has(node));
+const noSigns = {links: false, disk: false, arbiter: false, others: true} as const;
+const mostDemanding = {name: serviceName('any'), serviceClass: 'data'} as const;
+
+/** The evidence when a node has been silent for longer than any wait. */
+function longSilence(
+  {config, nodes, unguarded, means}: Question,
+  watchdogMs: number,
+): JudgeQuestion {
+  const names = {service: mostDemanding, owner: nodes[0]!, contender: nodes.at(-1)!};
+  const silence = {...names, config, watchdogMs, isUnguarded: unguarded};
+  const asked = questionAt(silence, noSigns, {phase: 'early', ms: healthyMs, fence: null});
+  const {peer, own} = asked;
+  const fault = 'it fails its test';
+  const disks = peer.disks.map((disk, at) => (at < means.badDiskCount ? {...disk, fault} : disk));
+  const arbiter = peer.arbiter && {
+    ...peer.arbiter,
+    ...(!means.hasArbiter && {fault}),
+    ...(!means.isMember && {member: null}),
+  };
+  const ping = !means.isConnected && {pingReachable: false};
+  return {...asked, takeover: 'proven', peer: {...peer, disks, arbiter}, own: {...own, ...ping}};
+}
+
+function leaseOf(
+  {disks, arbiter}: ClusterConfig,
+  proof: ProofClass,
+): Pick<ProofSource, 'name' | 'waits'> {
+  const media = [...(disks.length > 0 ? ['disk'] : []), ...(arbiter === null ? [] : ['etcd'])];
+  if (media.length === 0) return {name: 'node majority', waits: quorumWaits};
+  const name = `${media.join(' and ')} lease${proof === 'P3' ? ' and watchdog' : ''}`;
+  return {name, waits: leaseWaits};
 }
 
 function watchdogMsMax({watchdogs}: ClusterConfig): number {
@@ -222,13 +224,6 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
       },
     ],
   ];
-}
-
-/** True if every node of the service can be switched off. */
-function isFenced({config, nodes, unfenced}: Question): boolean {
-  return nodes.every(
-    (node) => !unfenced.has(node) && config.fences.some((fence) => fence.node === node),
-  );
 }
 
 /**
@@ -261,14 +256,6 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
   const watchdogMs = watchdogMsMax(config);
   const watchedMs = watchedWaitMs(disk.leaseMs, watchdogMs, config.timing.clockErrorRatio);
   return watchdogMs === 0 ? disk.waitMs : Math.max(disk.waitMs, watchedMs);
-}
-
-/**
- * The worst-case time to get a fresh read of a node's slot on the heartbeat disk, ms: the read
- * itself, plus the wait for a disk access that is already in progress.
- */
-export function rereadMs({renewMs, ioMs}: DiskConfig): number {
-  return ioMs + Math.min(renewMs, ioMs);
 }
 
 /**

@@ -6,39 +6,30 @@
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {resetBarrier} from '../../config/check/guard.ts';
 import {isAcross} from '../../config/service/sites.ts';
-import {takeoverOf, type Takeover} from '../../config/times/takeover.ts';
+import {takeoverOf, allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {unguardedOn} from '../../state/guard.ts';
-import {isOff, type Means, type PeerRuntime} from '../../state/peer.ts';
+import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {arbiterChecks, diskChecks, fenceChecks, memberChecks, pingChecks} from './proof-checks.ts';
 
-export const allMeans: Means = {isConnected: true, hasLease: true, hasFence: true};
-
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
-/**
- * This follows judge/judge.ts: a node that can not use its disks or its etcd may be the
- * one that is cut off, so it does not fence either.
- */
 export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
   if (isOff(peer)) return allMeans;
-  const disks = diskChecks(engine, peer);
-  const hasDisks = disks.length === 0 || disks.filter(passes).length * 2 > disks.length;
-  const hasMedia = hasDisks && arbiterChecks(engine).every(passes);
-  const isConnected = pingChecks(engine).length === 0;
   return {
-    isConnected,
-    hasLease: hasMedia && memberChecks(engine, peer).length === 0,
-    hasFence: hasMedia && isConnected && fenceChecks(engine, peer).some(passes),
+    isConnected: pingChecks(engine).length === 0,
+    badDiskCount: diskChecks(engine, peer).filter((check) => !passes(check)).length,
+    hasArbiter: arbiterChecks(engine).every(passes),
+    isMember: memberChecks(engine, peer).length === 0,
+    hasFence: fenceChecks(engine, peer).some(passes),
   };
 }
 
-const keyOf = ({isConnected, hasLease, hasFence}: Means): string =>
-  `${isConnected} ${hasLease} ${hasFence}`;
+const keyOf = (means: Means): string => Object.values(means).join();
 
 /** Services with the same class and the same nodes share one forecast. */
 const forecasts = new WeakMap<ClusterConfig, Map<string, Takeover>>();
@@ -57,15 +48,13 @@ export function takeoverWith(
   {serviceClass, nodes}: ServiceConfig,
   {means, unguarded, unwatched = false}: Circumstances,
 ): Takeover | null {
+  // A lease might be a proof for an address too, but this node could not serve it.
   if (proofNeeded[serviceClass] === 'P1' && !means.isConnected) return null;
   const known = forecasts.get(config) ?? new Map<string, Takeover>();
   const key = `${serviceClass} ${unguarded} ${unwatched} ${keyOf(means)} ${nodes.join(' ')}`;
   if (!known.has(key)) {
-    const unfenced = new Set(means.hasFence ? [] : nodes);
-    // Without a guard and without a watchdog, no lease counts.
-    const weak = new Set(unwatched || !means.hasLease ? nodes : []);
-    const lease = {unguarded: unguarded || !means.hasLease, weak};
-    known.set(key, takeoverOf(config, serviceClass, {nodes, unfenced, ...lease}));
+    const weak = new Set(unwatched ? nodes : []);
+    known.set(key, takeoverOf(config, serviceClass, {nodes, means, unguarded, weak}));
     forecasts.set(config, known);
   }
   const takeover = known.get(key)!;

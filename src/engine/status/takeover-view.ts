@@ -5,21 +5,21 @@
 
 import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/service/sites.ts';
-import type {Takeover} from '../../config/times/takeover.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {allMeans, isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
+import {isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
 import {isActiveHere, needsMove} from '../readiness/tell.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {spentMs} from '../../state/fences.ts';
-import {isAlive, isShut, type Means, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, isShut, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {TakeoverView} from '../../state/view.ts';
 import {traitsOf} from '../../drivers/traits.ts';
+import {allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
 
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 
@@ -132,7 +132,9 @@ function dampingOf(delays: Damping['delays'], of: string, leftMs: number): Dampi
 function common(all: readonly Means[]): Means {
   return {
     isConnected: all.every(({isConnected}) => isConnected),
-    hasLease: all.every(({hasLease}) => hasLease),
+    badDiskCount: Math.max(0, ...all.map(({badDiskCount}) => badDiskCount)),
+    hasArbiter: all.every(({hasArbiter}) => hasArbiter),
+    isMember: all.every(({isMember}) => isMember),
     hasFence: all.every(({hasFence}) => hasFence),
   };
 }

@@ -1,18 +1,19 @@
 /**
  * Forecasts when, after a fault, another node decides to take over, and what it decides. That node
  * is called the "contender": it is the one that would start the service next. The forecast runs the
- * daemon's real decision function (`judge` in src/arbitration) for each point in time at which the
+ * daemon's real decision function (`judge`) for each point in time at which the
  * verdict can change.
  */
 
 import {judge} from '../../judge/judge.ts';
 import type {Verdict} from '../../judge/types.ts';
 import {shotOf} from './fencing.ts';
-import {againMs, heardMs, markedMs, questionAt, seenMs} from './evidence.ts';
-import type {Phase} from './evidence.ts';
+import {againMs, heardMs, markedMs, questionAt, seenMs} from '../../config/times/silence.ts';
+import type {Phase, Silence} from '../../config/times/silence.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {mainNodes} from '../../config/service/sites.ts';
+import {holdOf} from '../../config/times/guard-hold.ts';
 
 /** A takeover verdict, and the time after the fault at which it is reached. */
 interface Look {
@@ -73,6 +74,18 @@ function startOf(ground: Ground, early: Look, late: Look): Span | null {
   return spanOf(ground, early.atMs, late.atMs + timing.stallMs + graceMs);
 }
 
+function silenceOf(ground: Ground, phase: Phase): Silence {
+  const {config, service, owner, weak} = ground;
+  const isUnguarded = holdOf(config, service, owner, weak).way === 'unguarded';
+  const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
+  // A service of class `data` always arms the watchdog. If this service has another class, a
+  // different service on the same node may have armed it. The takeover must then also wait for the
+  // watchdog timeout. The `late` case is the slowest takeover, so it always assumes an armed
+  // watchdog, except for an unguarded service, which is not taken over at all without one.
+  const isArmed = service.serviceClass === 'data' || (phase === 'late' && !isUnguarded);
+  return {...ground, isUnguarded, watchdogMs: isArmed ? timeoutMs : 0};
+}
+
 function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
   const looks: Look[] = [];
   const instants = [...instantsOf(ground, signs, phase)];
@@ -81,7 +94,7 @@ function looksOf(ground: Ground, signs: Signs, phase: Phase): readonly Look[] {
   let atMs = 0;
   for (let asked = 0; asked < looksMax; asked += 1) {
     const fence = shot === null ? null : fenceAt(atMs - firedMs, shot.agentMs);
-    const verdict = judge(questionAt(ground, signs, {phase, ms: atMs, fence}));
+    const verdict = judge(questionAt(silenceOf(ground, phase), signs, {phase, ms: atMs, fence}));
     const last = looks.at(-1)?.verdict;
     const isNews =
       last?.cause.reason !== verdict.cause.reason || last.decision !== verdict.decision;
@@ -117,7 +130,7 @@ function fenceAt(sinceMs: number, agentMs: number): 'none' | 'pending' | 'confir
 function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number[] {
   const {config} = ground;
   const silent = signs.links ? [] : config.links.map(({deadMs}) => heardMs(config, phase) + deadMs);
-  const {peer} = questionAt(ground, signs, {phase, ms: 0, fence: null});
+  const {peer} = questionAt(silenceOf(ground, phase), signs, {phase, ms: 0, fence: null});
   const {arbiter} = peer;
   if (config.arbiter !== null && arbiter !== null) {
     const markMs = markedMs(config.arbiter, phase);

@@ -2,7 +2,7 @@
 
 import {fenceMsMax, powerDeviceOf, turnSpan} from '../../config/times/fence-time.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
-import type {Phase} from './evidence.ts';
+import type {Phase} from '../../config/times/silence.ts';
 import type {FaultSpec} from './faults.ts';
 import type {Ground, Signs} from './types.ts';
 

@@ -8,6 +8,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Flex} from '../../config/service/flex.ts';
+import type {SignsOfLife} from '../../config/times/silence.ts';
 
 /**
  * The nodes and the service of a forecast. `owner` runs the service, and `contender` is the node
@@ -22,26 +23,12 @@ export interface Ground {
   readonly weak: ReadonlySet<NodeName>;
 }
 
-/**
- * For an assumed fault: what the node that would take over can still see. Most fields say whether
- * the service's current node still looks alive.
- */
-export interface Signs {
-  readonly links: boolean;
-  /** True if the node that runs the service still writes to its slot on the shared disk. */
-  readonly disk: boolean;
-  /**
-   * True if the node that would take over the service can still hear enough other nodes to form a
-   * majority with them.
-   */
-  readonly others?: true;
+export interface Signs extends SignsOfLife {
   /**
    * True if this fault might have cut the power of the failed node. If that node's fence device can
    * report the power state, the takeover node sees "off" and skips the fencing delay.
    */
   readonly powerless?: true;
-  /** True if the node that runs the service still renews its lease in the arbiter. */
-  readonly arbiter: boolean;
 }
 
 /**

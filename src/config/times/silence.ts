@@ -14,25 +14,56 @@ import type {
   LinkEvidence,
   QuorumEvidence,
 } from '../../judge/types.ts';
-import {holdOf} from '../../config/times/guard-hold.ts';
-import {
-  contenderWaitMs,
-  markEveryMs,
-  ownerEndsMs,
-  watchedWaitMs,
-} from '../../config/times/inequalities.ts';
-import type {OwnersNumbers} from '../../config/times/inequalities.ts';
-import type {ArbiterConfig, ClusterConfig, DiskConfig} from '../../config/types.ts';
-import {expiryMs, rereadMs} from '../../config/times/takeover.ts';
-import type {Ground, Signs} from './types.ts';
+import {contenderWaitMs, markEveryMs, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
+import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 
 export type Phase = 'early' | 'late';
 
+/** `owner` runs the service and falls silent, and `contender` would take it over. */
+export interface Silence {
+  readonly config: ClusterConfig;
+  readonly service: Pick<ServiceConfig, 'name' | 'serviceClass'>;
+  readonly owner: NodeName;
+  readonly contender: NodeName;
+  /** The timeout that the owner has announced. 0 unless its watchdog is armed. */
+  readonly watchdogMs: number;
+  readonly isUnguarded: boolean;
+}
+
 /**
- * The forecast assumes that the cluster was healthy for this many ms before the fault. One day is
- * longer than any timeout, so nothing that happened earlier affects the result.
+ * For an assumed fault: what the node that would take over can still see. Most fields say whether
+ * the service's current node still looks alive.
  */
-const healthyMs = 86_400_000;
+export interface SignsOfLife {
+  readonly links: boolean;
+  /** True if the node that runs the service still writes to its slot on the shared disk. */
+  readonly disk: boolean;
+  /**
+   * True if the node that would take over the service can still hear enough other nodes to form a
+   * majority with them.
+   */
+  readonly others?: true;
+  /** True if the node that runs the service still renews its lease in the arbiter. */
+  readonly arbiter: boolean;
+}
+
+/**
+ * How long etcd may take to remove an expired lease, ms. It checks for expired leases twice a
+ * second, and removes them one by one.
+ */
+export const expiryMs = 1_000;
+
+/**
+ * The worst-case time to get a fresh read of a node's slot on the heartbeat disk, ms: the read
+ * itself, plus the wait for a disk access that is already in progress.
+ */
+export function rereadMs({renewMs, ioMs}: DiskConfig): number {
+  return ioMs + Math.min(renewMs, ioMs);
+}
+
+/** The cluster has been healthy for this long before the fault: longer than any timeout, ms. */
+export const healthyMs = 1e12;
 
 /** When the last heartbeat from the failed node was received, relative to the fault. */
 export function heardMs({timing}: ClusterConfig, phase: Phase): number {
@@ -57,29 +88,6 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
 }
 
-function isUnguarded({config, service, owner, weak}: Ground): boolean {
-  return holdOf(config, service, owner, weak).way === 'unguarded';
-}
-
-/**
- * Returns the lease time and the watchdog timeout that the failed node announced in its heartbeats.
- * A node announces a watchdog timeout of 0 unless its watchdog is armed.
- */
-export function ownersNumbers(ground: Ground, phase: Phase): OwnersNumbers {
-  const {config, service, owner, weak} = ground;
-  const timeoutMs = weak.has(owner) ? 0 : (config.watchdogs.get(owner)?.timeoutMs ?? 0);
-  // A service of class `data` always arms the watchdog. If this service has another class, a
-  // different service on the same node may have armed it. The takeover must then also wait for the
-  // watchdog timeout. The `late` case is the slowest takeover, so it always assumes an armed
-  // watchdog, except for an unguarded service, which is not taken over at all without one.
-  const isArmed = service.serviceClass === 'data' || (phase === 'late' && !isUnguarded(ground));
-  return {
-    leaseMs: config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0),
-    watchdogMs: isArmed ? timeoutMs : 0,
-    clockErrorRatio: config.timing.clockErrorRatio,
-  };
-}
-
 /**
  * Returns how many ms after the fault another node can mark the failed node as dead in the arbiter.
  * The failed node's lease must expire first. `early` gives the shortest time: the last renewal of
@@ -92,13 +100,14 @@ export function markedMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, phase: Phas
 }
 
 function arbiterAt(
-  ground: Ground,
-  signs: Signs,
+  silence: Silence,
+  signs: SignsOfLife,
   {phase, ms}: {readonly phase: Phase; readonly ms: number},
 ): ArbiterEvidence | null {
-  const {arbiter} = ground.config;
+  const {config, watchdogMs} = silence;
+  const {arbiter} = config;
   if (arbiter === null) return null;
-  const {watchdogMs, clockErrorRatio} = ownersNumbers(ground, phase);
+  const {clockErrorRatio} = config.timing;
   const owner = {leaseMs: arbiter.ttlMs, watchdogMs, clockErrorRatio};
   const agoMs = ms - markedMs(arbiter, phase);
   const isMarked = !signs.arbiter && agoMs >= 0;
@@ -118,8 +127,8 @@ function arbiterAt(
  * lose contact with the failed node at the same time, and keep hearing each other.
  */
 function quorumAt(
-  {config}: Ground,
-  signs: Signs,
+  {config}: Silence,
+  signs: SignsOfLife,
   {phase, ms}: {readonly phase: Phase; readonly ms: number},
 ): QuorumEvidence | null {
   const {quorum, timing, nodes} = config;
@@ -137,16 +146,17 @@ function quorumAt(
 }
 
 export function questionAt(
-  ground: Ground,
-  signs: Signs,
+  silence: Silence,
+  signs: SignsOfLife,
   at: {
     readonly phase: Phase;
     readonly ms: number;
     readonly fence: JudgeQuestion['peer']['fence'];
   },
 ): JudgeQuestion {
-  const {config, service, owner, contender} = ground;
-  const numbers = ownersNumbers(ground, at.phase);
+  const {config, service, owner, contender, watchdogMs} = silence;
+  const leaseMs = Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
+  const numbers = {leaseMs, watchdogMs, clockErrorRatio: config.timing.clockErrorRatio};
   const links = config.links.map(({id, deadMs}): LinkEvidence => {
     const ageMs = signs.links ? 0 : at.ms - heardMs(config, at.phase);
     return {
@@ -171,7 +181,7 @@ export function questionAt(
       deadMs: disk.deadMs,
       stopMs: ownerEndsMs(numbers, disk.leaseMs),
       fault: null,
-      watchdogMs: numbers.watchdogMs,
+      watchdogMs,
     };
   });
   return {
@@ -186,10 +196,10 @@ export function questionAt(
       keepingMs: null,
       confirmedDead: null,
       fence: at.fence,
-      arbiter: arbiterAt(ground, signs, at),
-      quorum: quorumAt(ground, signs, at),
+      arbiter: arbiterAt(silence, signs, at),
+      quorum: quorumAt(silence, signs, at),
       heardThisLife: true,
-      ...(isUnguarded(ground) && {unguarded: 'service'}),
+      ...(silence.isUnguarded && {unguarded: 'service'}),
     },
     own: {
       stalled: false,
