@@ -14,7 +14,6 @@ import {cause, persistChanged, record} from '../state/emit.ts';
 import {createRetry} from './service/failed-start.ts';
 import {planTests} from './proof/fence-test.ts';
 import {createFence} from './proof/fencing.ts';
-import {createLook} from './service/probe-freshness.ts';
 import {enterLeftovers} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
 import {avoidTakenName, followFolders, renameService} from './service/renamed.ts';
@@ -48,6 +47,7 @@ import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
 import {StartOrder} from '../state/start-order.ts';
 import {Stall} from '../state/stall.ts';
+import {Reprobe} from '../state/reprobe.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -305,6 +305,7 @@ const nothingSeen = {
   looksAgain: false,
   looksAnew: false,
   nextProbeMs: null,
+  faults: [],
   activePeer: null,
 } as const;
 
@@ -359,7 +360,7 @@ export function addService(
     planCount: 0,
     startGrounds: {},
     progress: null,
-    look: createLook(engine, facts.unlooked === true),
+    reprobe: new Reprobe(engine, facts.unlooked === true),
     reach: createReach(),
     failback: createFailback(facts.failback),
     tracking: createTracking(),

@@ -206,7 +206,7 @@ function assumeHeard(copy: Engine): void {
     peer.lacksClaims = false;
   }
   for (const service of copy.services) {
-    if (service.look.question !== 0 && !service.probing) confirmLooks(copy, service);
+    if (service.reprobe.request.isOpen && !service.probing) confirmLooks(copy, service);
     if (service.state !== 'START_READY') continue;
     service.told.noteSent(1);
     markDirty(copy, service);

@@ -59,7 +59,7 @@ export function servingNow(
 }
 
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
-  const {state, probe, look, config} = service;
+  const {state, probe, faults, config} = service;
   if (state === 'UNKNOWN') {
     if (probe?.state === 'unknown' || (service.interrupted ?? service.lease.suspension) !== null)
       return false;
@@ -67,7 +67,7 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   } else if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
   if (engine.guard.doomed.has(config.name) || engine.guard.spent.has(config.name)) return false;
   const isDown = probe?.partial === true || probe?.state === 'down';
-  return !isDown && look.faults.every(({severity}) => severity !== 'critical');
+  return !isDown && faults.every(({severity}) => severity !== 'critical');
 }
 
 /** When the guard begins to stop the service, or removes its addresses. Null if it does neither. */

@@ -21,13 +21,13 @@ const patienceDeads = 2;
  * True if `peer` has answered this node's request to probe the service again, or if no such request
  * is open. This node sends the request at the end of a freeze.
  */
-export function hasLooked({look}: ServiceRuntime, peer: PeerRuntime): boolean {
-  return look.question === 0 || look.answeredBy.has(peer.name);
+export function hasLooked({reprobe}: ServiceRuntime, peer: PeerRuntime): boolean {
+  return reprobe.hasProbed(peer.name);
 }
 
 /** Returns how many more ms a start may wait for a peer's probe result. 0 after the timeout. */
-export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): number {
-  const sinceMs = Math.max(look.askedMs, look.isOwed ? look.owedMs : -Infinity);
+export function patienceMs({nowMs, config}: Engine, {reprobe}: ServiceRuntime): number {
+  const sinceMs = Math.max(reprobe.request.askedMs, reprobe.owed?.sinceMs ?? -Infinity);
   return Math.max(0, sinceMs + patienceDeads * config.timing.deadMs - nowMs);
 }
 
@@ -35,8 +35,8 @@ export function patienceMs({nowMs, config}: Engine, {look}: ServiceRuntime): num
  * After a freeze has ended, this node must probe the service before starting it. Returns a refusal
  * of the start if that probe is still missing, otherwise null.
  */
-export function owedLook({look}: ServiceRuntime): Refusal | null {
-  if (!look.isOwed) return null;
+export function owedLook({reprobe}: ServiceRuntime): Refusal | null {
+  if (reprobe.owed === null) return null;
   const why = cause(
     'waiting-for-probe',
     'a freeze has ended, so the service must be probed before it can start',

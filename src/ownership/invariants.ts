@@ -25,6 +25,7 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
   service.told.check(engine.sequence);
   service.replica.check(engine.sequence);
   service.ordered.check();
+  service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');
   const mayRun = state === 'UNKNOWN' || activeStates.includes(state);
   assert(mayRun || plan?.kind !== 'start' || plan.repair, 'a service starts, but is told as down');

@@ -46,7 +46,7 @@ export function isSameSaid(left: Said, right: Said): boolean {
 export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const {said} = service;
   const unable = isUnable(engine, service);
-  const looks = service.look.told;
+  const looks = service.reprobe.told;
   const reach = reachTold(service);
   const ready = service.ready.told;
   const bid = service.ready.election?.bids.get(engine.node);

@@ -10,7 +10,7 @@ import {activeStates} from './claims.ts';
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
   const ahead = service.replica.ahead === null ? {} : {ahead: service.replica.ahead};
-  const unlooked = service.look.question === 0 ? {} : {unlooked: true as const};
+  const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.
   const isInTheWay = service.failed === 'start' && service.retry.obstacle !== null;

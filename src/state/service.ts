@@ -5,7 +5,7 @@ import type {MonitorAction, ServiceConfig} from '../config/types.ts';
 import type {Grounds} from '../failover/grounds.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
 import type {ServiceActor} from '../fsm/service-machine.ts';
-import type {LookNumber, ServiceClaim} from '../heartbeat/types.ts';
+import type {ServiceClaim} from '../heartbeat/types.ts';
 import type {ResourceId, NodeName} from '../base/common/ids.ts';
 import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState, Cause} from '../base/common/words.ts';
@@ -19,6 +19,7 @@ import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
 import type {StartOrder} from './start-order.ts';
+import type {Reprobe} from './reprobe.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -115,7 +116,9 @@ export interface ServiceRuntime {
    */
   looksAnew: boolean;
   nextProbeMs: number | null;
-  readonly look: LookRuntime;
+  /** The faults that the last probes have found. */
+  faults: readonly ResourceFault[];
+  readonly reprobe: Reprobe;
   /** Only engine/placement/reach.ts changes it. */
   readonly reach: Readonly<ReachRuntime>;
   readonly tracking: TrackingRuntime;
@@ -229,55 +232,6 @@ export interface ResourceFault {
   readonly looks: number;
   /** How serious the fault is. `note` means that it may go away by itself. */
   readonly severity: 'note' | 'warning' | 'critical';
-}
-
-/**
- * Tracks the probe requests for one service, and the faults that local probes have found. With a
- * probe request, a node asks the others to probe the service again after a freeze has ended
- * (probe-freshness.ts). The code calls such a request a "question".
- */
-export interface LookRuntime {
-  /** The id of our probe request, while some nodes have not answered it. Otherwise 0. */
-  question: number;
-  /**
-   * `lifts` counts the freezes that have ended here, and `asks` counts our probe requests. Together
-   * they form the id of a request.
-   */
-  lifts: number;
-  asks: number;
-  askedMs: number;
-  readonly answeredBy: Set<NodeName>;
-  /**
-   * For each peer that has asked us to probe the service: the number of its request, and whether we
-   * have finished that probe.
-   */
-  readonly asked: Map<NodeName, {readonly number: number; readonly answered: boolean}>;
-  /** For each peer: the value of `lifts` in its last probe request. */
-  readonly liftsOf: Map<NodeName, number>;
-  /**
-   * True if this node must still probe the service, because a freeze has ended or another node has
-   * asked.
-   */
-  isOwed: boolean;
-  owedMs: number;
-  /**
-   * The time of this node's next probe of the service. Applies only while `isOwed` is true. A probe
-   * without a clear result is repeated.
-   */
-  dueMs: number;
-  /**
-   * True from the end of a freeze or drain on this node, or the clearing of a failure, until the
-   * service has been probed again. If that probe finds the service down, an operator may have
-   * stopped it by hand (see moved-by-hand.ts).
-   */
-  isThawed: boolean;
-  /**
-   * After a freeze, the nodes ask each other to probe this service. This list holds our own
-   * requests and our responses to the other nodes. It is sent in our heartbeats.
-   */
-  told: readonly LookNumber[];
-  /** The faults that the last probes have found. */
-  faults: readonly ResourceFault[];
 }
 
 /**

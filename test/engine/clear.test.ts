@@ -19,7 +19,11 @@ test('a refused clear only probes, and a confirmed one resets the counters', () 
   const service = desk.engine.byName.get(web)!;
   service.takenOverAtMs = 6_000;
   service.restarts.set(resourceId('app#1'), {count: 1, atMs: 6_000});
-  const counters = () => [service.takenOverAtMs, service.restarts.size, service.look.lifts];
+  const counters = () => [
+    service.takenOverAtMs,
+    service.restarts.size,
+    service.reprobe.request.lifts,
+  ];
   desk.take();
 
   desk.command({verb: 'clear', service: web, confirmStopped: false});

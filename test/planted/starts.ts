@@ -65,8 +65,8 @@ export const starts: readonly Defect[] = [
   {
     name: 'a node starts what another one has not looked at since the unfreeze',
     file: 'ownership/fresh-probe.ts',
-    find: 'return look.question === 0 || look.answeredBy.has(peer.name);',
-    replace: 'return look.question >= 0 || look.answeredBy.has(peer.name);',
+    find: 'return reprobe.hasProbed(peer.name);',
+    replace: 'return reprobe.hasProbed(peer.name) || reprobe.request.isOpen;',
     by: {scenario: 'moved-to-a-silent-script'},
   },
   {
@@ -95,15 +95,15 @@ export const starts: readonly Defect[] = [
   {
     name: 'a restart of the daemon forgets that not all have looked',
     file: 'engine/create.ts',
-    find: 'createLook(engine, facts.unlooked === true)',
-    replace: 'createLook(engine, facts.unlooked === undefined && engine.nowMs < 0)',
+    find: 'new Reprobe(engine, facts.unlooked === true)',
+    replace: 'new Reprobe(engine, facts.unlooked === undefined && engine.nowMs < 0)',
     by: {scenario: 'moved-daemon-restarts'},
   },
   {
     name: 'who hears that a freeze has ended elsewhere asks nobody',
     file: 'engine/service/probe-freshness.ts',
-    find: 'if (isLift) ask(engine, service);',
-    replace: 'if (isLift && number === 0) ask(engine, service);',
+    find: "if (news === 'lift') ask(engine, service);",
+    replace: "if (news === 'lift') discardProbe(engine, service);",
     by: {scenario: 'moved-three-nodes'},
   },
   {

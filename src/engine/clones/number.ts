@@ -81,7 +81,10 @@ function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
   const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
   const isKnown = state !== 'UNKNOWN' && peer.heardThisLife;
   if (isKnown && hasLooked(service, peer)) return 0;
-  const beganMs = Math.max(isKnown ? 0 : (sinceMs ?? peer.lifeSinceMs), service.look.askedMs);
+  const beganMs = Math.max(
+    isKnown ? 0 : (sinceMs ?? peer.lifeSinceMs),
+    service.reprobe.request.askedMs,
+  );
   return beganMs + patienceDeads * engine.config.timing.deadMs - engine.nowMs;
 }
 

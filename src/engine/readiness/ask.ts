@@ -73,8 +73,8 @@ function followEvents(engine: Engine, service: ServiceRuntime): void {
     ready.dueMs = ready.faultCount = 0;
   }
   // The node may have been worked on during a freeze or a drain. A running check began before.
-  if (ready.lifts !== service.look.lifts && ready.asked === null) {
-    ready.lifts = service.look.lifts;
+  if (ready.lifts !== service.reprobe.request.lifts && ready.asked === null) {
+    ready.lifts = service.reprobe.request.lifts;
     ready.dueMs = 0;
   }
   const isWanted = [...engine.peers.values()].some(

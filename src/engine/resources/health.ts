@@ -28,11 +28,11 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   // The service is being repaired or stopped. The next probe shows the result.
   if (service.plan !== null) return;
   const configs = new Map(service.config.resources.map((one) => [one.rid, one]));
-  service.look.faults = probe.resources.flatMap((seen) => {
+  service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
     const {rid, detail, removal} = seen;
-    const known = service.look.faults.find((one) => one.rid === rid && one.kind === kind);
+    const known = service.faults.find((one) => one.rid === rid && one.kind === kind);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     const looks = (known?.looks ?? 0) + 1;
     const way = removal === undefined ? {} : {removal};

@@ -32,7 +32,7 @@ export function strayPrimary(
   const rids = probesOfPart(service, 'primary').flatMap(({rid, state}) =>
     state === 'up' ? [rid] : [],
   );
-  if (rids.length === 0 || isHandsOff(engine, service) || service.look.isThawed) return null;
+  if (rids.length === 0 || isHandsOff(engine, service) || service.reprobe.isThawed) return null;
   const detail = `${rids.join(', ')} is up on ${engine.node}, which does not own the service`;
   return {rids, why: cause('stray-primary', `${detail}; demoting it`)};
 }

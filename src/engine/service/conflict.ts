@@ -25,7 +25,7 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
   // After a freeze, the reported states may be outdated, because somebody may have moved the
   // service by hand. Wait a limited time for our own probe before deciding on a conflict.
-  if (service.look.isOwed && patienceMs(engine, service) > 0) return false;
+  if (service.reprobe.owed !== null && patienceMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
     service.dual = false;

@@ -52,9 +52,9 @@ export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
  * peer claims to run the service.
  */
 export function leaveMoved(engine: Engine, service: ServiceRuntime): void {
-  const {state, plan, probe, look} = service;
+  const {state, plan, probe, reprobe} = service;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return;
-  if (plan !== null || look.isOwed || probe === null || !isDownForSure(probe)) return;
+  if (plan !== null || reprobe.owed !== null || probe === null || !isDownForSure(probe)) return;
   const owner = [...engine.peers.values()].find(
     (peer) => isAlive(peer) && claimsToRun(service, peer) && hasLooked(service, peer),
   );
@@ -78,7 +78,8 @@ export function isFoundStopped(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  if (!service.look.isThawed || isHandsOff(engine, service) || !isDownForSure(probe)) return false;
+  if (!service.reprobe.isThawed || isHandsOff(engine, service) || !isDownForSure(probe))
+    return false;
   const why = cause('found-stopped', 'the service was found stopped here after the freeze ended');
   return leaveStopped(engine, service, {why, mayStop: true});
 }

@@ -54,7 +54,7 @@ const kinds: readonly KindOfAlarm[] = [
 ];
 
 export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly Alarm[] {
-  const seen = service.look.faults.filter((one) => one.severity !== 'note' && isNow(service, one));
+  const seen = service.faults.filter((one) => one.severity !== 'note' && isNow(service, one));
   if (seen.length === 0) return [];
   const frozen = (service.freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   return kinds.flatMap(({kind, code, says, commands}) => {

@@ -313,7 +313,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     probeAgeMs: service.probeAtMs === null ? null : nowMs - service.probeAtMs,
     verified: probe?.verifiable ?? false,
     progress: service.progress,
-    ...(service.look.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
+    ...(service.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
     ...triesView(service),
     held: [...service.held],
     ...holdView(engine, service),
@@ -334,8 +334,8 @@ function triesView({state, retry}: ServiceRuntime): Pick<LocalInstanceView, 'tri
   return isFailure && retry.failures !== null ? {tries: retry.failures.count} : {};
 }
 
-function faultViews({nowMs}: Engine, {look}: ServiceRuntime): readonly ResourceFaultView[] {
-  return look.faults.map(({rid, kind, detail, severity, sinceMs}) => ({
+function faultViews({nowMs}: Engine, {faults}: ServiceRuntime): readonly ResourceFaultView[] {
+  return faults.map(({rid, kind, detail, severity, sinceMs}) => ({
     rid,
     kind,
     detail,

@@ -14,7 +14,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
 import {hearOff} from '../proof/told-off.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
-import {forgetLooks, hearLooks} from '../service/probe-freshness.ts';
+import {hearLooks} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach, hearReach} from '../placement/reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
@@ -167,12 +167,14 @@ function beginLife(engine: Engine, peer: PeerRuntime, incarnation: number): void
   forgetCarried(peer);
   peer.complete = false;
   forgetClaims(peer);
-  forgetLooks(engine, peer.name);
   forgetReach(engine, peer.name);
   peer.witness.clear();
   peer.guarded.clear();
   peer.lifeSinceMs = engine.nowMs;
-  for (const service of engine.services) service.verdicts.delete(peer.name);
+  for (const {verdicts, reprobe} of engine.services) {
+    verdicts.delete(peer.name);
+    reprobe.forget(peer.name);
+  }
   markAllDirty(engine);
   // The other daemon was restarted and knows nothing about our services. So our states are sent at
   // once.

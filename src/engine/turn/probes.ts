@@ -227,7 +227,7 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   const asked = probe.resources.filter(countsAtAll);
   // A resource has died while there was no daemon, or the guard has removed the addresses.
   // After a freeze the operator may have moved the rest by hand.
-  const isMoved = service.look.isThawed || runnerOf(engine, service) !== null;
+  const isMoved = service.reprobe.isThawed || runnerOf(engine, service) !== null;
   const hasLost = probe.partial && ranHere(engine, service) && !isMoved;
   const broken = asked.filter((one) => one.broken === true || (hasLost && one.state === 'down'));
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
