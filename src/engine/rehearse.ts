@@ -7,7 +7,6 @@ import type {ResourceConfig} from '../config/types.ts';
 import {mergeProbes} from '../failover/merge-probes.ts';
 import type {ActionPlan, ResourceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {ServiceState} from '../base/common/words.ts';
 import {onCommand} from './commands/commands.ts';
 import {continueMoves} from './service/companions.ts';
 import {copyEngine} from './copy-engine.ts';
@@ -24,7 +23,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty} from '../state/state.ts';
 import type {Engine} from '../state/state.ts';
 import type {Answer, Command, Effect} from '../state/types.ts';
-import {activeStates} from '../state/claims.ts';
+import {activeStates, type ServiceState} from '../base/common/words.ts';
 
 export interface Rehearsal {
   /** The response that the command would get. Null if this depends on other nodes. */

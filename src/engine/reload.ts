@@ -11,7 +11,7 @@ import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {endLongLease} from './proof/long-lease.ts';
 import {planTests} from './proof/fence-test.ts';
-import {announceService, forgetClaim, keepClaim, isDown, activeStates} from '../state/claims.ts';
+import {announceService, forgetClaim, keepClaim, isDown} from '../state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
@@ -29,6 +29,7 @@ import {hasNothing} from './change/agreement.ts';
 import {noteInForce} from './change/change.ts';
 import {topologyBarrier} from './clones/topology.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
+import {activeStates} from '../base/common/words.ts';
 
 /**
  * Checks whether the new configuration removes a node that may still run services. Returns an error

@@ -5,9 +5,9 @@
 
 import {assert} from '../base/common/assert.ts';
 import {stateOf} from '../fsm/service-machine.ts';
-import {activeStates} from '../state/claims.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
+import {activeStates} from '../base/common/words.ts';
 
 export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
   engine.stall.check(engine.sequence);

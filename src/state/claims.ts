@@ -112,15 +112,6 @@ export function announceService(engine: Engine, service: ServiceRuntime): void {
   engine.announce = true;
 }
 
-/** States in which the service runs or may run on the node. */
-export const activeStates: readonly ServiceState[] = [
-  'STARTING',
-  'STARTED',
-  'STOPPING',
-  'STOP_FAILED',
-  'FROZEN_START',
-];
-
 /** True if a service in this state certainly does not run. */
 export function isDown(state: ServiceState | undefined): boolean {
   return state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';

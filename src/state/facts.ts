@@ -5,7 +5,7 @@ import type {ServiceConfig} from '../config/types.ts';
 import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
-import {activeStates} from './claims.ts';
+import {activeStates} from '../base/common/words.ts';
 
 export function factsOf(service: ServiceRuntime): ServiceFacts {
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};

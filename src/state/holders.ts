@@ -5,9 +5,8 @@
  */
 
 import type {NodeName} from '../base/common/ids.ts';
-import type {ServiceState} from '../base/common/words.ts';
-import {activeStates} from './claims.ts';
 import type {Outliving, PeerLatch, ServiceFacts} from './saved-state.ts';
+import {activeStates, type ServiceState} from '../base/common/words.ts';
 
 export interface Report {
   readonly node: NodeName;

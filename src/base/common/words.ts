@@ -38,3 +38,12 @@ export interface Cause {
   /** One sentence with details, such as names and times. */
   readonly detail: string;
 }
+
+/** States in which the service runs or may run on the node. */
+export const activeStates: readonly ServiceState[] = [
+  'STARTING',
+  'STARTED',
+  'STOPPING',
+  'STOP_FAILED',
+  'FROZEN_START',
+];

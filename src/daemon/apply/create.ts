@@ -8,7 +8,7 @@ import type {Log} from '../log/log.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {isAlive} from '../../state/peer.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 export interface ApplierSetup extends Pick<
   ApplyPorts,

@@ -7,7 +7,7 @@ import type {Command} from '../../state/types.ts';
 import type {EngineView, NodeState, ServiceView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 export interface FanOut {
   /**

@@ -15,7 +15,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {digestOf, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {awaited, stepOf} from './agreement.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 /** The pause before the daemon is asked again to put a configuration in force, ms. */
 const askAgainMs = 2_000;

@@ -6,7 +6,7 @@
 import {isDisasterNode} from '../../config/service/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
-import {announceService, activeStates} from '../../state/claims.ts';
+import {announceService} from '../../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
 import {enterFreeze, forgetSilentPeers} from '../orders/obey-service.ts';
 import {answer, cause, persistChanged, record, reply} from '../../state/emit.ts';
@@ -42,6 +42,7 @@ import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {setMark} from '../service/failed-start.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;

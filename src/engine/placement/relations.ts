@@ -8,7 +8,6 @@ import type {Placement} from '../../config/service/placement.ts';
 import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -16,7 +15,7 @@ import {loadsOf, rankedName} from './load.ts';
 import {placementOrder} from './placement.ts';
 import {claimOf, markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 
 const downStates: readonly ServiceState[] = ['STOPPED', 'START_FAILED', 'FROZEN_STOP'];
 

@@ -16,7 +16,6 @@ import {biasMs} from '../../config/times/fence-time.ts';
 import {isAcross} from '../../config/service/sites.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {beginFence, lookAgain, rememberFences, whyNotSilent} from '../proof/fencing.ts';
@@ -32,7 +31,7 @@ import {fencesOf, isSpent} from '../../state/fences.ts';
 import {noteJudged} from '../../ownership/evidence.ts';
 import {isFrozenPeer} from '../../ownership/orders-rule.ts';
 import {needsNoProof} from '../../state/instances.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 
 /**
  * The weight of a running service, by class. If two nodes lose contact, the one whose services

@@ -11,7 +11,7 @@ import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 /**
  * Recomputes `config.nodes` of a service: the configured nodes, followed by removed nodes that may

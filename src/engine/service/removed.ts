@@ -9,14 +9,13 @@ import {isSameThing} from '../../config/resources/same-thing.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {Cause} from '../../base/common/words.ts';
 import {isUpState} from '../placement/relations.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
-import {activeStates} from '../../state/claims.ts';
 import {traitsOf} from '../../drivers/traits.ts';
+import {activeStates, type Cause} from '../../base/common/words.ts';
 
 /**
  * Takes from each removed service the resources that a running service has adopted, so that its

@@ -9,9 +9,8 @@ import {ordersAbout} from '../../state/order-record.ts';
 import {isAlive} from '../../state/peer.ts';
 import {claimOf} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {activeStates} from '../../state/claims.ts';
+import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 
 /**
  * The alarm comes when the service has been down for this many dead times. Before this, an

@@ -12,7 +12,6 @@ import {isDisasterNode} from '../../config/service/sites.ts';
 import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {Cause, ProbeState} from '../../base/common/words.ts';
 import {noteCopies} from '../../ownership/copies.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
@@ -31,7 +30,7 @@ import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
-import {copiesLack, activeStates} from '../../state/claims.ts';
+import {copiesLack} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isReviewing} from './stall.ts';
 import {markDirty} from '../../state/state.ts';
@@ -39,6 +38,7 @@ import type {Engine} from '../../state/state.ts';
 import {frozenOf} from '../../state/facts.ts';
 import {strayPrimary, takeStray} from '../resources/stray-primary.ts';
 import {hasRoles} from '../../base/common/roles.ts';
+import {activeStates, type Cause, type ProbeState} from '../../base/common/words.ts';
 
 /**
  * A stopped service is probed less often than a running one. These probes only find services that

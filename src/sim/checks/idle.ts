@@ -3,13 +3,13 @@
  * well, even while other parts of the cluster have faults.
  */
 
-import {activeStates} from '../../state/claims.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Contact} from './contact.ts';
 import * as duties from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, type Excuse} from './rule.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 type Idler = duties.AtService & {readonly contact: Contact};
 
