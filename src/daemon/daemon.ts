@@ -37,7 +37,7 @@ import {createLocalServices, type LocalServices} from './node/local-services.ts'
 import {Loop} from './loop/loop.ts';
 import {Media} from './node/media.ts';
 import {Orders} from './loop/waiting-clients.ts';
-import {Patching, type PatchingPorts} from './patch/patching.ts';
+import type {PatchingPorts} from './patch/patching.ts';
 import type {DaemonSetup} from './setup.ts';
 import {Peers} from './node/peers.ts';
 import {openControl} from './requests/open-control.ts';
@@ -55,6 +55,7 @@ import {createShutdown, type Shutdown} from './shutdown.ts';
 import {startEngine} from './start/start-engine.ts';
 import type {StartFailure} from './process/start-failure.ts';
 import {ViewFile} from './saved-state/view-file.ts';
+import {createPatch, type NodePatch} from './patch/on-demand.ts';
 
 export class Daemon {
   readonly #setup: DaemonSetup;
@@ -78,7 +79,7 @@ export class Daemon {
   readonly #turns = new ReaderTurns();
   readonly #events: EventFeed;
   readonly #requests: Requests;
-  readonly #patch: Patching;
+  readonly #patch: NodePatch;
   #config: ClusterConfig;
   #keys: readonly ClusterKey[];
   #engine: Engine | null = null;
@@ -141,7 +142,7 @@ export class Daemon {
     this.#events = new EventFeed(prepared.journal, this.#services.news, this.#turns);
     const ports = this.#requestPorts();
     this.#requests = new Requests(ports);
-    this.#patch = new Patching(ports, {...options, bootId: prepared.bootId, note: this.#note});
+    this.#patch = createPatch(ports, {...options, bootId: prepared.bootId, note: this.#note});
     this.#files = this.#createFiles();
     this.#shutdown = createShutdown({
       log,

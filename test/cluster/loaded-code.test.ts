@@ -5,11 +5,29 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {expect} from 'vitest';
 import {withoutComments} from '../tidy/code-only.ts';
-import {projectRoot} from '../tidy/files.ts';
+import {projectRoot, readFiles} from '../tidy/files.ts';
 import {pairTest, serviceName} from './kit/pair.ts';
 
-/** Lines of `src` without comments and blanks. A file counts whole, with its types and imports. */
-const linesMax = 72_000;
+/**
+ * Lines of `src` without comments and blanks. A file counts whole, with its types and imports. The
+ * budget leaves a release room to grow, but not for the readers of the configuration: they have
+ * more than 15,000 lines.
+ */
+const linesMax = 60_000;
+/** What such a pair does not need. Each pattern must match some source. */
+const notLoaded = [
+  /^config\/(?:parse|draft|keys|findings\/codes|io\/read-directory|read\/(?:section|value))$/,
+  /^config\/(?:language|openha)\//,
+  /^config\/check\/(?!guard$|host-facts$)/,
+  /^drivers\/(?:types|.*\/type)$/,
+  /^daemon\/apply\/(?:lead|steps|check-staged)$/,
+  /^daemon\/patch\/patch/,
+  /^daemon\/sync\/(?:receive-files|replicas|data-copies|array-copies|copy-fence)$/,
+  /^daemon\/tasks\/tasks$/,
+  /^drivers\/(?:array|copy|share|fence)\//,
+  /^base\/os\/(?:freebsd|illumos)\//,
+  /^(?:cli|sim|witness|operator\/(?:forecast|import|join|selftest))\//,
+];
 const dist = join(projectRoot, 'dist/');
 
 const recorder = (list: string): string => `import {appendFileSync} from 'node:fs';
@@ -63,6 +81,11 @@ pairTest(
       'drivers/app/forking/driver',
       'drivers/ip/address/driver',
     ]);
-    expect(sources.reduce((sum, one) => sum + linesOf(one), 0)).toBeLessThan(linesMax);
+    const all = readFiles('src').map(({path}) => path.slice('src/'.length, -'.ts'.length));
+    expect(notLoaded.filter((pattern) => !all.some((one) => pattern.test(one)))).toEqual([]);
+    expect(sources.filter((one) => notLoaded.some((pattern) => pattern.test(one)))).toEqual([]);
+    const lines = sources.reduce((sum, one) => sum + linesOf(one), 0);
+    console.log(`the daemon has loaded ${lines} lines`);
+    expect(lines).toBeLessThan(linesMax);
   },
 );

@@ -16,9 +16,8 @@ import {Member} from './member.ts';
 import {OwnFiles} from '../files/own-files.ts';
 import {messageOf, type ApplyPorts} from '../files/ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
-import {ownStep} from './steps.ts';
 import {Survey} from '../files/survey.ts';
-import {upgradeRemedy} from '../process/start-failure.ts';
+import {loadForCommand} from '../process/optional-code.ts';
 
 type Answer = End & {readonly data: unknown};
 type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
@@ -27,9 +26,11 @@ type Of<Op> = Extract<ApplyRequest, {readonly op: Op}>;
 const sendersMax = 4;
 const editsCharsMax = 2 * limits.files.appliedBytes.most;
 
-/** Only the node on which an operator types the command needs it. */
+/** The requests that only a command of an operator causes, and their code. */
+const commandOps: readonly ApplyRequest['op'][] = ['apply', 'config-diff', 'files-step'];
 const commandCode = lazy('the code for this command', async () => ({
   ...(await import('./lead.ts')),
+  ...(await import('./steps.ts')),
   ...(await import('./wish.ts')),
   ...(await import('./comparisons.ts')),
 }));
@@ -93,11 +94,8 @@ export class Applier {
     const {ports, files} = this.#parts;
     const peer = from.peer ?? ports.node;
     await this.#opened;
-    try {
-      if (request.op === 'apply' || request.op === 'config-diff') await commandCode.load();
-    } catch (error) {
-      return failed(exitCodes.failed, [messageOf(error), ...upgradeRemedy].join('\n'));
-    }
+    const unloaded = commandOps.includes(request.op) ? await loadForCommand(commandCode) : null;
+    if (unloaded !== null) return failed(exitCodes.failed, unloaded);
     switch (request.op) {
       case 'apply':
         return this.#apply(request, from.actor);
@@ -143,7 +141,7 @@ export class Applier {
   }
 
   async #step({change, author, step}: Of<'files-step'>, node: NodeName): Promise<Answer> {
-    const result = await ownStep(this.#parts, {change, node, author}, step);
+    const result = await commandCode.get().ownStep(this.#parts, {change, node, author}, step);
     if (step === 'await' && result.ok) this.#survey.forgetFiles();
     if (step === 'lock' || step === 'release') this.look();
     return done(result);

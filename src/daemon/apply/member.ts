@@ -13,7 +13,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import type {End} from '../sync/ports.ts';
 import {readMarks} from '../files/carried.ts';
-import {checkStaged, type Checked} from './check-staged.ts';
+import type {Checked} from './check-staged.ts';
 import {
   headOf,
   pruned,
@@ -40,8 +40,9 @@ import {
 import {fetchContents, type Offer} from './source.ts';
 import type {OwnFiles} from '../files/own-files.ts';
 import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
-import {serviceChanges} from './service-changes.ts';
 import {finishStage, installStaged, stageChanges, stageMoves, stageOf} from '../files/stage.ts';
+import {loadForCommand} from '../process/optional-code.ts';
+import {lazy} from '../../base/common/lazy.ts';
 
 export interface Claim {
   readonly change: string;
@@ -73,6 +74,11 @@ const lockMs = 90_000;
 /** How long a node waits for the new configuration to come into force, ms. */
 export const inForceMs = 30_000;
 const pollMs = 10;
+
+const checkCode = lazy('the code that checks a change', async () => ({
+  ...(await import('./check-staged.ts')),
+  ...(await import('./service-changes.ts')),
+}));
 
 export class Member {
   readonly #ports: ApplyPorts;
@@ -214,6 +220,9 @@ export class Member {
   }
 
   async #stage(offer: Offer, from: NodeName): Promise<Result<Accepted, StageRefusal>> {
+    const unloaded = await loadForCommand(checkCode);
+    if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.split('\n')));
+    const {checkStaged, serviceChanges} = checkCode.get();
     const {node, place} = this.#ports;
     const own = this.#files.history;
     await this.#drop();

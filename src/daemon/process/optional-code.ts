@@ -1,6 +1,7 @@
 /** The parts of the daemon that only some clusters need. `loadCode` loads them. */
 
-import {lazy} from '../../base/common/lazy.ts';
+import {lazy, type Lazy} from '../../base/common/lazy.ts';
+import {upgradeRemedy} from './start-failure.ts';
 
 export const etcdCode = lazy('the client for etcd', () => import('../../arbitration/io/etcd.ts'));
 export const diskCode = lazy(
@@ -8,3 +9,11 @@ export const diskCode = lazy(
   () => import('../../heartbeat/io/disk-client.ts'),
 );
 export const fenceCode = lazy('the code for fencing', () => import('../../drivers/fence/fence.ts'));
+
+/** Loads code that only a command needs. Resolves to null, or to the words of the refusal. */
+export function loadForCommand(code: Pick<Lazy<unknown>, 'load'>): Promise<string | null> {
+  return code.load().then(
+    () => null,
+    (error: unknown) => [(error as Error).message, ...upgradeRemedy].join('\n'),
+  );
+}

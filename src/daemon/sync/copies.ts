@@ -32,13 +32,13 @@ import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import type {DataCopies, DataPorts} from './data-copies.ts';
 import {filesView} from './files-view.ts';
-import {hasReplicas, replicasCode} from './lazy.ts';
+import {hasReplicas, replicasCode, receiveCode} from './lazy.ts';
 import type {End} from './ports.ts';
-import {receiveFiles} from './receive-files.ts';
 import type {Replicas} from './replicas.ts';
 import {filesTargets, sendFiles, syncedSums, type FilesOrder} from './send-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
+import {loadForCommand} from '../process/optional-code.ts';
 
 export type CopyRequest = Extract<
   Request,
@@ -319,7 +319,9 @@ export class Copies {
   ): Promise<End> {
     const {hide} = this.#ports;
     const context = {ports: this.#ports, records: this.#records, hide};
-    const end = await receiveFiles(peer, offer, context);
+    const unloaded = await loadForCommand(receiveCode);
+    if (unloaded !== null) return {exit: exitCodes.failed, text: unloaded};
+    const end = await receiveCode.get().receiveFiles(peer, offer, context);
     this.#compare.look();
     return end;
   }

@@ -7,6 +7,8 @@ import {isDataCopy} from '../../drivers/traits.ts';
 
 export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
 export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));
+/** Loaded when another node offers the files of a service. */
+export const receiveCode = lazy('the code for ha sync', () => import('./receive-files.ts'));
 
 export function hasReplicas({resources, filesCopy}: ServiceConfig): boolean {
   const isTimed = filesCopy !== null && filesCopy.schedule.entries.length > 0;

@@ -170,6 +170,7 @@ async function workOut(): Promise<void> {
     flag: () => command({verb: 'restart', service: flag}),
     handler: () => node1.ask({...base, op: 'fence-copy', disk: 'r0', peers: ['node2']}),
     reload: () => node1.ask({...base, op: 'reload'}),
+    patch: () => node1.ask({...base, op: 'patch', action: 'show'}),
     plan: () => node1.ask({...base, op: 'plan', command: {verb: 'stop', service: db}}),
     task: () => node1.ask({...base, op: 'run-task', service: app, rid: resourceId('task#1')}),
     copy: () => node1.ask({...base, ...copying, op: 'sync', service: app}),
