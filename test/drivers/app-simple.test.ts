@@ -2,7 +2,7 @@ import {execFile} from 'node:child_process';
 import {constants, link, mkdir, open, readdir, rename, rm} from 'node:fs/promises';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
-import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
+import {afterEach, beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/resources/base.ts';
 import type {SimpleAppResource} from '../../src/drivers/app/simple/type.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app/simple/driver.ts';
@@ -11,11 +11,17 @@ import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
 import {asDaemon} from '../../src/base/common/run-as.ts';
+import {Deadline} from '../../src/base/host/deadline.ts';
 
-vi.mock('node:timers/promises', async (original) => {
-  const real = await original<{setTimeout: typeof sleep}>();
-  return {...real, setTimeout: vi.fn(real.setTimeout)};
-});
+/** Lets each deadline of this length last an hour, until the test ends. */
+function stretch(limitMs: number) {
+  const real = Deadline.in.bind(Deadline);
+  const spy = vi
+    .spyOn(Deadline, 'in')
+    .mockImplementation((ms) => real(ms === limitMs ? 3_600_000 : ms));
+  onTestFinished(() => spy.mockRestore());
+  return spy;
+}
 
 let folder: Folder;
 let count = 0;
@@ -117,7 +123,7 @@ describe('a program that hides its environment', () => {
     await link(`${folder.path}/pipe`, file);
     expect(await same.start(one, contextFor(one))).toMatchObject({kind: 'failed', untouched: true});
     await rm(file);
-    vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout']}); // A busy machine is no slow disk.
+    stretch(5_000); // A busy machine is no slow disk.
     const second = same.start(one, contextFor(one));
     const marks = [`HA_NODE=${node}`, 'HA_RESOURCE=app#1'];
     await until('the second process waits', async () => {
@@ -125,7 +131,7 @@ describe('a program that hides its environment', () => {
       return found.ok && found.value.length > 0;
     });
     const pipe = await open(`${folder.path}/pipe`, constants.O_RDONLY | constants.O_NONBLOCK);
-    const {kind, detail} = await second.finally(() => vi.useRealTimers());
+    const {kind, detail} = await second;
     await pipe.close();
     expect(`${kind}: ${detail}`).toMatch(/^done: /);
     expect(await look(one)).toMatchObject({state: 'up', detail});
@@ -174,10 +180,9 @@ describe('a program in the foreground', () => {
   test('that ends at once has not started', async () => {
     const one = resource([await folder.script('bad', 'exit 7')]);
     // On a busy machine "at once" takes longer than the driver watches, so that time never ends.
-    const watch = vi.mocked(sleep).mockClear();
-    watch.mockReturnValueOnce(new Promise(() => undefined));
+    const watch = stretch(200);
     const outcome = await driver().start(one, contextFor(one));
-    expect(watch.mock.calls[0]?.[0]).toBe(200);
+    expect(watch).toHaveBeenCalledWith(200);
     expect(outcome).toMatchObject({kind: 'failed', code: 'exited', detail: naming('exit code 7')});
   });
 
