@@ -11,6 +11,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 import {misuse} from '../command-line/usage.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface Patience {
   /** Longest wait in ms, or null for no limit. */
@@ -34,16 +35,12 @@ export function patienceOf(invocation: Invocation): Patience | number {
   return misuse(world, command, `--wait must be a duration such as 30s or 2m, but is "${text}"`);
 }
 
-/** The longest time that a timer of Node.js supports: 24 days, in ms. */
-const timerMsMax = 2 ** 31 - 1;
-
 /**
  * Returns a signal that aborts at Ctrl-C or when the time of `--wait` is over. It only ends the
  * wait: the daemon continues with the command.
  */
 export function limitOf({waitMs}: Patience, signal: AbortSignal): AbortSignal {
-  if (waitMs === null) return signal;
-  return AbortSignal.any([signal, AbortSignal.timeout(Math.min(waitMs, timerMsMax))]);
+  return waitMs === null ? signal : Deadline.in(waitMs).signal(signal);
 }
 
 /**

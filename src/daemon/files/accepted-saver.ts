@@ -1,10 +1,10 @@
 /** Stores the configuration that the daemon uses, for the next start. A failed write is retried. */
 
-import {setTimeout as delay} from 'node:timers/promises';
 import {settled} from '../../base/host/faults.ts';
 import {acceptedOf, keepAccepted, noteUse} from './accepted-files.ts';
 import type {Log} from '../log/log.ts';
 import type {Conf} from './read-conf.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /**
  * The interval in ms at which the daemon records that it still uses the configuration. A failed
@@ -58,7 +58,7 @@ export class AcceptedSaver {
     const conf = this.#unkept;
     if (conf === null) return noteUse(this.#directory);
     // The state is saved FIRST: until then, only the old files tell the next daemon of a rename.
-    await Promise.race([this.#saved?.(), delay(savedMsMax, null, {ref: false})]);
+    await Deadline.in(savedMsMax).race(this.#saved?.(), null);
     const {config, files, keys} = conf;
     const names = {cluster: config.name, node: files.facts.nodeName};
     const acceptedAt = new Date().toISOString();

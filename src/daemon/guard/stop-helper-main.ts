@@ -4,7 +4,6 @@
  */
 
 import {join} from 'node:path';
-import {setTimeout as sleep} from 'node:timers/promises';
 import {foundIn, readActionLines, type FoundAction} from '../../base/host/action-lines.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {endLeftover} from '../../base/host/end-leftover.ts';
@@ -19,6 +18,7 @@ import type {ToStopHelper} from '../../guard/messages.ts';
 import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {unpack, type StopHelperSetup} from './parcel.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const setup = JSON.parse(process.argv[2]!) as StopHelperSetup;
 const {driverFor, runTriggers} = createRegistry(setup);
@@ -36,7 +36,7 @@ async function prepare({name, resources}: ServiceConfig): Promise<boolean> {
 
 async function endStarts(state: string, service: ServiceName): Promise<boolean> {
   reading ??= readActions(state).finally(() => (reading = null));
-  const found = await Promise.race([reading, sleep(readMsMax, null, {ref: false})]);
+  const found = await Deadline.in(readMsMax).race(reading, null);
   if (found === null) return false;
   const starts = found.filter(
     ({facts}) => facts === null || (facts.service === service && facts.action !== 'stop'),
