@@ -10,7 +10,6 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import {keyOf} from '../../kit/resource-groups.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
-import {missingMount} from './unmounted-program.ts';
 import {call, prepareCall, type Call, type DriverHost} from '../../kit/call.ts';
 import {CalledLaunchers} from '../../../base/host/called-launchers.ts';
 import {readLaunchers, type LaunchersRead} from '../../../base/host/launchers.ts';
@@ -30,7 +29,12 @@ import {allOf, refusal, unmeasured} from '../../kit/ready/answers.ts';
 import {commandReady, programReady} from '../../kit/ready/programs.ts';
 import {onOwnStorage, unlessProvided} from '../../kit/ready/provided.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
-import {stepOf} from '../../kit/context.ts';
+import {stepOf, type ActContext} from '../../kit/context.ts';
+import {lstat, readlink} from 'node:fs/promises';
+import {dirname, resolve} from 'node:path';
+import {mountAt} from '../../fs/mount-table.ts';
+import {readMounts} from '../../fs/read-mounts.ts';
+import {inTime} from '../../../base/host/in-time.ts';
 
 export function createAppDriver(host: DriverHost): DefinedDriver<AppResource> {
   /** The resources that this daemon has stopped successfully and has not started since. */
@@ -282,4 +286,44 @@ async function readWithin(act: AppAct): Promise<LaunchersRead> {
   const folder = act.resource.launchers ?? '';
   const fault = `${folder}: its file system does not answer`;
   return act.context.deadline.race(readLaunchers(folder), {ok: false, fault});
+}
+
+// Decides whether a missing program file proves that its resource is down. It does if the program
+// lives on one of the service's file systems, and that file system is not mounted on this node. If
+// the file is missing for any other reason, the state of the resource is unknown.
+
+/** Maximum number of links that are followed. */
+const linksMax = 8;
+
+/**
+ * Checks whether `path` is missing because one of the service's file systems is not mounted. If so,
+ * returns the mount point of that file system. Null if the path exists, or if it is missing for an
+ * unknown reason.
+ */
+function missingMount(path: string, {service, deadline}: ActContext): Promise<string | null> {
+  const points = service.resources.flatMap((one) =>
+    one.type === 'fs' && !one.encap ? [one.mountPoint] : [],
+  );
+  if (points.length === 0) return Promise.resolve(null);
+  // It is also asked after a check that has used up the time.
+  const what = {name: `away ${path}`, deadlineMs: deadline.limitMs, late: null};
+  return inTime(what, () => missingBelow(path, points));
+}
+
+async function missingBelow(path: string, points: readonly string[]): Promise<string | null> {
+  let place = path;
+  for (let links = 0; links < linksMax; links += 1) {
+    const target = await readlink(place).catch(() => null);
+    if (target === null) break;
+    place = resolve(dirname(place), target);
+  }
+  const point = points.find((one) => place.startsWith(`${one}/`));
+  if (point === undefined) return null;
+  const found = await lstat(place).catch((error: NodeJS.ErrnoException) => error.code ?? '');
+  if (found !== 'ENOENT') return null;
+  // The program file is missing. If its file system is not mounted, this proves that the resource
+  // is down. If the file system is mounted, somebody has deleted the file and the program could
+  // still be running, so return null.
+  const mounts = await readMounts();
+  return typeof mounts !== 'string' && mountAt(mounts, point) === null ? point : null;
 }

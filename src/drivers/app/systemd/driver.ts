@@ -11,8 +11,6 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
-import {unitKillTarget} from './kill-target.ts';
-import {holdUnit, letGoOfUnit} from './order.ts';
 import {codeOf, outcomeOf, sentence, refused, type Ran, type Untimed} from '../../kit/outcome.ts';
 import {loadFault, readUnit, shownProperties, unitText, unitVerdict, type Unit} from './unit.ts';
 import {RestartLoops} from '../../kit/restart-loop.ts';
@@ -22,6 +20,12 @@ import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {byFreezing} from '../../../base/host/freezer.ts';
+import {groupAround, pidsAt} from '../../../base/os/linux/foreign-group.ts';
+import {readEach} from '../../../base/os/read-each.ts';
+import {system} from '../../../base/os/system.ts';
+import {mkdir, rm, rmdir, writeFile} from 'node:fs/promises';
+import {faultOf} from '../../../base/host/boot-folder.ts';
 
 interface UnitAct extends Act<SystemdResource> {
   /**
@@ -206,3 +210,68 @@ function program({host}: UnitAct): string {
 
 /** Switches off systemctl's pager and colours, regardless of the system's settings. */
 const environment = {SYSTEMD_PAGER: '', SYSTEMD_COLORS: '0'};
+
+// How the guard ends a systemd unit: it kills the unit's cgroup, and orders a stop, because systemd
+// does not restart a unit that is to stop. It freezes the cgroup itself: `systemctl freeze` needs a
+// systemd that answers in time, which then refuses the stop.
+
+/** Programs that only tell another manager what to run. To kill them does not end the work. */
+const clients = /^(?:(?:docker|podman)(?:-compose)?|conmon|nerdctl|ctr|lxc|incus|virsh)$/;
+
+/** Without a known cgroup, systemd kills the processes, and the last command waits for that. */
+const throughSystemd =
+  '"$0" --no-ask-password --no-block stop -- "$1" || exit; ' +
+  '"$0" --no-ask-password kill --signal=KILL -- "$1"; exec "$0" --no-ask-password stop -- "$1"';
+
+async function unitKillTarget(systemctl: string, unit: Unit): Promise<KillTarget> {
+  const {name, mainPid, controlGroup} = unit;
+  const last = controlGroup.split('/').at(-1);
+  // The unit that systemd makes of an init script has no main process.
+  const pids = mainPid === 0 ? await pidsAt(controlGroup) : [mainPid];
+  const group = pids[0] === undefined ? null : await groupAround(pids[0], (one) => one === last);
+  const isWhole = unit.isAlone && (await isItsProcesses(unit, pids));
+  if (group === null) return {commands: [['sh', '-c', throughSystemd, systemctl, name]], isWhole};
+  const stop = [systemctl, '--no-ask-password', '--no-block', 'stop', '--', name];
+  // A start or a stop that is under way has a time limit too.
+  const mayWait = isWhole && !unit.isTimed && unit.active === 'active';
+  return {commands: [stop], processes: [{group}], isWhole, ...(mayWait && byFreezing({group}))};
+}
+
+/** False for a unit that only sets something up, or that hands its work to another manager. */
+async function isItsProcesses(unit: Unit, pids: readonly number[]): Promise<boolean> {
+  const {type, remains, sub, mainPid} = unit;
+  // Other kinds of units, such as mounts and targets, have no such type.
+  if (!/^(?:simple|exec|forking|notify|notify-reload|idle)$/.test(type)) return false;
+  if (mainPid === 0 && remains && sub !== 'running') return false;
+  const programs = await readEach(pids, (pid) => system.processes.factsOf(pid).catch(() => null));
+  return !programs.some(({name}) => clients.test(name));
+}
+
+// Sets the stop order for a system shutdown, so that systemd stops the ha daemon first, and only
+// then the units that belong to ha's services. By default systemd would stop them all in parallel.
+// Each unit gets a drop-in file for this. The file is removed before ha stops the unit, and does
+// not survive a reboot.
+
+const folderOf = (unit: string): string => `/run/systemd/system/${unit}.d`;
+const fileOf = (unit: string): string => `${folderOf(unit)}/50-understudy.conf`;
+
+/**
+ * Writes the drop-in file that makes systemd stop the daemon (`ownUnit`) before `unit`. The file
+ * takes effect at the next `systemctl daemon-reload`. Returns an error message if the write failed,
+ * else null.
+ */
+async function holdUnit(unit: string, ownUnit: string): Promise<string | null> {
+  try {
+    await mkdir(folderOf(unit), {recursive: true, mode: 0o755});
+    await writeFile(fileOf(unit), `[Unit]\nBefore=${ownUnit}\n`, {mode: 0o644});
+    return null;
+  } catch (error) {
+    return faultOf(fileOf(unit), error);
+  }
+}
+
+async function letGoOfUnit(unit: string): Promise<void> {
+  await rm(fileOf(unit), {force: true});
+  // The folder stays if it contains files of other programs.
+  await rmdir(folderOf(unit)).catch(() => undefined);
+}

@@ -4,7 +4,7 @@ import {readFile, rm} from 'node:fs/promises';
 import type {LxcResource} from './type.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import type {KillTarget} from '../../../base/common/kill-target.ts';
+import type {KillTarget, Leader} from '../../../base/common/kill-target.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
@@ -14,7 +14,6 @@ import {printable} from '../../../base/host/output.ts';
 import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {lxcPlace, wordsInside} from '../enter.ts';
-import {FirstSeen} from './first-seen.ts';
 import {shutdownSeconds} from '../shutdown.ts';
 import {untilAnswered} from '../wait.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
@@ -25,6 +24,8 @@ import {unlessProvided} from '../../kit/ready/provided.ts';
 import {system} from '../../../base/os/system.ts';
 import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {stepOf} from '../../kit/context.ts';
+import {setTimeout as delay} from 'node:timers/promises';
+import {leaderOf, signalOwn} from '../../../base/host/find-processes.ts';
 
 interface LxcAct extends Act<LxcResource> {
   readonly firsts: FirstSeen;
@@ -231,4 +232,53 @@ async function stop(act: LxcAct): Promise<Untimed> {
   const killed = await runStep(act, 'stop', kill, 'lxc-stop -k');
   await act.firsts.end(keyOf(resource));
   return killed;
+}
+
+// Tracks the first process (init) of each running container, to verify later that the container has
+// really stopped. LXC reports "stopped" as soon as the LXC monitor process has exited, even if
+// processes in the container still run. Init is a reliable sign, because the kernel lets init exit
+// only after all other processes of the container.
+
+/**
+ * How long to wait for the end of a killed process, ms. Only a process that hangs in the kernel
+ * takes longer.
+ */
+const endMsMax = 2_000;
+const endPollMs = 20;
+
+class FirstSeen {
+  readonly #seen = new Map<string, Leader>();
+
+  /** Remembers the first process of a running container. `pid` comes from `lxc-info`. */
+  async learn(container: string, pid: number): Promise<void> {
+    if (this.#seen.get(container)?.pid === pid) return;
+    const leader = await leaderOf(pid);
+    if (leader !== null) this.#seen.set(container, leader);
+  }
+
+  /**
+   * Returns the pid of the container's first process (init), if that process still exists. Null if
+   * it has ended, or if `learn` has not recorded it.
+   */
+  async left(container: string): Promise<number | null> {
+    const leader = this.#seen.get(container);
+    if (leader === undefined) return null;
+    if ((await leaderOf(leader.pid))?.started === leader.started) return leader.pid;
+    this.#seen.delete(container);
+    return null;
+  }
+
+  /**
+   * Kills a container that LXC has left running, and waits up to `endMsMax` for it to exit. Killing
+   * the first process is enough: the kernel then kills all others.
+   */
+  async end(container: string): Promise<void> {
+    const leader = this.#seen.get(container);
+    if (leader === undefined) return;
+    await signalOwn(leader, 'SIGKILL');
+    const untilMs = performance.now() + endMsMax;
+    while ((await this.left(container)) !== null && performance.now() < untilMs) {
+      await delay(endPollMs);
+    }
+  }
 }

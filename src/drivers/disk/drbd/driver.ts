@@ -12,18 +12,18 @@ import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {lastRunOf} from '../../copy/origin.ts';
+import {lastRunOf, isDueToFollow} from '../../copy/origin.ts';
 import {untilFree} from '../until-free.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';
 import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
-import {isAlone, judgeDrbd} from './judge.ts';
-import {decidePromotion, type PromotionFacts} from './promotion.ts';
-import {drbdReadiness} from './ready.ts';
+import {isAlone, judgeDrbd, describeDrbd, isConnected} from './judge.ts';
+import {decidePromotion, passing, syncing, type PromotionFacts} from './promotion.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
 import {outdate, type CopyMark} from './outdate.ts';
 import {defineDriver, actOf, type DefinedDriver, type Act} from '../../kit/act.ts';
+import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
 const pauseMs = 500;
@@ -246,3 +246,54 @@ async function stop(act: Act<DrbdDisk>): Promise<Untimed> {
   if (act.context.stale === true) return command(act, 'stop', ['outdate', name]);
   return {kind: 'done', detail: judgeDrbd(name, reading).detail};
 }
+
+// Says whether the local DRBD replica could be started on, and what it lacks.
+
+interface Facts {
+  readonly name: string;
+  readonly run: LastRun | null;
+  /** True if DRBD has reported a split brain, and has not been connected since. */
+  readonly isSplit: boolean;
+}
+
+function drbdReadiness(reading: DrbdReading | null, {name, run, isSplit}: Facts): Readiness {
+  const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};
+  // A replica that is not connected yet, or has nobody to follow, may have everything.
+  const unfed = isDueToFollow(run) ? 'cut' : 'flowing';
+  if (reading === null) {
+    return copyReadiness(unsure, unfed, {
+      why: `${name} is not set up`,
+      remedy: `drbdadm up ${name}`,
+    });
+  }
+  const why = describeDrbd(name, reading);
+  const notes = {why, remedy: `drbdadm adjust ${name}`};
+  const {volumes, peers} = reading;
+  const disks = volumes.map(({disk}) => disk);
+  const isWhole = disks.length > 0 && disks.every((disk) => usable.includes(disk));
+  const incoming = peers
+    .flatMap(({copies}) => copies)
+    .filter(({replication}) => syncing.test(replication ?? ''));
+  if (incoming.length > 0) {
+    const bytes = incoming.reduce((sum, {unsyncedBytes = 0}) => sum + unsyncedBytes, 0);
+    return copyReadiness({...unsure, isWhole: false, lacks: {bytes}}, 'flowing', {why});
+  }
+  if (disks.some((disk) => passing.includes(disk))) return copyReadiness(unsure, 'flowing', {why});
+  const origin = {...unsure, isWhole};
+  if (isSplit) return copyReadiness({...origin, isDiverged: true}, 'cut', {why});
+  const nodes = peers.filter(({part}) => part === 'node');
+  if (nodes.some(({connection}) => connection === 'StandAlone')) {
+    const cause = `${why}, by a command or because of a split brain (see dmesg)`;
+    return copyReadiness(origin, 'cut', {why: cause, remedy: `drbdadm connect ${name}`});
+  }
+  if (!isWhole || disks.includes('Outdated')) return copyReadiness(origin, 'cut', notes);
+  const missesWriter =
+    run?.upMs !== null &&
+    nodes.some((peer) => !isConnected(peer) && isSameHost(peer.name, run?.node ?? ''));
+  if (isAlone(peers) || missesWriter) return copyReadiness(origin, unfed, notes);
+  const isCurrent = disks.every((disk) => disk === 'UpToDate');
+  return copyReadiness({...origin, lacks: isCurrent ? {} : null}, 'flowing', {why});
+}
+
+/** The states of a disk that holds a complete state of the data, even if an old one. */
+const usable: readonly (string | null)[] = ['UpToDate', 'Consistent', 'Outdated'];

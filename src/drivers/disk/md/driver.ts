@@ -7,7 +7,7 @@
  * two nodes could write at the same time and destroy the data.
  */
 
-import {realpath} from 'node:fs/promises';
+import {realpath, access} from 'node:fs/promises';
 import {basename} from 'node:path';
 import type {MdResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
@@ -16,13 +16,24 @@ import {plural} from '../../../base/common/plural.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf, refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
-import {ArrayUuids, type Identified} from './identity.ts';
-import {parseMdstat, parseUuid, type MdArray} from './text.ts';
+import {
+  parseMdstat,
+  parseUuid,
+  membersCommand,
+  parseMemberCount,
+  parseMembers,
+  type MdArray,
+} from './text.ts';
 import {untilFree} from '../until-free.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {raidReport} from '../../../base/os/linux/block-devices.ts';
-import {arrayReady} from './ready.ts';
 import {defineDriver, runStep, type DefinedDriver, type Act} from '../../kit/act.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
+import {stepOf} from '../../kit/context.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {allOf, isFault, notReady, unknown} from '../../kit/ready/answers.ts';
+import {pathReady} from '../../kit/ready/paths.ts';
+import {withTools} from '../../kit/ready/programs.ts';
 
 interface ArrayAct extends Act<MdResource> {
   readonly uuid: string;
@@ -192,4 +203,114 @@ async function stop(act: ArrayAct): Promise<Untimed> {
   return untilFree(act.context, async () => {
     return runStep(act, 'stop', argv);
   });
+}
+
+// Reads a RAID array's UUID from its disks, if the configuration lists the disks but no UUID. An
+// OpenSVC service file has no UUID until OpenSVC has created the array.
+
+/**
+ * The result of looking up an array's UUID: the UUID, or an error message in `fault`. `isAbsent` is
+ * true if the array is certainly not running on this host.
+ */
+type Identified =
+  | {readonly uuid: string}
+  | {readonly uuid: null; readonly fault: string; readonly isAbsent: boolean};
+
+class ArrayUuids {
+  readonly #known = new Map<string, string>();
+
+  /** Returns the configured UUID, or else reads it from the disks. All disks present must agree. */
+  async read(asked: Act<MdResource>): Promise<Identified> {
+    const {uuid, members} = asked.resource;
+    if (uuid !== null) return {uuid};
+    const found = await identifyArray(asked);
+    if (found.uuid !== null) this.#known.set(members.join(' '), found.uuid);
+    return found;
+  }
+
+  /**
+   * Like `read`, but uses the cached UUID in two cases:
+   * - The array with that UUID is assembled. The disks are then not read at all, because reading a
+   *   broken disk may hang.
+   * - No UUID can be read from the disks, for example because their device names are gone.
+   */
+  async recall(
+    asked: Act<MdResource>,
+    isAssembled: (uuid: string) => Promise<boolean>,
+  ): Promise<Identified> {
+    const former = this.#known.get(asked.resource.members.join(' '));
+    if (former !== undefined && (await isAssembled(former))) return {uuid: former};
+    const found = await this.read(asked);
+    return found.uuid !== null || former === undefined ? found : {uuid: former};
+  }
+}
+
+async function identifyArray(asked: Act<MdResource>): Promise<Identified> {
+  const {members} = asked.resource;
+  const found = new Map<string, string>();
+  const others: string[] = [];
+  let isAbsent = true;
+  // Give each disk a separate timeout, so that a hung disk does not use up the time of the others.
+  // The timeouts add up to half of the time that is left for the action.
+  const all = Deadline.in(asked.context.deadline.leftMs / 2);
+  for (const [index, member] of members.entries()) {
+    const read = await uuidOn(stepOf(asked, all.leftMs / (members.length - index)), member);
+    if (read.uuid === null) {
+      others.push(read.fault);
+      isAbsent &&= read.isAbsent;
+    } else found.set(read.uuid, member);
+  }
+  const [first, second] = found.keys();
+  if (first === undefined) return {uuid: null, fault: others.join('; '), isAbsent};
+  if (second === undefined) return {uuid: first};
+  const fault =
+    `${[...found.values()].join(' and ')} belong to different arrays: ` +
+    'set the key "uuid" to choose one';
+  return {uuid: null, fault, isAbsent: false};
+}
+
+async function uuidOn(asked: Act<MdResource>, member: string): Promise<Identified> {
+  try {
+    await access(member);
+  } catch {
+    // The member's device does not exist. If its path is below /dev/md/, the member is itself a
+    // RAID array and is not running, so the array built on it can not be running either. If the
+    // member is an ordinary disk, this proves nothing: a running array can keep using a disk whose
+    // device name has disappeared.
+    const isAbsent = member.startsWith('/dev/md/');
+    return {uuid: null, fault: `${member}: no such device`, isAbsent};
+  }
+  const argv = ['mdadm', '--examine', '--export', member];
+  const result = await call({...asked, action: 'status', argv});
+  const uuid = result.kind === 'exited' && result.code === 0 ? parseUuid(result.stdout) : null;
+  if (uuid !== null) return {uuid};
+  const isAbsent = result.kind === 'exited' && /No md superblock/i.test(result.stderr);
+  const said = sentence(argv.join(' '), result);
+  return {uuid: null, fault: isAbsent ? `${member} belongs to no array` : said, isAbsent};
+}
+
+// Says whether the disks of a RAID array are there.
+
+function arrayReady(act: Act<MdResource>, found: FoundDisks): Promise<Readiness> {
+  const {uuid, members, degraded} = act.resource;
+  return withTools(act, ['mdadm'], async () => {
+    if (uuid !== null) return found.ready(act, uuid, () => search(act, uuid));
+    const disks = await Promise.all(members.map((one) => pathReady(act, one, 'device or file')));
+    const there = disks.filter((one) => !isFault(one));
+    return allOf(...(degraded && there.length > 0 ? there : disks));
+  });
+}
+
+async function search(act: Act<MdResource>, uuid: string): Promise<readonly string[] | Readiness> {
+  const result = await call({...act, action: 'status', argv: membersCommand});
+  const disks = parseMembers(result.stdout, uuid);
+  if (disks.length === 0) {
+    if (result.kind === 'exited' && result.code === 0) {
+      return notReady(`no disk of the array ${uuid} is there`);
+    }
+    return unknown(sentence(membersCommand.join(' '), result));
+  }
+  const wanted = parseMemberCount(result.stdout, uuid);
+  if (act.resource.degraded || disks.length >= wanted) return disks;
+  return notReady(`only ${disks.length} of the ${wanted} disks of the array ${uuid} are there`);
 }

@@ -9,11 +9,10 @@
 
 import type {VgResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
-import {unmapPartitions} from './partitions.ts';
 import {untilFree} from '../until-free.ts';
 import {
   activeVolumes,
@@ -22,6 +21,7 @@ import {
   judgeTags,
   parseReport,
   reportCommand,
+  partitionedVolumes,
   type VolumeGroup,
 } from '../volume-group.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
@@ -29,7 +29,14 @@ import {notReady} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {disksOfGroup, unreported} from '../lvm-ready.ts';
-import {defineDriver, runStep, runQuery, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {
+  defineDriver,
+  runStep,
+  runQuery,
+  type Act,
+  type DefinedDriver,
+  type Caller,
+} from '../../kit/act.ts';
 
 export function createVgDriver(host: DriverHost): DefinedDriver<VgResource> {
   const disks = new FoundDisks();
@@ -167,4 +174,15 @@ function change(
   words: readonly string[],
 ): Promise<Untimed> {
   return runStep(act, action, ['vgchange', ...words, act.resource.name]);
+}
+
+// Removes the partitions that kpartx has mapped on volumes. They would keep a volume open.
+
+/** A failure is only logged: the deactivation that follows says whether the volume is free. */
+async function unmapPartitions({host, resource, context}: Caller, group: string): Promise<void> {
+  const devices = await readMappedDevices();
+  for (const volume of typeof devices === 'string' ? [] : partitionedVolumes(devices, group)) {
+    const argv = ['kpartx', '-d', `/dev/${group}/${volume}`];
+    await call({host, resource, context, action: 'stop', argv});
+  }
 }

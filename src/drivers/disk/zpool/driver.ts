@@ -19,8 +19,14 @@ import {openDatasets} from './open-datasets.ts';
 import {absentOf, listWanted, mountFault, mountRest, type PoolFs} from './pool-mounts.ts';
 import {epochText, parseEpoch, type PoolStatus} from './pool-text.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
-import {poolReady} from './pool-ready.ts';
 import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {hostIdFault} from '../../../base/common/host-id.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
+import {hostIdHere} from '../../../base/host/host-id.ts';
+import {labelledDisks} from '../../../base/host/pool-label.ts';
+import {allOf, notReady, unmeasured} from '../../kit/ready/answers.ts';
+import {withTools} from '../../kit/ready/programs.ts';
+import {hostIdRefusal, otherHostIds} from './host-id-guard.ts';
 
 /**
  * The property that stores the epoch of the last start that used the pool. It is set on the root
@@ -234,4 +240,27 @@ async function stop(act: PoolAct): Promise<Untimed> {
   const seen = await lookPool(act, act.stats);
   if (seen.kind === 'absent') return {kind: 'done', detail: `${act.resource.name} is exported`};
   return exportPool(act);
+}
+
+// Says whether a ZFS pool could be imported here.
+
+function poolReady(act: Act<ZpoolResource>, found: FoundDisks): Promise<Readiness> {
+  const disks = () => found.ready(act, `the pool ${act.resource.name}`, () => search(act));
+  return withTools(act, ['zpool', 'zfs'], () => allOf(disks(), hostIdReady(act)));
+}
+
+/** `zpool import` is not asked for its list, because it would hold up a real import. */
+async function search(act: Act<ZpoolResource>): Promise<readonly string[] | Readiness> {
+  const {resource} = act;
+  const disks = await labelledDisks(resource, (argv) => call({...act, action: 'status', argv}));
+  if (disks === null) return unmeasured(`blkid and zdb do not tell where ${resource.name} is`);
+  return disks.length > 0 ? disks : notReady(`no disk of the pool ${resource.name} is there`);
+}
+
+/** The labels are read only if the host ids are at fault. */
+async function hostIdReady(act: Act<ZpoolResource>): Promise<Readiness | null> {
+  const {root, platform} = act.host;
+  if (hostIdFault(await hostIdHere(root, platform), otherHostIds(act)) === null) return null;
+  const refusal = await hostIdRefusal(act);
+  return refusal === null ? null : notReady(refusal);
 }

@@ -15,7 +15,6 @@ import {recentReads} from '../../kit/shared-read.ts';
 import {answer} from '../../kit/verdict.ts';
 import {Announcer} from '../announce.ts';
 import {addAddress, removeHeld} from './change.ts';
-import {announcementOf, commandsFor, describe} from './describe.ts';
 import {actInside, probeInside} from '../inside.ts';
 import {AddressMonitor} from './monitor.ts';
 import {probeAddress} from './probe.ts';
@@ -30,7 +29,7 @@ import {
   type Held,
   type Interface,
 } from '../interfaces.ts';
-import {ipv6State, readInterfaces} from '../read-interfaces.ts';
+import {ipv6State, readInterfaces, listCommand} from '../read-interfaces.ts';
 import {Names} from '../resolve.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
@@ -38,6 +37,9 @@ import {interfaceReady, plainlyReady} from '../ready.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
 import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 import type {ActContext} from '../../kit/context.ts';
+import type {Placement} from '../../../base/os/parts/network.ts';
+import {system} from '../../../base/os/system.ts';
+import {probeCount} from './conflict.ts';
 
 /** Pause between two checks of a tentative IPv6 address, or of an interface that is down, ms. */
 const lookMs = 50;
@@ -334,4 +336,35 @@ async function untilSettled(
     if (context.deadline.isOver || context.signal.aborted) return state;
     await sleep(lookMs);
   }
+}
+
+// The start and the stop of an address, as commands for `--dry-run` and for the log.
+
+/**
+ * The commands of a start or stop, as text. If the configuration has a name instead of an address,
+ * the commands contain this name. If the configuration has no prefix, they contain `PREFIX`.
+ */
+function describe(resource: IpResource, action: 'start' | 'stop'): readonly string[] {
+  const {name, device, label, prefix} = resource;
+  const address = resource.address ?? {family: 4 as const, text: name, bytes: []};
+  const place = {address, prefix: prefix ?? ('PREFIX' as const), device, label};
+  return [listCommand.join(' '), ...commandsFor(place, action)];
+}
+
+function commandsFor(place: Placement, action: 'start' | 'stop'): readonly string[] {
+  if (action === 'stop') return [system.network.deleteCommand(place).join(' ')];
+  const {address, device} = place;
+  const isIpv4 = address.family === 4;
+  const asks = isIpv4 ? [`# ARP on ${device}: who has ${address.text}? ${probeCount} times`] : [];
+  return [
+    system.network.pingCommand(address, 1).join(' '),
+    ...asks,
+    system.network.addCommand(place).join(' '),
+    `# ${announcementOf(address, device)}`,
+  ];
+}
+
+function announcementOf({family, text}: IpAddress, device: string): string {
+  const what = family === 4 ? 'gratuitous ARP' : 'unsolicited neighbour advertisements';
+  return `${what} for ${text} on ${device}`;
 }
