@@ -122,7 +122,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'nobody is told that a service runs nowhere',
-    file: 'engine/status/down-alarm.ts',
+    file: 'engine/status/alarms.ts',
     find: 'service.downSinceMs ??= engine.nowMs;',
     replace: 'service.downSinceMs = engine.nowMs;',
     by: {scenario: 'fence-missing-alone'},

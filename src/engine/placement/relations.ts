@@ -5,17 +5,23 @@
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
 import type {Placement} from '../../config/service/placement.ts';
-import {isByOrder, isPlain, parentOf, plainPlacement} from '../../config/service/placement.ts';
+import {
+  isByOrder,
+  isPlain,
+  parentOf,
+  plainPlacement,
+  type PlacementPolicy,
+} from '../../config/service/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {cause} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {loadsOf, rankedName} from './load.ts';
 import {placementOrder} from './placement.ts';
 import {claimOf, markDirty} from '../../state/state.ts';
 import type {Engine} from '../../state/state.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
+import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
 
 const downStates: readonly ServiceState[] = ['STOPPED', 'START_FAILED', 'FROZEN_STOP'];
 
@@ -269,4 +275,23 @@ export function placementText(
 /** True if the other node has announced that it is about to start the service. */
 export function isReadyThere(service: ServiceRuntime, peer: PeerRuntime): boolean {
   return claimOf(service, peer)?.state === 'START_READY';
+}
+
+/**
+ * Tracks the load that each node reports. A placement policy can use it to choose which node starts
+ * a service that is down. A running service is never moved because of load.
+ */
+function loadsOf(engine: Engine): ReadonlyMap<NodeName, NodeLoad> {
+  const loads = new Map<NodeName, NodeLoad>();
+  if (engine.load !== null) loads.set(engine.node, engine.load);
+  for (const {name, load} of engine.peers.values()) if (load !== null) loads.set(name, load);
+  return loads;
+}
+
+/** Formats a node's name, with its load or score if the placement policy uses that value. */
+function rankedName(engine: Engine, policy: PlacementPolicy, node: NodeName): string {
+  if (policy !== 'load avg' && policy !== 'score') return node;
+  const load = loadsOf(engine).get(node);
+  if (load === undefined) return `${node} (not reported)`;
+  return `${node} (${policy === 'score' ? load.score : averageOf(load)})`;
 }

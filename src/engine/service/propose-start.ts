@@ -9,12 +9,12 @@ import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
-import {placementText, unmetHere} from '../placement/relations.ts';
+import {placementText, unmetHere, upNode} from '../placement/relations.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {awaitsOrder} from '../../ownership/other-site.ts';
 import {ranking, orderNow} from './rank.ts';
-import {no, type Over, type Refusal} from '../../ownership/refusal.ts';
+import {no, type Over, type Refusal, ours} from '../../ownership/refusal.ts';
 import {lastOwner, handedBy} from '../../ownership/epoch.ts';
 import {StartRequest, type Preferences, livingPeers} from '../../ownership/start-request.ts';
 import {isCandidate} from '../placement/candidates.ts';
@@ -23,9 +23,13 @@ import {weakest} from '../../ownership/permit.ts';
 import {noteArrival} from './failback.ts';
 import {roleRefusal} from './role-commands.ts';
 import {trackRefusal} from './track-checks.ts';
-import {awaitSoftParents} from './soft-parents.ts';
 import {makeRoom} from './affinity.ts';
-import {electionRefusal} from './election.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {Election} from '../../state/readiness.ts';
+import {claimOf} from '../../state/state.ts';
+import {beginWaitMs, startsMs, tiesToParents, withAncestors} from '../../config/service/order.ts';
+import type {ServiceConfig} from '../../config/types.ts';
+import {isAlive, isShut} from '../../state/peer.ts';
 
 export const preferences: Preferences = {
   wanted: ({engine, service}) => notOrchestrated(engine, service),
@@ -144,4 +148,86 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
   }
   if (lastOwner(engine, service) === engine.node) return cause('last-owner', 'it ran here last');
   return cause('rank-first', 'this node comes first among the nodes that can run the service');
+}
+
+/**
+ * Holds a promotion back until the instances have been measured without a primary. Placement then
+ * prefers the highest score (placement/ready-nodes.ts). This permits nothing.
+ */
+function electionRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
+  const {ready, ordered, state, handTo} = service;
+  const {election} = ready;
+  if (election === undefined || handTo !== 0 || ordered.isForced) return null;
+  if (election.bids.get(engine.node)?.isFinal !== true) {
+    return no('waiting-for-probe', 'the instance on this node is being started or checked');
+  }
+  if (election.bar !== null) return ours(no('not-promotable', election.bar));
+  const isChosen =
+    ordered.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;
+  return isChosen ? null : awaitOthers(engine, service, election);
+}
+
+function awaitOthers(engine: Engine, service: ServiceRuntime, election: Election): Refusal | null {
+  election.waitsSinceMs ??= engine.nowMs;
+  for (const peer of livingPeers(engine, service)) {
+    if (!isCandidate(engine, service, peer)) continue;
+    if (claimOf(service, peer)?.state === 'START_READY') {
+      return no('better-placed-peer', `${peer.name} is about to be promoted`);
+    }
+    const waitMs = election.waitsSinceMs + patienceMs(engine, service, peer.name) - engine.nowMs;
+    if (election.bids.get(peer.name)?.isFinal === true || waitMs <= 0) continue;
+    const detail = `the instance on ${peer.name} is being started or checked, and may be better`;
+    return {...no('waiting-for-probe', detail), waitMs};
+  }
+  return null;
+}
+
+/** The last primary has the newest data, so its whole start is awaited. At first any node may. */
+function patienceMs(engine: Engine, service: ServiceRuntime, node: NodeName): number {
+  const mayLead = service.epoch === 0 || lastOwner(engine, service) === node;
+  return service.config.resources
+    .filter(({part}) => part === 'instance')
+    .reduce((sumMs, {startMs, probeMs}) => sumMs + probeMs + (mayLead ? startMs : 0), 0);
+}
+
+/** Holds a start back for a while, if a soft parent is coming up too. A dry run does not wait. */
+function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | null {
+  if (engine.preparing === null) return null;
+  const {nowMs, config} = engine;
+  for (const {kind, parent} of tiesToParents(config.services, service.config.name)) {
+    if (kind !== 'soft' || upNode(engine, parent.name) !== null) continue;
+    const untilMs = expectedUntilMs(engine, parent, service.sinceMs);
+    if (nowMs >= untilMs) continue;
+    service.relativesDueMs = Math.min(untilMs, nowMs + config.timing.beatMs);
+    return no('parent-first', `${parent.name} is in soft_parents, and starts first`);
+  }
+  return null;
+}
+
+/** A parent that could start, but does not, may itself wait for a parent. */
+function expectedUntilMs(engine: Engine, parent: ServiceConfig, sinceMs: number): number {
+  const mayStart = ({state}: Instance): boolean =>
+    parent.orchestrate === 'ha' && (state === 'STOPPED' || state === 'UNKNOWN');
+  if (!instancesOf(engine, parent).some((one) => isBusy(one) || mayStart(one))) return -Infinity;
+  const line = withAncestors(engine.config.services, parent);
+  const instances = line.flatMap((one) => instancesOf(engine, one));
+  const changedMs = instances.reduce((latest, one) => Math.max(latest, one.sinceMs), sinceMs);
+  const idleMs = instances.some(isBusy) ? Infinity : changedMs + beginWaitMs;
+  return Math.min(idleMs, sinceMs + startsMs(line));
+}
+
+type Instance = Pick<ServiceRuntime, 'state' | 'sinceMs' | 'handTo'>;
+
+function isBusy({state, handTo}: Instance): boolean {
+  return handTo !== 0 || ['STOPPING', 'START_READY', 'STARTING'].includes(state);
+}
+
+/** Leaves out the nodes from which nothing is to be expected. */
+function instancesOf(engine: Engine, {name, nodes}: ServiceConfig): readonly Instance[] {
+  return nodes.flatMap((node): readonly Instance[] => {
+    const peer = engine.peers.get(node);
+    const one = peer === undefined ? engine.byName.get(name) : peer.claims.get(name);
+    if (one === undefined) return [];
+    return peer === undefined || (isAlive(peer) && (isBusy(one) || !isShut(peer))) ? [one] : [];
+  });
 }

@@ -5,13 +5,11 @@
 
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
-import {downAlarm, whyDown} from './down-alarm.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
-import {reachAlarm} from './reach-alarm.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -21,8 +19,11 @@ import {pingReachable} from '../../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
-import {isTooOld} from '../../state/peer.ts';
+import {isTooOld, isAlive} from '../../state/peer.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
+import {ordersAbout} from '../../state/order-record.ts';
+import {claimOf} from '../../state/state.ts';
+import {activeStates, type ServiceState} from '../../base/common/words.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -289,4 +290,79 @@ function addOfTests(standing: Map<string, Alarm>, {name, fence}: PeerRuntime): v
 function isLinkLost(seen: readonly LinkHealth[]): boolean {
   const newestMs = seen.reduce((most, {lastMs}) => Math.max(most, lastMs ?? -Infinity), -Infinity);
   return seen.some(({lostMs}) => lostMs !== null && newestMs > lostMs);
+}
+
+/**
+ * The alarm for a service that runs here although clients can not reach it. If the service can not
+ * move to another node, the alarm says why. If a move is scheduled, the alarm does not say so:
+ * other nodes show a copy of the alarm's text, and that copy would be wrong if the move were
+ * cancelled.
+ */
+function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
+  if (reach.word !== 'unreachable' || !isUpState(state)) return null;
+  const {name} = config;
+  const held = reach.dueMs === null ? reach.waiting : null;
+  const text = `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;
+  return {...alarmOf('CLIENTS_CUT_OFF', text, [`ha explain ${name}`, 'ha hb']), service: name};
+}
+
+/**
+ * The alarm DOWN comes after this many dead times, when no takeover can still be in progress. Many
+ * causes of an outage raise no other alarm, for example a frozen node or a missing proof.
+ */
+const patienceDeads = 6;
+
+/**
+ * Returns the alarm if the service should run but is down. Must be called at every heartbeat,
+ * because it also keeps track of how long the service has been down. `known` is true if the alarm
+ * has already been raised.
+ */
+function downAlarm(engine: Engine, service: ServiceRuntime, known: boolean): Alarm | null {
+  const states = [service.state, ...statesElsewhere(engine, service)];
+  if (!isMeant(engine, service) || states.some((state) => runs(state))) {
+    service.downSinceMs = null;
+    return null;
+  }
+  service.downSinceMs ??= engine.nowMs;
+  const isOld = engine.nowMs - service.downSinceMs >= patienceDeads * engine.config.timing.deadMs;
+  // While the service is being started, no new alarm begins. An alarm that already exists
+  // continues.
+  if (!isOld || (!known && states.includes('STARTING'))) return null;
+  const {name} = service.config;
+  const {detail} = whyDown(service);
+  const text = `${name} is not running on any reachable node: ${detail}`;
+  return {...alarmOf('DOWN', text, [`ha explain ${name}`]), service: name};
+}
+
+/** Why the service does not start. */
+function whyDown(service: ServiceRuntime): Cause {
+  return service.waiting ?? service.cause;
+}
+
+/**
+ * True if the service is expected to run, so that an outage deserves an alarm. False if an operator
+ * has stopped or frozen the service, or has yet to start it. It is also false while the service's
+ * node is in maintenance, because the service then runs there without a daemon.
+ */
+function isMeant({standing}: Engine, {freeze, waiting, config, epoch}: ServiceRuntime): boolean {
+  if (config.flex?.target === 0 || config.removed === true) return false;
+  if (freeze !== null || waiting?.reason === 'peer-maintenance') return false;
+  if (config.orchestrate === 'ha') return true;
+  return epoch > 0 && ordersAbout(standing.record, config.name).length === 0;
+}
+
+/**
+ * True if a node in this state prevents the DOWN alarm, because the service is or could be running
+ * there. That includes uncertain states such as UNKNOWN, which have their own alarms. It does not
+ * include STARTING.
+ */
+function runs(state: ServiceState): boolean {
+  return state !== 'STARTING' && (activeStates.includes(state) || state === 'UNKNOWN');
+}
+
+function statesElsewhere({peers}: Engine, service: ServiceRuntime): readonly ServiceState[] {
+  return service.config.nodes.flatMap((node) => {
+    const peer = peers.get(node);
+    return peer !== undefined && isAlive(peer) ? [claimOf(service, peer)?.state ?? 'UNKNOWN'] : [];
+  });
 }

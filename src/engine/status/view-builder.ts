@@ -16,13 +16,11 @@ import {
 } from '../proof/guard.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
-import {arbiterView} from './arbiter-view.ts';
 import {placementSummary} from '../placement/relations.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs} from '../../state/state.ts';
 import type {Engine, MediumRuntime} from '../../state/state.ts';
-import {failbackView} from './failback-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
@@ -43,6 +41,10 @@ import {hasOrdersOf} from '../../state/standing.ts';
 import {byAddition} from '../../base/common/proof.ts';
 import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
+import type {ArbiterRow} from '../../arbitration/arbiter.ts';
+import {isHeld} from '../../ownership/arbiter-right.ts';
+import type {ArbiterView} from '../../state/view.ts';
+import {preferredTo} from '../placement/preferred.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -342,4 +344,47 @@ function faultViews({nowMs}: Engine, {faults}: ServiceRuntime): readonly Resourc
     severity,
     ageMs: nowMs - sinceMs,
   }));
+}
+
+/** The state of the arbiter as plain data. Null if none is configured. */
+function arbiterView(engine: Engine): ArbiterView | null {
+  const {arbiter, config, nowMs} = engine;
+  if (config.arbiter === null) return null;
+  const {fault, answeredMs, lease, revision} = arbiter;
+  const holds = isHeld(engine);
+  return {
+    id: config.arbiter.id,
+    state: fault !== null ? 'failed' : holds ? 'held' : 'none',
+    detail: fault === null ? '' : `${fault.kind}: ${fault.detail}`,
+    ...(arbiter.write.fault !== null && {writeFault: arbiter.write.fault.detail}),
+    leftMs: holds ? lease.untilMs - nowMs : null,
+    ttlMs: config.arbiter.ttlMs,
+    answeredAgeMs: answeredMs === null ? null : nowMs - answeredMs,
+    revision,
+    nodes: config.nodes.map((node) => ({node, lease: leaseOf(arbiter.rows.get(node))})),
+  };
+}
+
+function leaseOf(row: ArbiterRow | undefined): ArbiterView['nodes'][number]['lease'] {
+  if (row === undefined || (row.present === null && row.member === null)) return 'never-seen';
+  if (row.present !== null) return 'held';
+  return row.mark === null ? 'none' : 'marked-out';
+}
+
+/** The return of a service to a node that it prefers. `runner` is the node that runs it. */
+function failbackView(
+  {node, nowMs}: Engine,
+  service: ServiceRuntime,
+  runner: NodeName | undefined,
+): Pick<ServiceView, 'failback'> {
+  if (runner === undefined) return {};
+  if (runner !== node) {
+    const [to] = preferredTo(service, runner);
+    return to === undefined ? {} : {failback: {to, cause: null, leftMs: null}};
+  }
+  const {word} = service.failback;
+  if (word === null) return {};
+  const {to, dueMs} = word;
+  const leftMs = dueMs === null ? null : Math.max(0, dueMs - nowMs);
+  return {failback: {to, cause: word.cause, leftMs}};
 }
