@@ -8,12 +8,12 @@ import type {Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
-import {ask, explainFailure} from './ask.ts';
+import {ask, explainFailure, askPart, viewOf} from './ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {limitOf, patienceOf, type Patience} from './wait-options.ts';
 import {printJson} from '../terminal/print.ts';
 import {WaitLine} from './wait-line.ts';
-import {whereIsIt} from './order-progress.ts';
+import {formatWait, isMoving} from '../../operator/status/model.ts';
 
 export interface Step {
   /**
@@ -235,4 +235,35 @@ async function planSteps(invocation: Invocation, steps: readonly Step[]): Promis
   const exit = worstExit(steps, ends);
   if (flags['json'] === true) printJson(world, {exit, dryRun: true, steps: ends});
   return exit;
+}
+
+// Asks the daemon how far a running command has got: state, current step and timeout. `WaitLine`
+// shows this while the user waits.
+
+/**
+ * Returns for example `node2 STARTING: start app#1 (1/4) within 55 s`. Returns null if nothing is
+ * in progress or the progress is unknown.
+ */
+export async function whereIsIt(
+  invocation: Pick<Invocation, 'paths' | 'world'>,
+  command: Command,
+): Promise<string | null> {
+  if (!('service' in command)) return null;
+  const {service: name} = command;
+  const answer = await askPart(invocation, {node: null, about: name});
+  const view = answer.ok ? viewOf(answer.value) : null;
+  const service = view?.services.find((candidate) => candidate.name === name);
+  const moving = service?.instances.filter(isMoving) ?? [];
+  if (service === undefined || moving.length === 0) return null;
+  const states = moving.map((instance) => `${instance.node} ${instance.state}`);
+  const local = service.instances.find((instance) => instance.local !== null)?.local ?? null;
+  const waiting = moving.find((instance) => instance.local !== null)?.local?.waiting;
+  if (waiting?.reason === 'children-first' || waiting?.reason === 'parent-first') {
+    return `${states.join(', ')}: ${waiting.detail}`;
+  }
+  if (local === null || local.progress === null) return states.join(', ');
+  const {action, rid, step: at, steps, phase, detail} = local.progress;
+  if (phase === 'settling') return `${states.join(', ')}: ${rid}: ${detail}`;
+  const within = local.planBudgetMs === null ? '' : ` within ${formatWait(local.planBudgetMs)}`;
+  return `${states.join(', ')}: ${action} ${rid} (${at}/${steps})${within}`;
 }

@@ -16,7 +16,7 @@ import {ownNames} from '../terminal/own-names.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
-import {cloneSteps} from './clone-steps.ts';
+import type {Command} from '../../state/types.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /** The service that the command names, as this node sees it now. */
@@ -318,4 +318,40 @@ export async function clear(invocation: Invocation): Promise<number> {
       duty: 'each',
     })),
   );
+}
+
+// The steps of a command for all instances of a clone.
+
+/** The daemon goes from instance to instance. Only a dry run asks each node by itself. */
+function cloneSteps(
+  invocation: Invocation,
+  verb: 'start' | 'stop' | 'restart',
+  {view, service}: {readonly view: DaemonView; readonly service: ServiceView},
+): readonly Step[] {
+  const {name, flex, orders} = service;
+  const select = selectionOf(invocation);
+  const force = invocation.flags['force'] === true ? {force: true} : {};
+  const command: Command = {verb, service: name, ...(select !== null && {select}), ...force};
+  const on = (node: NodeName | null): Step => ({
+    node,
+    command,
+    title: node === null ? `${verb} ${name}` : `${verb} ${name} on ${node}`,
+    duty: 'needed',
+  });
+  const isStart = verb === 'start' && select === null;
+  const up = service.nodes.filter((node) => runningNodes(service).includes(node));
+  const nodes = isStart
+    ? [...new Set([...up, ...ableNodes(view, service)])].slice(0, flex!.target)
+    : up;
+  const steps =
+    invocation.flags['dry-run'] === true && nodes.length > 0 ? nodes.map(on) : [on(null)];
+  if (!isStart || (orders === undefined && !service.frozen)) return steps;
+  const unfreeze: Step = {
+    node: view.node,
+    command: {verb: 'unfreeze', scope: {kind: 'service', service: name}, on: '*'},
+    title: `unfreeze ${name} on all nodes`,
+    duty: 'needed',
+    toldByStart: true,
+  };
+  return [unfreeze, ...steps];
 }

@@ -10,11 +10,9 @@ import {readFile, stat, unlink, utimes} from 'node:fs/promises';
 import {join} from 'node:path';
 import {setImmediate} from 'node:timers/promises';
 import type {ConfigFiles} from '../../config/config-files.ts';
-import {parseKeyFile, renderKeyFile} from '../../heartbeat/io/key-file.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import {parseKeyFile, renderKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 
 export const acceptedFileName = 'accepted-files.json';

@@ -2,15 +2,19 @@
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {ApplyCode} from '../../operator/control/apply-types.ts';
+import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {NodeState} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Conf} from './read-conf.ts';
-import type {SyncPorts} from '../sync/ports.ts';
 import type {Place} from './stage.ts';
 import type {TreeWatch} from './tree.ts';
 
-export interface ApplyPorts extends Pick<SyncPorts, 'node' | 'peer' | 'reload' | 'wallMs'> {
+export interface ApplyPorts {
+  readonly node: NodeName;
+  readonly peer: (node: NodeName) => PeerClient | null;
+  readonly reload: (actor: string) => Promise<{readonly exit: number; readonly text: string}>;
+  readonly wallMs: () => number;
   readonly place: Place;
   readonly watch: () => TreeWatch;
   /** The configuration in force. */

@@ -3,11 +3,9 @@
 import {join} from 'node:path';
 import {unknownHost} from '../../config/check/host-facts.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {readKeyFile} from '../../heartbeat/io/key-file.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import {readKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {HaError, Result} from '../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {errorsFirst, findingLine, placeOf} from '../log/findings-text.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';

@@ -1,6 +1,6 @@
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {describe, expect, test} from 'vitest';
-import {whereIsIt} from '../../../src/cli/ask-daemon/order-progress.ts';
+import {whereIsIt} from '../../../src/cli/ask-daemon/run-orders.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
@@ -15,8 +15,7 @@ import {
   starting,
   stoppedByOrder,
 } from '../../status/views.ts';
-import {answerDone, nowMs, orders, Place, serve} from '../cli.ts';
-import type {Handler} from '../cli.ts';
+import {answerDone, nowMs, orders, Place, serve, type Handler} from '../cli.ts';
 
 const stoppedEverywhere = stoppedByOrder();
 const onNode2 = healthy({
