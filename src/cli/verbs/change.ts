@@ -172,7 +172,7 @@ export async function stop(invocation: Invocation): Promise<number> {
   }
   const force = invocation.flags['force'] === true ? {force: true} : {};
   const {name} = service;
-  // The node that runs the service gives the order, because it can refuse it and report the progress.
+  // The node that runs the service gives the order, because it can refuse it and show progress.
   const isThere = view.nodes.some((one) => one.name === owner && isPresent(one));
   const order: Step = {
     node: isThere ? owner : view.node,

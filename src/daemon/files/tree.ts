@@ -50,7 +50,7 @@ const readMs = 20_000;
 const nothing: Content = {bytes: Buffer.alloc(0), sum: noSum};
 
 export class TreeWatch {
-  /** The last listing: the same object as long as nothing changes, and a new one after a failure. */
+  /** The last listing: the same object while nothing changes, and a new one after a failure. */
   tree: Tree = new Map();
   readonly #directory: string;
   readonly #listeners: (() => unknown)[] = [];
@@ -111,8 +111,8 @@ export class TreeWatch {
 }
 
 /**
- * Returns `before` if nothing has changed. Rejects if the directory can not be read, or has too many
- * entries.
+ * Returns `before` if nothing has changed. Rejects if the directory can not be read, or has too
+ * many entries.
  */
 export async function listTree(directory: string, before: Tree): Promise<Tree> {
   const tree = new Map<string, Item>();

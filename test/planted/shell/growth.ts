@@ -21,7 +21,7 @@ export const growth: readonly Defect[] = [
   {
     name: 'all files are read again for each piece of news',
     file: 'daemon/sync/compare.ts',
-    find: 'if (known?.services === services && sinceMs < known.untilMs) return known.files;',
+    find: 'if (isSame && performance.now() < known.untilMs) return known.files;',
     replace: '',
     by: {test: 'test/daemon/compare.test.ts', title: 'files are not read again'},
   },
