@@ -3,15 +3,34 @@
  * determined is left out, and the check that needs it is skipped.
  */
 
-import {constants} from 'node:fs';
+import {constants, type Stats} from 'node:fs';
 import {access, lstat, realpath, stat} from 'node:fs/promises';
 import {isKeyText, isSampleKey, keyFileBytesMax} from '../cluster/key-text.ts';
-import {executionFault} from '../../base/host/check-program.ts';
+import {executionFault, checkProgram} from '../../base/host/check-program.ts';
 import {ask, query} from '../../base/host/query.ts';
 import {mountAround} from '../../base/os/parts/storage.ts';
 import {system} from '../../base/os/system.ts';
-import type {DeviceFact, HostFacts} from '../check/host-facts.ts';
-import {codeOf, isMissing, readBounded} from './bounded.ts';
+import type {
+  DeviceFact,
+  HostFacts,
+  AgentFact,
+  FenceProgramFact,
+  StoredFact,
+  UnitFact,
+} from '../check/host-facts.ts';
+import {codeOf, isMissing, readBounded, mapBounded} from './bounded.ts';
+import {lastLine} from '../../base/host/output.ts';
+import {run} from '../../base/host/run.ts';
+import {readOcfMetadata} from '../../drivers/app/ocf/config/metadata.ts';
+import {fenceMetadata} from '../../base/host/fence-metadata.ts';
+import {whyNoPower} from '../../base/common/fence-agent.ts';
+import {readStoredFiles} from '../../base/host/stored-files.ts';
+import type {StoredValue} from '../../base/common/stored-values.ts';
+import {storedKey} from '../check/stored.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {readUnitFacts, unitProperties} from '../../drivers/app/systemd/config/check-host.ts';
+import {foreignWriter} from '../../base/host/foreign-writer.ts';
+import type {ForeignWriter} from '../../base/common/foreign-writer.ts';
 
 const sectorBytes = 512;
 
@@ -116,4 +135,135 @@ export async function scriptFact(
   } catch (error) {
     return isMissing(error) ? 'missing' : undefined;
   }
+}
+
+/** Size limit for the output of an agent, bytes. */
+const outputBytesMax = 512 * 1_024;
+
+/** `name` is PROVIDER/NAME. With `ask`, the agent is started to get its metadata. */
+export async function agentFact(
+  name: string,
+  {ask, deadlineMs, root = system.ocfRoot}: {ask: boolean; deadlineMs: number; root?: string},
+): Promise<AgentFact> {
+  const path = `${root}/resource.d/${name}`;
+  const checked = await checkProgram(path);
+  const none = {metadata: null, metadataFault: ''};
+  if (!checked.ok) return {fault: checked.fault, ...none};
+  if (!ask) return {fault: '', ...none};
+  const environment = {
+    OCF_ROOT: root,
+    OCF_RA_VERSION_MAJOR: '1',
+    OCF_RA_VERSION_MINOR: '1',
+    OCF_RESOURCE_INSTANCE: 'check',
+    OCF_RESOURCE_PROVIDER: name.split('/')[0] ?? '',
+    OCF_RESOURCE_TYPE: name.split('/')[1] ?? '',
+  };
+  const result = await run({argv: [path, 'meta-data'], deadlineMs, environment, outputBytesMax});
+  if (result.kind !== 'exited' || result.code !== 0) {
+    const how = result.kind === 'exited' ? `exit code ${result.code}` : result.kind;
+    const said = lastLine(result.stderr);
+    const metadataFault = `"meta-data" ended with ${how}${said === '' ? '' : ` ("${said}")`}`;
+    return {fault: '', metadata: null, metadataFault};
+  }
+  const read = readOcfMetadata(result.stdout);
+  return read.ok
+    ? {fault: '', metadata: read.value, metadataFault: ''}
+    : {fault: '', metadata: null, metadataFault: read.error};
+}
+
+/** Checks whether a fence agent can run. With `ask`, also runs it to get its metadata. */
+export async function fenceProgramFact(
+  program: string,
+  {ask, deadlineMs}: {readonly ask: boolean; readonly deadlineMs: number},
+): Promise<FenceProgramFact> {
+  const checked = await checkProgram(program);
+  if (!checked.ok) return {fault: checked.fault, parameters: null};
+  if (!ask) return {fault: '', parameters: null};
+  const metadata = await fenceMetadata(checked.path, {deadlineMs});
+  if (!metadata.ok) return {fault: '', parameters: null, unfit: metadata.error};
+  const {parameters, seconds} = metadata.value;
+  const lacksIpmitool =
+    parameters.includes('ipmitool_path') && !(await checkProgram('ipmitool')).ok;
+  const unfit = whyNoPower(program, metadata.value) ?? '';
+  return {fault: '', parameters, seconds, unfit, ...(lacksIpmitool && {lacksIpmitool})};
+}
+
+/**
+ * Returns the mode bits of a file. Null if the file does not exist, or is not a regular file.
+ * Undefined after any other error.
+ */
+export async function modeOf(path: string): Promise<number | null | undefined> {
+  try {
+    const found = await stat(path);
+    return found.isFile() ? found.mode & 0o777 : null;
+  } catch (error) {
+    return isMissing(error) ? null : undefined;
+  }
+}
+
+/** Returns the problems that would make a start fail. The files' contents are not kept. */
+export async function storedFacts(
+  values: readonly StoredValue[],
+  {deadlineMs, parallelMax}: {readonly deadlineMs: number; readonly parallelMax: number},
+): Promise<ReadonlyMap<string, StoredFact>> {
+  const facts = new Map<string, StoredFact>();
+  const distinct = new Map(values.map((value) => [storedKey(value), value]));
+  await mapBounded([...distinct], parallelMax, async ([key, value]) => {
+    const read = await Deadline.in(deadlineMs).race(readStoredFiles(value));
+    if (read === undefined || read.ok) return;
+    const {kind, text} = read.error;
+    // Do not report "permission denied". Secrets are readable only by root, so this error is
+    // expected if another user runs the check.
+    if (kind !== 'forbidden') facts.set(key, {isMissing: kind === 'missing', text});
+  });
+  return facts;
+}
+
+/**
+ * Returns what systemd reports about the units. Returns undefined if systemd does not run here or
+ * does not answer. The units are then not checked.
+ */
+export async function unitFacts(
+  units: readonly string[],
+  {deadlineMs, systemctl = 'systemctl'}: {deadlineMs: number; systemctl?: string},
+): Promise<ReadonlyMap<string, UnitFact> | undefined> {
+  const property = `--property=${unitProperties.join(',')}`;
+  const argv = [systemctl, 'show', '--no-pager', property, '--', ...units];
+  const environment = {SYSTEMD_PAGER: '', SYSTEMD_COLORS: '0'};
+  const result = await run({argv, deadlineMs, environment});
+  if (result.kind !== 'exited' || result.code !== 0) return undefined;
+  return readUnitFacts(units, result.stdout);
+}
+
+/**
+ * Returns the files that another user can change. A file on a hung file system is skipped. That is
+ * safe: the daemon can not read that file either, and scripts are checked again before each run.
+ */
+export async function writerFacts(
+  paths: readonly string[],
+  {
+    deadlineMs,
+    parallelMax,
+    locate,
+  }: {
+    readonly deadlineMs: number;
+    readonly parallelMax: number;
+    /** Returns the place where the file is examined. */
+    readonly locate: (path: string) => string;
+  },
+): Promise<ReadonlyMap<string, ForeignWriter>> {
+  // The folders above each file are checked, too. Many files have the same folders, so each folder
+  // is read only once.
+  const seen = new Map<string, Promise<Stats>>();
+  const look = (path: string): Promise<Stats> => {
+    const known = seen.get(path) ?? lstat(path);
+    seen.set(path, known);
+    return known;
+  };
+  const writers = new Map<string, ForeignWriter>();
+  await mapBounded(paths, parallelMax, async (path) => {
+    const writer = await Deadline.in(deadlineMs).race(foreignWriter(locate(path), {look}));
+    if (writer !== undefined && writer !== null) writers.set(path, writer);
+  });
+  return writers;
 }

@@ -17,12 +17,10 @@ import {namedPaths, parseConfig, type NamedPaths} from '../parse.ts';
 import {serviceOfFile, clusterFile, isConfigFile} from '../service/service-names.ts';
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
-import {agentFact} from './agent-fact.ts';
 import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
 import {devdRules} from '../../drivers/disk/hast/config/io/devd-rules.ts';
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from '../../drivers/disk/drbd/config/io/dump.ts';
-import {fenceProgramFact, modeOf} from './fence-facts.ts';
 import {
   credentialFact,
   deviceFact,
@@ -30,12 +28,15 @@ import {
   scriptFact,
   secretFact,
   watchdogFact,
+  agentFact,
+  fenceProgramFact,
+  modeOf,
+  storedFacts,
+  unitFacts,
+  writerFacts,
 } from './host.ts';
 import {folderSum} from './folder-sum.ts';
 import {launchFacts} from './launch-facts.ts';
-import {storedFacts} from './stored-facts.ts';
-import {unitFacts} from './unit-facts.ts';
-import {writerFacts} from './writer-facts.ts';
 import {system} from '../../base/os/system.ts';
 import {interfaceNames} from '../../base/host/interface-state.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';

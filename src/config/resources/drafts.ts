@@ -3,18 +3,17 @@
 import {silent, type Report} from '../findings/findings.ts';
 import {impliedLaunchers, appKind} from '../../drivers/app/forking/type.ts';
 import {isSettings, withReservationsSettled} from '../../drivers/disk/scsireserv/config/implied.ts';
-import {checkEncapsulated, disabledWithContainer} from './encapsulated.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
 import {withPlugs, reportSharedNames} from '../../drivers/container/image/config/plugs.ts';
 import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
-import {withStandbyChecked} from './standby.ts';
-import type {ResourceConfig} from '../../drivers/types.ts';
+import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
 import {reportTwins} from '../../drivers/app/forking/config/twins.ts';
-import {withPrimaries} from './promotable.ts';
-import {startRank} from '../../drivers/traits.ts';
+import {startRank, traitsOf} from '../../drivers/traits.ts';
 import {heedTags} from './read-base.ts';
+import {primaryRid} from '../../base/common/roles.ts';
+import {isStorage, judgeStandby, type StandbyAround} from '../../drivers/disk/config/own-disks.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {
@@ -152,4 +151,136 @@ function reportStopOrder(drafts: readonly Draft[], report: Report): void {
       `although ${found} ask for the opposite order`;
     report('HA_CONF_STOP_ORDER', next.resource.place, message);
   }
+}
+
+/**
+ * Checks the resources that are configured to run inside a container of their service (`encap`).
+ * All commands of such a resource are executed in the container. So `encap` is refused for types
+ * whose driver needs to inspect the host.
+ */
+function checkEncapsulated(
+  resources: readonly ResourceConfig[],
+  refused: readonly string[],
+  report: Report,
+): void {
+  const containers = resources.filter((one) => traitsOf(one).encloses === true);
+  for (const resource of resources.filter(({encap}) => encap)) {
+    const {rid, place, standby} = resource;
+    const tell = (message: string, hint: string): void =>
+      report('HA_CONF_ENCAP', place, `${rid} ${message}`, hint);
+    const fault = standby ? 'it is a standby resource' : kindOf(resource).faultInside(resource);
+    if (fault !== null)
+      tell(`can not run inside a container: ${fault}`, 'Remove "encap" from this section.');
+    const found = containers.map((one) => one.rid).join(' ') || 'none';
+    const {inside} = resource;
+    const isMeant = (name: string): boolean =>
+      inside === undefined
+        ? containers.length === 0 && name.startsWith('container#')
+        : name === inside;
+    if (refused.some(isMeant)) continue;
+    if (inside !== undefined && !containers.some((one) => one.rid === inside)) {
+      tell(`has encap = ${inside}, but the service has no such LXC container`, listed(containers));
+    } else if (inside === undefined && containers.length !== 1) {
+      const what =
+        containers.length === 0
+          ? 'the service has no LXC container'
+          : `"encap" does not say which container (the service has ${found})`;
+      tell(`is configured to run inside an LXC container, but ${what}`, listed(containers));
+    }
+  }
+}
+
+function listed(containers: readonly ResourceConfig[]): string {
+  if (containers.length === 0) return 'Add a [container#0] section with type = lxc.';
+  return `Write encap = ${containers.map(({rid}) => rid).join(', or encap = ')}.`;
+}
+
+/** If a container is disabled, the resources in it are also disabled. */
+function disabledWithContainer(resources: readonly ResourceConfig[]): readonly ResourceConfig[] {
+  const off = resources.filter((one) => traitsOf(one).encloses === true && one.disabled);
+  if (off.length === 0) return resources;
+  const isOff = ({encap, inside}: ResourceConfig): boolean =>
+    encap && (inside === undefined || off.some(({rid}) => rid === inside));
+  return resources.map((one) => (isOff(one) ? {...one, disabled: true} : one));
+}
+
+/** Makes the two resources of a promotable section: see base/common/roles.ts. */
+function withPrimaries(
+  resources: readonly ResourceConfig[],
+  report: Report,
+): readonly ResourceConfig[] {
+  return resources.flatMap((resource): readonly ResourceConfig[] => {
+    if (kindOf(resource).isPromotable?.(resource) !== true) return [resource];
+    const fault = promotableFault(resource, resources);
+    if (fault !== null) {
+      const message = `${resource.rid} has a primary and standbys, so ${fault[0]}`;
+      report('HA_CONF_STANDBY', resource.place, message, fault[1]);
+    }
+    // The user's commands and conditions belong to the start and the stop of the instance.
+    const {readyCommand: _command, ...settings} = resource;
+    const bare = {triggers: [], requires: [], stopRequires: [], parallel: false};
+    return [
+      {...resource, part: 'instance', standby: true},
+      {...settings, ...bare, rid: primaryRid(resource.rid), part: 'primary', standby: false},
+    ];
+  });
+}
+
+function promotableFault(
+  {rid, encap, optional, neutral}: ResourceConfig,
+  resources: readonly ResourceConfig[],
+): readonly [string, string] | null {
+  if (encap) return ['it can not run inside a container', 'Remove "encap".'];
+  if (neutral) return ['ha must probe and promote it', 'Remove the tags noaction and nostatus.'];
+  if (optional) return ['it can not be optional', 'Write optional = no in its section.'];
+  const name = primaryRid(rid);
+  const isTaken = resources.some((one) => one.rid === name);
+  return isTaken ? [`it needs the name ${name}`, `Rename the section [${name}].`] : null;
+}
+
+/**
+ * Checks resources with `standby = yes`, which stay up on nodes where their service does not run:
+ * - A standby resource must be safe to run on two nodes at once. Storage is, if each node has its
+ *   own. The file must show a sign of that, and the nodes measure it (layers/own-storage.ts).
+ * - The service needs at least one non-standby resource, to show which node is active.
+ *
+ * Returns the resources, with `isCompared` on the storage that the nodes must compare.
+ */
+function withStandbyChecked(
+  resources: readonly ResourceConfig[],
+  around: StandbyAround,
+): readonly ResourceConfig[] {
+  const checked = resources.map((resource) => {
+    if (resource.part === 'instance') return resource;
+    if (!resource.standby || kindOf(resource).mayStandBy(resource)) return resource;
+    const verdict = isStorage(resource)
+      ? judgeStandby(resource, resources, around)
+      : {hint: 'Remove "standby" from this section.'};
+    if (verdict === 'own') return resource;
+    if (verdict === 'compared') return {...resource, isCompared: true as const};
+    const kind = 'fsType' in resource ? `fs (${resource.fsType})` : resource.type;
+    const message =
+      `${resource.rid} can not be a standby resource: it would run on all nodes, ` +
+      `but a resource of type ${kind} must not be up on two nodes at once`;
+    around.report('HA_CONF_STANDBY', resource.place, message, verdict.hint);
+    return resource;
+  });
+  reportOnlyStandby(resources, around);
+  return checked;
+}
+
+function reportOnlyStandby(
+  resources: readonly ResourceConfig[],
+  {refused, report}: StandbyAround,
+): void {
+  const telling = resources.filter(({standby, neutral}) => !standby && !neutral);
+  const [first] = resources.filter(({standby}) => standby);
+  if (first === undefined || telling.length > 0 || refused.length > 0) return;
+  const message =
+    `${first.rid} has standby = yes, but the service needs at least one resource ` +
+    'without this setting';
+  const hint =
+    'Standby resources run on all nodes, so they do not tell ha where the service is active. ' +
+    'Remove "standby" from one resource.';
+  report('HA_CONF_STANDBY', first.place, message, hint);
 }
