@@ -39,7 +39,7 @@ import {Media} from './node/media.ts';
 import {Orders} from './loop/waiting-clients.ts';
 import type {PatchingPorts} from './patch/patching.ts';
 import type {DaemonSetup} from './setup.ts';
-import {Peers} from './node/peers.ts';
+import {Peers} from './peers/peers.ts';
 import {openControl} from './requests/open-control.ts';
 import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';

@@ -7,7 +7,7 @@ import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import type {Reply} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
-import {hostIdAlarms} from '../../src/daemon/sync/host-ids.ts';
+import {hostIdAlarms} from '../../src/daemon/peers/host-ids.ts';
 import {hostIdHere} from '../../src/base/host/host-id.ts';
 import {hostIdOf, readHostId, type HostId} from '../../src/base/common/host-id.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

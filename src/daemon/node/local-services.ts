@@ -29,7 +29,7 @@ import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {serviceCommands} from './service-commands.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
 import {askStorage} from './storage-of-peers.ts';
-import {agentPeers} from './agent-peers.ts';
+import {agentPeers} from '../peers/for-drivers.ts';
 
 export interface LocalServicesPorts {
   readonly options: DaemonOptions;

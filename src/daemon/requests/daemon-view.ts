@@ -9,7 +9,7 @@ import type {AlarmView, EngineView} from '../../state/view.ts';
 import {isPresent} from '../../operator/status/running.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
-import {hostIdAlarms, type KnownHostIds} from '../sync/host-ids.ts';
+import {hostIdAlarms, type KnownHostIds} from '../peers/host-ids.ts';
 import {lateCopies} from '../sync/late-copies.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {PatchView} from '../../base/common/patch.ts';

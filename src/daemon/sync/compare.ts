@@ -25,10 +25,10 @@ import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Tree} from '../files/tree.ts';
 import {bundleEntries, clusterEntries} from './entries.ts';
-import type {KnownHostIds} from './host-ids.ts';
+import type {KnownHostIds} from '../peers/host-ids.ts';
 import type {LastRuns, ToldRuns} from './last-runs.ts';
 import {askPeer, membersOf, type SyncPorts} from './ports.ts';
-import {alarmsToTell, readAlarms, shownAlarms, sumOfAlarms, type ToldAlarm} from './told-alarms.ts';
+import {alarmsToTell, readAlarms, shownAlarms, sumOfAlarms, type ToldAlarm} from '../peers/news.ts';
 
 /** Checksums of the configuration and the files of one node. */
 export interface NodeSums {

@@ -27,7 +27,7 @@ import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
 import type {ArrayOrder, ArrayPorts} from './array-copies.ts';
 import {Compare, type ComparePorts} from './compare.ts';
-import type {KnownHostIds} from './host-ids.ts';
+import type {KnownHostIds} from '../peers/host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import type {DataCopies, DataPorts} from './data-copies.ts';

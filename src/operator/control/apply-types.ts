@@ -1,6 +1,6 @@
 /** The requests and answers of `ha apply`, and of `ha config history`, `diff` and `rollback`. */
 
-import {choice, count, flag, orNull, text, texts, type OneOf} from './fields.ts';
+import {choice, count, flag, orNull, text, texts, type OneOf} from '../../base/common/fields.ts';
 
 const applySteps = ['lock', 'stage', 'install', 'await', 'release'] as const;
 export type ApplyStep = (typeof applySteps)[number];

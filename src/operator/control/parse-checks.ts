@@ -5,7 +5,7 @@
 
 import {isName, nodeName} from '../../base/common/ids.ts';
 import {readyWords, type AgedCheck, type CopyOrigin} from '../../base/common/readiness.ts';
-import {isObject} from './fields.ts';
+import {isObject} from '../../base/common/fields.ts';
 
 /** The most services in one request. With the limits below, the answer fits one line. */
 export const checkedServicesMax = 8;

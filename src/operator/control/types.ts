@@ -9,7 +9,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import type {OneOf} from './fields.ts';
+import type {OneOf} from '../../base/common/fields.ts';
 import type {operations} from './operations.ts';
 
 /** The version of the protocol. A request with another version is refused with an error message. */

@@ -3,7 +3,7 @@ import {createServer} from 'node:net';
 import type {AddressInfo} from 'node:net';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {createLog} from '../../../src/daemon/log/log.ts';
-import {Peers} from '../../../src/daemon/node/peers.ts';
+import {Peers} from '../../../src/daemon/peers/peers.ts';
 import type {PeerRuntime} from '../../../src/state/peer.ts';
 import type {EngineView} from '../../../src/state/view.ts';
 import {clusterConfig, node1, node2} from '../../engine/rig.ts';

@@ -3,8 +3,8 @@
  * Only the object's own properties count, so `__proto__` is just an unknown field.
  */
 
-import {isName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
-import {err, ok, type Result} from '../../base/common/result.ts';
+import {isName, type NodeName, type ServiceName} from './ids.ts';
+import {err, ok, type Result} from './result.ts';
 
 interface Place {
   /** The object, such as `request.command`. */
