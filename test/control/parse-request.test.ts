@@ -132,9 +132,9 @@ describe('a request', () => {
       'an unknown operation',
       {...base, op: 'reboot'},
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
-        'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, config-sums, ' +
-        'config-files, config-entries, log-part, ready-checks, ssh-keys, fence-copy, ' +
-        'outdate-copy, hint, ' +
+        'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, node-news, ' +
+        'config-sums, config-files, config-entries, log-part, ready-checks, ssh-keys, ' +
+        'fence-copy, outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
         'storage-ids, agent-news, connections, hardware, still-asked, forget, hello, ' +

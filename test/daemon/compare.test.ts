@@ -3,12 +3,11 @@
 import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
+import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import type {PeerClient} from '../../src/operator/control/io/peer-client.ts';
 import {TreeWatch} from '../../src/daemon/files/tree.ts';
 import {Compare, type ComparePorts} from '../../src/daemon/sync/compare.ts';
-import type {AlarmView} from '../../src/state/view.ts';
-import {nodeName, serviceName} from '../../src/base/common/ids.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {eventually} from '../eventually.ts';
 import {naming} from '../naming.ts';
@@ -33,29 +32,36 @@ const config = accept({
   'web.conf': '[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\n',
 });
 
+const noNews = {
+  own: () => Promise.resolve({sum: '', hostId: undefined, alarms: [], runs: {}}),
+  poll: () => undefined,
+};
+
 function compareWith(ports: Partial<ComparePorts>): Compare {
   const unused = (): never => {
     throw new Error('not asked for here');
   };
-  const made = new Compare({
-    node: nodeName('node1'),
-    directory,
-    state: directory,
-    wallMs: () => 0,
-    config: () => config,
-    mayRun: unused,
-    isUp: unused,
-    ownerOf: unused,
-    peer: () => null,
-    reload: unused,
-    log: unused,
-    tree: () => watch.tree,
-    hide: (value) => value,
-    skewed: () => [],
-    alarms: () => [],
-    changed: () => undefined,
-    ...ports,
-  });
+  const made = new Compare(
+    {
+      node: nodeName('node1'),
+      directory,
+      state: directory,
+      wallMs: () => 0,
+      config: () => config,
+      mayRun: unused,
+      isUp: unused,
+      ownerOf: unused,
+      peer: () => null,
+      reload: unused,
+      log: unused,
+      tree: () => watch.tree,
+      hide: (value) => value,
+      skewed: () => [],
+      changed: () => undefined,
+      ...ports,
+    },
+    noNews,
+  );
   made.look();
   return made;
 }
@@ -63,7 +69,7 @@ function compareWith(ports: Partial<ComparePorts>): Compare {
 test('nothing is asked before the first look, when the engine may not exist yet', async () => {
   vi.useFakeTimers();
   const asked = vi.fn<ComparePorts['config']>();
-  compare = new Compare({config: asked} as unknown as ComparePorts);
+  compare = new Compare({config: asked} as unknown as ComparePorts, noNews);
   await vi.advanceTimersByTimeAsync(120_000);
   vi.useRealTimers();
   expect(asked).not.toHaveBeenCalled();
@@ -120,68 +126,4 @@ test('files are not read again for each piece of news, but when they may be othe
   expect(await sumOf()).toBe(second);
   await watch.read();
   expect(await sumOf()).not.toBe(second);
-});
-
-describe('alarms about services', () => {
-  const broken: AlarmView = {
-    code: 'RESOURCE_BROKEN',
-    severity: 'critical',
-    text: 'web is broken on node2',
-    remedies: ['ha restart web'],
-    ageMs: 2_000,
-    service: serviceName('web'),
-  };
-
-  /** A node that answers with these sums, or not at all. */
-  function answering(sums: () => object | null): PeerClient {
-    const request = (_: unknown, told: (reply: object) => void): void => {
-      const data = sums();
-      const text = data === null ? 'nobody answers there' : '';
-      told({kind: 'end', exit: data === null ? 3 : 0, text, data});
-    };
-    return {request} as unknown as PeerClient;
-  }
-
-  test('are told, but for those that the state of the service tells', async () => {
-    const dual = {...broken, code: 'DUAL_ACTIVE'};
-    const {service: _, ...ofNode} = {...broken, code: 'JEOPARDY'};
-    compare = compareWith({wallMs: () => 10_000, alarms: () => [broken, dual, ofNode]});
-    const {alarms} = await compare.own();
-    expect(alarms).toMatchObject([{code: 'RESOURCE_BROKEN', sinceMs: 8_000}]);
-  });
-
-  test('of another node are shown while it answers', async () => {
-    let isThere = true;
-    const {ageMs: _, ...told} = broken;
-    const odd = [{code: 'x'}, null, 7, {...told, sinceMs: 'now'}];
-    const alarms = [{...told, sinceMs: 4_000}, ...odd];
-    const sums = {digest: config.digest, parts: {}, files: {}, alarms};
-    const peer = answering(() => (isThere ? sums : null));
-    compare = compareWith({wallMs: () => 10_000, peer: () => peer});
-    await eventually(() =>
-      expect(compare.alarmsOfOthers()).toEqual([{...broken, node: 'node2', ageMs: 6_000}]),
-    );
-    isThere = false;
-    compare.look();
-    await eventually(() => expect(compare.alarmsOfOthers()).toEqual([]));
-  });
-
-  test('are told at once when one comes or goes', async () => {
-    let standing: AlarmView[] = [];
-    let seen = '';
-    const request = ({seen: digest}: {seen: string}, told: (reply: object) => void): void => {
-      seen = digest;
-      told({kind: 'end', exit: 0, text: '', data: {digest: config.digest, parts: {}, files: {}}});
-    };
-    const peer = {request} as unknown as PeerClient;
-    compare = compareWith({alarms: () => standing, peer: () => peer});
-    await eventually(() => expect(seen).not.toBe(''));
-    const before = seen;
-    standing = [broken];
-    compare.heard();
-    await eventually(() => expect(seen).not.toBe(before));
-    standing = [];
-    compare.heard();
-    await eventually(() => expect(seen).toBe(before));
-  });
 });

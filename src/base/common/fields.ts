@@ -1,5 +1,6 @@
 /**
- * A table of fields reads an untrusted object, and gives it its type. Unknown fields are refused.
+ * A table of fields reads an untrusted object, and gives it its type. A request must have no
+ * unknown field. In files and answers those are ignored, because a later release may add some.
  * Only the object's own properties count, so `__proto__` is just an unknown field.
  */
 
@@ -12,6 +13,7 @@ interface Place {
   readonly key: string;
   /** The fields of that object that have been read. */
   readonly before: Readonly<Record<string, unknown>>;
+  readonly unknown: 'refused' | 'ignored';
 }
 
 /** Returns the value, or throws a `Refusal`. */
@@ -26,7 +28,7 @@ interface Cases {
 }
 
 /** The fields are read in their order. At most one of them has cases. */
-interface Table {
+export interface Table {
   readonly [key: string]: Field<unknown> | Optional | Cases;
 }
 
@@ -53,35 +55,51 @@ export function readFields<T extends Table>(
   table: T,
   value: unknown,
   where: string,
+  unknown: Place['unknown'] = 'refused',
 ): Result<Read<T>, string> {
+  return caught(() => readObject(table, value, where, unknown));
+}
+
+/** Null if the value does not fit. Unknown fields are ignored. */
+export function readOrNull<Value>(field: Field<Value>, value: unknown): Value | null {
+  return or(field, null)(value, {where: '', key: '', before: {}, unknown: 'ignored'});
+}
+
+function caught<Value>(read: () => Value): Result<Value, string> {
   try {
-    return ok(readObject(table, value, where));
+    return ok(read());
   } catch (error) {
     if (error instanceof Refusal) return err(error.message);
     throw error;
   }
 }
 
-function readObject<T extends Table>(table: T, value: unknown, where: string): Read<T> {
+function readObject<T extends Table>(
+  table: T,
+  value: unknown,
+  where: string,
+  unknown: Place['unknown'],
+): Read<T> {
   if (!isObject(value)) throw new Refusal(`${where}: expected an object, found ${show(value)}`);
   const read: Record<string, unknown> = {};
   const readAll = (fields: Table): void => {
     for (const [key, field] of Object.entries(fields)) {
       const isGiven = Object.hasOwn(value, key);
       const take = <Value>(one: Field<Value>): Value =>
-        (read[key] = one(isGiven ? value[key] : undefined, {where, key, before: read}));
+        (read[key] = one(isGiven ? value[key] : undefined, {where, key, before: read, unknown}));
       if (typeof field === 'function') take(field);
       else if ('cases' in field) readAll(field.cases[take(choice(Object.keys(field.cases)))]!);
-      else if (isGiven) take(field.optional);
+      else if (isGiven && take(field.optional) === undefined) delete read[key];
     }
   };
   readAll(table);
-  const unknown = Object.keys(value).find((key) => !Object.hasOwn(read, key));
-  if (unknown !== undefined) throw new Refusal(`${where}: ${show(unknown)} is not a known field`);
+  const extra =
+    unknown === 'refused' ? Object.keys(value).find((key) => !Object.hasOwn(read, key)) : undefined;
+  if (extra !== undefined) throw new Refusal(`${where}: ${show(extra)} is not a known field`);
   return read as Read<T>;
 }
 
-function expecting<Value>(what: string, fits: (value: unknown) => boolean): Field<Value> {
+export function expecting<Value>(what: string, fits: (value: unknown) => boolean): Field<Value> {
   return (value, {where, key}) => {
     if (fits(value)) return value as Value;
     throw new Refusal(`${where}: ${key}: expected ${what}, found ${show(value)}`);
@@ -89,6 +107,9 @@ function expecting<Value>(what: string, fits: (value: unknown) => boolean): Fiel
 }
 
 export const flag = expecting<boolean>('true or false', (value) => typeof value === 'boolean');
+
+export const number = expecting<number>('a number', Number.isFinite);
+export const anyText = expecting<string>('a text', (value) => typeof value === 'string');
 
 const name = expecting('a name', (value) => typeof value === 'string' && isName(value));
 export const node = name as Field<NodeName>;
@@ -114,12 +135,51 @@ export function texts(max: number, charsMax: number): Field<readonly string[]> {
   );
 }
 
-export function choice<Word extends string>(words: readonly Word[]): Field<Word> {
+export function choice<const Word extends string | boolean>(words: readonly Word[]): Field<Word> {
   return expecting(`one of ${words.join(', ')}`, (value) => words.includes(value as Word));
 }
 
 export function object<T extends Table>(table: T): Field<Read<T>> {
-  return (value, {where, key}) => readObject(table, value, `${where}.${key}`);
+  return (value, {where, key, unknown}) => readObject(table, value, `${where}.${key}`, unknown);
+}
+
+export function list<Value>(field: Field<Value>, max = Infinity): Field<readonly Value[]> {
+  const what = max === Infinity ? 'a list' : `a list of at most ${max} entries`;
+  const whole = expecting<unknown[]>(what, (value) => Array.isArray(value) && value.length <= max);
+  return (value, place) => whole(value, place).map((one) => field(one, place));
+}
+
+/** Of the first `max` entries of a list, those that fit. */
+export function fitting<Value>(field: Field<Value>, max = Infinity): Field<readonly Value[]> {
+  const all = list(or(field, undefined));
+  return (value, place) =>
+    all(Array.isArray(value) ? value.slice(0, max) : value, place).filter(
+      (one) => one !== undefined,
+    );
+}
+
+/** An object with any keys. */
+export function entries<Value>(field: Field<Value>): Field<Readonly<Record<string, Value>>> {
+  const whole = expecting<object>('an object', isObject);
+  return (value, place) =>
+    Object.fromEntries(
+      Object.entries(whole(value, place)).map(([key, one]) => [key, field(one, place)]),
+    );
+}
+
+/** `otherwise` stands for a value that is absent or does not fit. */
+export function or<Value, const Other>(
+  field: Field<Value>,
+  otherwise: Other,
+): Field<Value | Other> {
+  return (value, place) => {
+    const read = value === undefined ? null : caught(() => field(value, place));
+    return read?.ok === true ? read.value : otherwise;
+  };
+}
+
+export function mapped<From, To>(field: Field<From>, map: (value: From) => To): Field<To> {
+  return (value, place) => map(field(value, place));
 }
 
 export function orNull<Value>(field: Field<Value>): Field<Value | null> {
@@ -141,6 +201,10 @@ export function only<Value>(
 
 /** A field that may be absent. A new field must be, because older clients do not send it. */
 export const optional = <Value>(field: Field<Value>): Optional<Value> => ({optional: field});
+
+/** An optional field that counts as absent if it does not fit. */
+export const ifFits = <Value>(field: Field<Value>): Optional<Value> =>
+  optional(or(field, undefined) as Field<Value>);
 
 /** A word that says which table has the other fields of the object. */
 export const cases = <Tables extends Cases['cases']>(tables: Tables) => ({cases: tables});

@@ -41,8 +41,7 @@ export function hostIdFault(
 }
 
 /**
- * Parses the host id received from a peer. Returns undefined if the value is invalid, or missing
- * because the peer runs an older version.
+ * Parses the host id received from a peer. Returns undefined if it is invalid or missing.
  */
 export function readHostId(value: unknown): HostId | undefined {
   if (typeof value !== 'object' || value === null) return undefined;

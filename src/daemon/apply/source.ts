@@ -3,10 +3,11 @@
 import {sumsMax, type ApplyRequest} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {askPeer} from '../sync/ports.ts';
 import {areGenerations, filesOf, headOf, type Generation, type History} from '../files/history.ts';
 import {digestOf, foldersAbove, isFolder, sumOf, sumsIn, type Contents} from '../files/marks.ts';
 import type {ApplyPorts} from '../files/ports.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /** A history that a node is to take. */
 export interface Offer {
@@ -49,7 +50,7 @@ export function answerContents(sums: readonly string[], stores: readonly Content
 }
 
 async function ask(ports: ApplyPorts, node: NodeName, question: ApplyRequest): Promise<unknown> {
-  const {exit, text, data} = await askPeer(ports, node, question, askMs);
+  const {exit, text, data} = await askPeer(ports, node, question, {deadline: Deadline.in(askMs)});
   if (exit !== exitCodes.done) throw new Error(text);
   return data;
 }

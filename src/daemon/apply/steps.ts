@@ -5,12 +5,13 @@ import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {askPeer} from '../sync/ports.ts';
 import type {Parts} from './catch-up.ts';
 import {inForceMs, type Claim, type StageRefusal} from './member.ts';
 import {ownState, type NodeFiles} from '../files/node-state.ts';
 import {messageOf, refusal, type Refusal} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface StepValues {
   readonly lock: NodeFiles;
@@ -94,7 +95,9 @@ export async function stepOn<Step extends ApplyStep>(
   if (node === ports.node) return (await ownStep(parts, claim, step)) as StepResult<Step>;
   const {change, author} = claim;
   const question = {op: 'files-step', change, author, step} as const;
-  const {exit, text, data} = await askPeer(ports, node, question, deadlinesMs[step]);
+  const {exit, text, data} = await askPeer(ports, node, question, {
+    deadline: Deadline.in(deadlinesMs[step]),
+  });
   if (exit === exitCodes.done) return data as StepResult<Step>;
   if (exit === exitCodes.usage) return err(oldNode(node));
   return err(silentNode(node, text));

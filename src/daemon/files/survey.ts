@@ -7,12 +7,13 @@ import {settled} from '../../base/host/faults.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {askPeer} from '../sync/ports.ts';
 import {isChange} from './marks.ts';
 import {answerState, findingsOf, ownState, printOf} from './node-state.ts';
 import type {Finding, Heard, NodeFiles, StateAnswer} from './node-state.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, messageOf, type ApplyPorts} from './ports.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface SurveyParts {
   readonly ports: ApplyPorts;
@@ -205,7 +206,7 @@ export class Survey {
     const [marks, scripts] = [files.disk?.marks ?? new Map<string, string>(), files.scripts];
     const known = [own.disk ?? '', own.outside];
     const question = {op: 'files-state', seen: printOf(own), known, isFresh} as const;
-    const {exit, data} = await askPeer(ports, node, question, askMs);
+    const {exit, data} = await askPeer(ports, node, question, {deadline: Deadline.in(askMs)});
     if (exit === exitCodes.usage) return 'old';
     const answer = data as StateAnswer | null;
     if (exit !== exitCodes.done || answer === null || answer.marks?.every(isChange) === false) {

@@ -23,13 +23,11 @@ import type {Prepared} from '../start/prepare.ts';
 import {wakeOf, type WakeSetup} from '../wake/create.ts';
 import type {Wake} from '../wake/wake.ts';
 import {Announcements} from './announcements.ts';
-import {askHardware} from './hardware-of-peers.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {serviceCommands} from './service-commands.ts';
 import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
-import {askStorage} from './storage-of-peers.ts';
-import {agentPeers} from '../peers/for-drivers.ts';
+import {peersForDrivers} from '../peers/for-drivers.ts';
 
 export interface LocalServicesPorts {
   readonly options: DaemonOptions;
@@ -87,9 +85,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     hostIds: () => copies().hostIds().others,
     folders: () => copies().data(),
     lastRun: (service) => copies().lastRun(service),
-    storageOn: (other, service) => askStorage(ports.peer(other), service, node),
-    hardwareOn: (other) => askHardware(ports.peer(other), node),
-    agents: agentPeers({...ports, node, log: (line) => news.line(known.renamed(line))}),
+    ...peersForDrivers({...ports, node, log: (line) => news.line(known.renamed(line))}),
     relabelled: () => {
       labels = null;
     },

@@ -3,7 +3,6 @@
 import {randomBytes} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import {parseEcho, parsePatch, type PatchRequest} from '../../operator/control/parse-patch.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {settled} from '../../base/host/faults.ts';
 import {LastingCommand} from '../../base/host/lasting-command.ts';
@@ -19,6 +18,8 @@ import {CommandRequests} from '../requests/command-requests.ts';
 import {OtherNodes} from '../requests/other-nodes.ts';
 import {nobody, type Origin, type RequestPorts} from '../requests/request-ports.ts';
 import {Patcher, type PatchEnd, type PatcherPorts} from './patcher.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 interface PatchingSetup {
   readonly state: string;
@@ -38,7 +39,6 @@ const actor = 'ha patch';
 
 export class Patching {
   readonly #ports: PatchingPorts;
-  readonly #others: OtherNodes;
   readonly #command: LastingCommand;
   readonly #patcher: Patcher;
   /** True while the last run may have output that is not in the log. */
@@ -51,7 +51,6 @@ export class Patching {
     const {node, log} = ports;
     const path = `${state}/patch.json`;
     this.#ports = ports;
-    this.#others = new OtherNodes(ports);
     this.#command = new LastingCommand({folder: `${state}/patch`, bootId});
     const own: PatcherPorts = {
       node,
@@ -155,28 +154,16 @@ export class Patching {
     const on = this.#ports.node;
     const freeze = {by: actor, why: actor, since: '', untilMs: null, until: null};
     const command: Command = step === 'drain' ? {verb: step, freeze, on} : {verb: 'undrain', on};
-    const commands = new CommandRequests(this.#ports, this.#others);
+    const commands = new CommandRequests(this.#ports, new OtherNodes(this.#ports));
     const {exit, text} = await commands.order({command, wait: true}, nobody, actor);
     if (exit === exitCodes.done) return {state: 'done'};
     return failed(`ha ${command.verb} has ended with exit code ${exit}`, text.split('\n'));
   }
 
   async #ask(node: NodeName, request: PatchRequest, by: string): Promise<PatchEnd> {
-    const limitMs = answerMsMax[request.op === 'patch' ? 'order' : 'record'];
-    const late = Promise.withResolvers<PatchEnd>();
-    const gone: (() => void)[] = [];
-    const timer = setTimeout(() => {
-      for (const listener of gone) listener();
-      const text = `no answer from ${node} within ${limitMs / 1_000} s`;
-      late.resolve({exit: exitCodes.unreachable, text, data: null});
-    }, limitMs);
-    const whole = {v: protocolVersion, id: 0, node, actor: by, ...request} as const;
-    const asked = this.#others.endOf(node, whole, {...nobody, onGone: (one) => gone.push(one)});
-    try {
-      return await Promise.race([asked, late.promise]);
-    } finally {
-      clearTimeout(timer);
-    }
+    const deadline = Deadline.in(answerMsMax[request.op === 'patch' ? 'order' : 'record']);
+    const end = await askPeer(this.#ports, node, request, {deadline, withdraws: true, actor: by});
+    return end.exit === exitCodes.timeout ? {...end, exit: exitCodes.unreachable} : end;
   }
 }
 

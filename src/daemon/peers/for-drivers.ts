@@ -1,23 +1,51 @@
-/** Connects the instances of a promotable OCF agent with those on the other nodes. */
+/** What the drivers of this node ask those of the others. No usable answer in time is null. */
 
-import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {AgentPeers} from '../../drivers/kit/call.ts';
+import type {AgentPeers, DriverHost} from '../../drivers/kit/call.ts';
 import type {Engine} from '../../engine/index.ts';
 import {serviceOnHost} from '../../state/host-names.ts';
 import {rolesOf} from '../../state/roles.ts';
-import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
+import type {Operation} from '../../operator/control/types.ts';
 import type {ServiceLine} from '../../failover/io/runner.ts';
+import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {anyText, entries, list, only, readOrNull} from '../../base/common/fields.ts';
+import {readInterfaces} from '../../drivers/ip/read-interfaces.ts';
 
-interface Ports {
+interface Ports extends PeerPorts {
   readonly log: (line: ServiceLine) => void;
-  readonly node: NodeName;
   readonly engine: () => Engine | null;
-  readonly peer: (node: NodeName) => PeerClient | null;
 }
 
-export function agentPeers(ports: Ports): AgentPeers {
+const answersMs = {storage: 8_000, hardware: 1_000};
+const storageIds = entries(only(anyText, 'an id', (id) => /^[\w:-]{1,80}$/.test(id)));
+const hardware = only(list(anyText), 'an address', (all) => all.length > 0);
+
+export function peersForDrivers(
+  ports: Ports,
+): Pick<DriverHost, 'storageOn' | 'hardwareOn' | 'agents'> {
+  const ask = async (node: NodeName, question: Operation, limitMs: number): Promise<unknown> =>
+    dataOf(await askPeer(ports, node, question, {deadline: Deadline.in(limitMs)}));
+  return {
+    storageOn: async (node, service) =>
+      readOrNull(storageIds, await ask(node, {op: 'storage-ids', service}, answersMs.storage)),
+    hardwareOn: async (node) =>
+      readOrNull(hardware, await ask(node, {op: 'hardware'}, answersMs.hardware)),
+    agents: agentPeers(ports),
+  };
+}
+
+/**
+ * The hardware addresses of this node, by which its answers differ from those of other hosts. Null
+ * if the interfaces can not be listed.
+ */
+export async function ownHardware(): Promise<readonly string[] | null> {
+  const all = await readInterfaces();
+  return typeof all === 'string' ? null : [...new Set(all.flatMap((one) => one.hardware ?? []))];
+}
+
+/** Connects the instances of a promotable OCF agent. */
+function agentPeers(ports: Ports): AgentPeers {
   return {
     log: (service, rid, line) => ports.log({service, rid, level: 'info', line}),
     roles(name) {
@@ -25,20 +53,11 @@ export function agentPeers(ports: Ports): AgentPeers {
       const service = engine && serviceOnHost(engine, name);
       return engine && service ? rolesOf(engine, service) : undefined;
     },
-    tell(node, news, signal) {
-      const peer = ports.peer(node);
-      if (peer === null || signal.aborted) return Promise.resolve(null);
-      const {promise, resolve} = Promise.withResolvers<unknown>();
-      const base = {v: protocolVersion, id: 0, node: null, actor: ports.node} as const;
-      const listener: Parameters<PeerClient['forget']>[0] = (reply) => {
-        if (reply.kind === 'end') resolve(reply.exit === exitCodes.done ? reply.data : null);
-      };
-      signal.addEventListener('abort', () => {
-        peer.forget(listener);
-        resolve(null);
-      });
-      peer.request({...base, op: 'agent-news', ...news}, listener, () => !signal.aborted);
-      return promise;
+    async tell(node, news, signal) {
+      if (signal.aborted) return null;
+      // The signal has the caller's time limit.
+      const asking = {deadline: Deadline.in(Infinity), signal, withdraws: true};
+      return dataOf(await askPeer(ports, node, {op: 'agent-news', ...news}, asking));
     },
   };
 }

@@ -1,72 +1,184 @@
 /**
- * Exchanges service alarms with the peers, so that an alarm raised on one node appears in the
- * status on every node.
+ * What the nodes tell each other over TCP, once a minute and after each change:
+ * - the alarms about services, so that each appears in the status of every node;
+ * - the host id, which is checked before a ZFS pool is imported;
+ * - where services ran last, which is checked before a start on a copy.
  */
 
+import {exitCodes} from '../../base/common/exit-codes.ts';
+import {
+  anyText,
+  choice,
+  fitting,
+  mapped,
+  number,
+  object,
+  only,
+  or,
+  readOrNull,
+} from '../../base/common/fields.ts';
+import {digestText} from '../../base/common/hash.ts';
+import {readHostId, type HostId} from '../../base/common/host-id.ts';
+import {serviceName, type NodeName} from '../../base/common/ids.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {hostIdHere} from '../../base/host/host-id.ts';
+import type {ClusterConfig} from '../../config/types.ts';
+import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {AlarmView} from '../../state/view.ts';
-import {serviceName} from '../../base/common/ids.ts';
+import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
+import type {KnownHostIds} from './host-ids.ts';
+import {Poller} from './poller.ts';
 
-/**
- * An alarm as it is sent to other nodes. `sinceMs` is the wall-clock time at which it was raised.
- */
-export interface ToldAlarm extends Omit<AlarmView, 'ageMs'> {
+/** `sinceMs` is the wall-clock time at which the alarm was raised. */
+interface ToldAlarm extends Omit<AlarmView, 'ageMs'> {
   readonly sinceMs: number;
 }
 
+interface News {
+  /** It changes with the host id, and when an alarm begins or ends. */
+  readonly sum: string;
+  /** Undefined if the node has no ZFS pool. */
+  readonly hostId: HostId | undefined;
+  readonly alarms: readonly ToldAlarm[];
+  readonly runs: unknown;
+}
+
+export interface NewsPorts extends PeerPorts {
+  readonly config: () => ClusterConfig;
+  readonly wallMs: () => number;
+  /** Returns the alarms of this node. */
+  readonly alarms: () => readonly AlarmView[];
+  readonly runs: {told(): unknown; take(told: unknown): void};
+  readonly changed: () => void;
+  readonly digestOfFiles: () => Promise<string>; // peer 0.3
+}
+
+const askMs = 5_000;
 /** Maximum number of alarms that a node sends or accepts. */
 const alarmsMax = 50;
 const textCharsMax = 1_000;
 const remediesMax = 4;
+/** Each node derives these alarms from the states of the services on its own. */
+const derived = ['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
 
-/**
- * Alarms that are not sent to other nodes, because each node derives them from the service states
- * on its own.
- */
-const known = ['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
+const cutText = mapped(anyText, (text) => text.slice(0, textCharsMax));
+const alarm = object({
+  code: only(anyText, 'a code', (code) => /^[A-Z_]{1,40}$/.test(code)),
+  severity: choice(['warning', 'critical']),
+  text: cutText,
+  service: mapped(anyText, serviceName),
+  sinceMs: number,
+  remedies: mapped(or(fitting(cutText), []), (all) => all.slice(0, remediesMax)),
+});
+export const toldAlarms = or(fitting(alarm, alarmsMax), []);
+const news = object({
+  sum: or(anyText, ''),
+  hostId: readHostId,
+  alarms: toldAlarms,
+  runs: (value: unknown) => value,
+});
 
-export function alarmsToTell(alarms: readonly AlarmView[], wallMs: number): readonly ToldAlarm[] {
-  return alarms
-    .filter(({service, code}) => service !== undefined && !known.includes(code))
-    .slice(0, alarmsMax)
-    .map(({ageMs, ...alarm}) => ({...alarm, sinceMs: wallMs - ageMs}));
+export class PeerNews {
+  readonly #ports: NewsPorts;
+  readonly #poller = new Poller('asking the other nodes for news', () => this.#askAll());
+  /** The last answer of each node, also of a silent one. */
+  readonly #known = new Map<NodeName, News>();
+  /** The nodes that have answered the last request. */
+  readonly #answering = new Set<NodeName>();
+  #own: News | null = null;
+
+  /** Does not ask yet. Call `poll` for the first round. */
+  constructor(ports: NewsPorts) {
+    this.#ports = ports;
+  }
+
+  async own(): Promise<News> {
+    const {config, node, runs} = this.#ports;
+    const hostId = poolsOn(config(), node).length > 0 ? await hostIdHere() : undefined;
+    const alarms = this.#ownAlarms();
+    const sum = digestText(JSON.stringify([hostId, sumOfAlarms(alarms)]));
+    this.#own = {sum, hostId, alarms, runs: runs.told()};
+    return this.#own;
+  }
+
+  /** `seen` is the sum of the asker's own news. If it is not the known one, this node asks back. */
+  answer(peer: NodeName, seen: string): Promise<News> {
+    if (this.#known.get(peer)?.sum !== seen) this.poll();
+    return this.own();
+  }
+
+  poll(): void {
+    this.#poller.soon();
+  }
+
+  /** Call this after any change that the engine reports. */
+  heard(): void {
+    if (this.#own === null) return;
+    const [told, now] = [this.#own.alarms, this.#ownAlarms()].map((all) => sumOfAlarms(all).join());
+    if (told !== now) this.poll();
+  }
+
+  /** Call this when another node can be reached again. */
+  reached(node: NodeName): void {
+    if (!this.#answering.has(node)) this.poll();
+  }
+
+  hostIds(): KnownHostIds {
+    const heard = [...this.#known].flatMap(([node, {hostId}]) =>
+      hostId === undefined ? [] : [[node, hostId] as const],
+    );
+    return {own: this.#own?.hostId, others: new Map(heard)};
+  }
+
+  /** A node that does not answer is left out, because its current alarms are unknown. */
+  alarmsOfOthers(): readonly AlarmView[] {
+    const wallMs = this.#ports.wallMs();
+    return [...this.#known]
+      .filter(([node]) => this.#answering.has(node))
+      .flatMap(([node, {alarms}]) =>
+        alarms.map(({sinceMs, ...one}) => ({...one, node, ageMs: Math.max(0, wallMs - sinceMs)})),
+      );
+  }
+
+  close(): Promise<void> {
+    return this.#poller.close();
+  }
+
+  #ownAlarms(): readonly ToldAlarm[] {
+    const wallMs = this.#ports.wallMs();
+    return this.#ports
+      .alarms()
+      .filter(({service, code}) => service !== undefined && !derived.includes(code))
+      .slice(0, alarmsMax)
+      .map(({ageMs, ...one}) => ({...one, sinceMs: wallMs - ageMs}));
+  }
+
+  async #askAll(): Promise<void> {
+    const {sum} = await this.own();
+    const others = this.#ports.config().nodes.filter((name) => name !== this.#ports.node);
+    for (const name of this.#known.keys()) if (!others.includes(name)) this.#known.delete(name);
+    await Promise.all(others.map((name) => this.#ask(name, sum)));
+    this.#ports.changed();
+  }
+
+  async #ask(node: NodeName, sum: string): Promise<void> {
+    const ask = (op: 'node-news' | 'config-sums', seen: string) =>
+      askPeer(this.#ports, node, {op, seen}, {deadline: Deadline.in(askMs)});
+    let answer = await ask('node-news', sum);
+    // peer 0.3: it tells its news only with the checksums of its files.
+    if (answer.exit === exitCodes.usage)
+      answer = await ask('config-sums', await this.#ports.digestOfFiles());
+    const told = readOrNull(news, dataOf(answer));
+    if (told === null) return void this.#answering.delete(node);
+    this.#known.set(node, told as News);
+    this.#answering.add(node);
+    this.#ports.runs.take(told.runs);
+  }
 }
 
-/**
- * Returns a fingerprint of the alarms. It changes when an alarm begins or ends, but not when only
- * its text changes.
- */
-export function sumOfAlarms(alarms: readonly Omit<AlarmView, 'ageMs'>[]): readonly string[] {
+/** It changes when an alarm begins or ends, but not when only its text changes. */
+export function sumOfAlarms(
+  alarms: readonly {code: string; service?: string; severity: string}[],
+): readonly string[] {
   return alarms.map(({code, service, severity}) => `alarm ${code} ${service} ${severity}`).sort();
-}
-
-export function shownAlarms(told: readonly ToldAlarm[], wallMs: number): readonly AlarmView[] {
-  return told.map(({sinceMs, ...alarm}) => ({...alarm, ageMs: Math.max(0, wallMs - sinceMs)}));
-}
-
-/** Reads the alarms of another node, which may run another version. Invalid alarms are left out. */
-export function readAlarms(value: unknown): readonly ToldAlarm[] {
-  return Array.isArray(value) ? value.slice(0, alarmsMax).flatMap(readAlarm) : [];
-}
-
-function readAlarm(value: unknown): readonly ToldAlarm[] {
-  if (typeof value !== 'object' || value === null) return [];
-  const {code, severity, text, service, sinceMs, remedies} = value as Record<string, unknown>;
-  if (typeof code !== 'string' || !/^[A-Z_]{1,40}$/.test(code)) return [];
-  if (severity !== 'warning' && severity !== 'critical') return [];
-  if (typeof text !== 'string' || typeof service !== 'string') return [];
-  if (typeof sinceMs !== 'number' || !Number.isFinite(sinceMs)) return [];
-  const commands = Array.isArray(remedies) ? remedies : [];
-  return [
-    {
-      code,
-      severity,
-      text: text.slice(0, textCharsMax),
-      service: serviceName(service),
-      sinceMs,
-      remedies: commands
-        .filter((one) => typeof one === 'string')
-        .slice(0, remediesMax)
-        .map((one) => one.slice(0, textCharsMax)),
-    },
-  ];
 }

@@ -6,15 +6,16 @@
 
 import {performance} from 'node:perf_hooks';
 import {checkedServicesMax, readChecks, withinLimits} from '../../operator/control/parse-checks.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {ownChecks} from '../../engine/index.ts';
 import {isAlive} from '../../state/peer.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import type {End, RequestPorts} from './request-ports.ts';
+import type {RequestPorts} from './request-ports.ts';
 import {hasRoles} from '../../base/common/roles.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 const againMs = 2_000;
 /** So many known texts of a node are renewed in one round, the oldest first. */
@@ -101,20 +102,17 @@ export class CheckExchange {
 
   /** Resolves to false if the node has given no answer in time. */
   #fetch(node: NodeName, services: readonly ServiceName[], withinMs: number): Promise<boolean> {
-    const peer = this.#ports.peer(node);
-    if (peer === null) return Promise.resolve(false);
-    const {promise, resolve} = Promise.withResolvers<boolean>();
-    const timer = setTimeout(() => resolve(false), withinMs).unref();
-    const base = {v: protocolVersion, id: 0, node: null, actor: this.#ports.node} as const;
-    peer.request({...base, op: 'ready-checks', services}, (reply) => {
-      if (reply.kind !== 'end') return;
-      void this.#take(node, services, reply).then(() => resolve(reply.exit === exitCodes.done));
-    });
-    return promise.finally(() => clearTimeout(timer));
+    const fetch = async (): Promise<boolean> => {
+      const deadline = Deadline.in(answerMs);
+      const answer = await askPeer(this.#ports, node, {op: 'ready-checks', services}, {deadline});
+      await this.#take(node, services, answer.data);
+      return answer.exit === exitCodes.done;
+    };
+    return Deadline.in(withinMs).race(fetch(), false);
   }
 
   /** Resolves when the engine has seen the checks. */
-  #take(node: NodeName, services: readonly ServiceName[], {data}: End): Promise<unknown> {
+  #take(node: NodeName, services: readonly ServiceName[], data: unknown): Promise<unknown> {
     const give = (service: ServiceName): Promise<void> =>
       new Promise((resolve) => {
         const checks = readChecks(data, service);

@@ -113,7 +113,7 @@ export class CommandRequests {
     const end = followPeers({
       service: name,
       nodes: members.filter(isThere),
-      ask: (node, request) => this.#others.endOf(node, request, nobody),
+      ports: this.#ports,
       tell: (record) => exchange.reply({kind: 'event', record}),
     });
     exchange.onGone(() => void end());

@@ -4,26 +4,30 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {Reply} from '../../operator/control/io/session.ts';
-import {protocolVersion, type Request} from '../../operator/control/types.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {isLogRecord, type LogRecord} from '../../operator/status/log-line.ts';
+import {askPeer, dataOf, type PeerPorts} from '../peers/ask-peer.ts';
+import {expecting, fitting, number, object, or, readOrNull} from '../../base/common/fields.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface PeerLogs {
   readonly service: ServiceName;
   readonly nodes: readonly NodeName[];
-  readonly ask: (node: NodeName, request: Request) => Promise<End>;
+  readonly ports: PeerPorts;
   readonly tell: (record: LogRecord) => void;
 }
-
-export type End = Extract<Reply, {readonly kind: 'end'}>;
 
 /**
  * How many ms a request for new log lines may wait (long poll). After the command has finished, the
  * client waits at most this long for the final lines.
  */
 const lineWaitMs = 1_000;
+const answerMs = 10_000;
+
+const logPart = object({
+  last: number,
+  records: or(fitting(expecting<LogRecord>('a line of the log', isLogRecord)), []),
+});
 
 /**
  * Starts polling the peers' logs. Returns a function that fetches the final lines and stops
@@ -58,14 +62,11 @@ export function followPeers(logs: PeerLogs): () => Promise<void> {
 }
 
 async function part(
-  {service, ask}: PeerLogs,
+  {service, ports}: PeerLogs,
   node: NodeName,
   {after, waitMs}: {readonly after: number | null; readonly waitMs: number},
 ): Promise<{readonly last: number; readonly records: readonly LogRecord[]} | null> {
-  const base = {v: protocolVersion, id: 1, node: null, actor: ''} as const;
-  const end = await ask(node, {...base, op: 'log-part', service, after, waitMs});
-  const data = end.data as {last?: unknown; records?: unknown} | null;
-  if (end.exit !== exitCodes.done || typeof data?.last !== 'number') return null;
-  const records = Array.isArray(data.records) ? data.records : [];
-  return {last: data.last, records: records.filter((one) => isLogRecord(one))};
+  const deadline = Deadline.in(waitMs + answerMs);
+  const end = await askPeer(ports, node, {op: 'log-part', service, after, waitMs}, {deadline});
+  return readOrNull(logPart, dataOf(end));
 }

@@ -18,7 +18,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Hint} from '../../base/common/hint.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {ownHardware} from '../node/hardware-of-peers.ts';
+import {ownHardware} from '../peers/for-drivers.ts';
 import {copyFenceCode} from '../sync/lazy.ts';
 import type {CopyFence} from '../sync/copy-fence.ts';
 import {narrowView} from '../../operator/control/view-parts.ts';
@@ -40,6 +40,7 @@ const peerOnly: readonly Request['op'][] = [
   'copy-ready',
   'copy-folder',
   'copy-done',
+  'node-news',
   'config-sums',
   'config-files',
   'config-entries',
@@ -198,6 +199,7 @@ export class Requests {
       case 'copy-folder':
       case 'copy-done':
       case 'copy-lags':
+      case 'node-news':
       case 'config-sums':
       case 'config-files':
       case 'config-entries':

@@ -4,9 +4,6 @@
  *
  * The peers are asked for checksums once a minute, and after each change. If the checksums differ,
  * the keys that differ are looked up too.
- *
- * The responses also carry each peer's alarms, its host id, and where services ran last. The host
- * ids are checked before a ZFS pool is imported, and the last runs before a start on a copy.
  */
 
 import {changedMsOf} from '../../config/edit/bundle.ts';
@@ -14,21 +11,19 @@ import {differenceLines, differingParts, type FileTable} from '../../config/edit
 import {clusterPart, partDigests} from '../../config/digest.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import {mapBounded} from '../../config/io/bounded.ts';
-import {poolsOn} from '../../drivers/disk/zpool/config/pools.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {AlarmView} from '../../state/view.ts';
-import {hostIdHere} from '../../base/host/host-id.ts';
 import {digestText} from '../../base/common/hash.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Tree} from '../files/tree.ts';
 import {bundleEntries, clusterEntries} from './entries.ts';
-import type {KnownHostIds} from '../peers/host-ids.ts';
-import type {LastRuns, ToldRuns} from './last-runs.ts';
-import {askPeer, membersOf, type SyncPorts} from './ports.ts';
-import {alarmsToTell, readAlarms, shownAlarms, sumOfAlarms, type ToldAlarm} from '../peers/news.ts';
+import {membersOf, type SyncPorts} from './ports.ts';
+import {anyText, entries, number, object, readOrNull} from '../../base/common/fields.ts';
+import {Deadline} from '../../base/host/deadline.ts';
+import {askPeer, dataOf} from '../peers/ask-peer.ts';
+import {sumOfAlarms, toldAlarms, type PeerNews} from '../peers/news.ts';
+import {Poller} from '../peers/poller.ts';
 
 /** Checksums of the configuration and the files of one node. */
 export interface NodeSums {
@@ -37,15 +32,7 @@ export interface NodeSums {
   readonly parts: Readonly<Record<string, string>>;
   /** Maps each service to the checksum of its files. */
   readonly files: Readonly<Record<string, {readonly sum: string; readonly changedMs: number}>>;
-  /** The host id of that node. Absent if the node has no ZFS pool, or runs an older version. */
-  readonly hostId?: HostId;
-  /**
-   * Alarms about the services of that node. Absent if there are none, or if that node runs an older
-   * version.
-   */
-  readonly alarms?: readonly ToldAlarm[];
-  /** Where the services with copied data ran last. Only in an answer. */
-  readonly runs?: ToldRuns;
+  readonly alarms?: Parameters<typeof sumOfAlarms>[0]; // peer 0.3: they count for its digest.
 }
 
 interface Known {
@@ -55,15 +42,21 @@ interface Known {
   readonly differences: readonly string[];
 }
 
-/** The pause between two comparisons with all other nodes, ms. */
+/** A file that could not be read is tried again after this many ms. */
 const everyMs = 60_000;
-/** Changes that occur within this many ms are handled together. */
-const gatherMs = 200;
 const askMs = 5_000;
 /** Maximum number of services whose files are read at the same time. */
 const readsParallel = 4;
 /** Maximum number of services whose files are compared key by key. */
 const partsMax = 8;
+
+const nodeSums = object({
+  digest: anyText,
+  parts: entries(anyText),
+  files: entries(object({sum: anyText, changedMs: number})),
+  alarms: toldAlarms, // peer 0.3
+});
+const fileTable = entries(entries(anyText));
 
 export interface ComparePorts extends SyncPorts {
   readonly hide: (value: string) => string;
@@ -72,13 +65,17 @@ export interface ComparePorts extends SyncPorts {
   readonly changed: () => void;
   /** The listing of the directory. It is another object once a file has changed. */
   readonly tree: () => Tree;
-  /** Returns the alarms of this node. */
-  readonly alarms: () => readonly AlarmView[];
-  readonly runs?: Pick<LastRuns, 'told' | 'take'>;
 }
 
 export class Compare {
   readonly #ports: ComparePorts;
+  readonly #news: Pick<PeerNews, 'own' | 'poll'>; // peer 0.3: its news travel with the checksums.
+  readonly #poller = new Poller(
+    'comparing this node with the others',
+    () => this.#lookAtAll(),
+    // The checksums of this node may be stale, so the status must show them as unknown.
+    () => void (this.#own = null),
+  );
   readonly #known = new Map<NodeName, Known>();
   #own: NodeSums | null = null;
   #read: {
@@ -92,12 +89,10 @@ export class Compare {
    * files are being read, their checksums are not cached.
    */
   #changes = 0;
-  #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> = Promise.resolve();
-  #closed = false;
 
   /** Does not compare anything yet. Call `look` for the first comparison. */
-  constructor(ports: ComparePorts) {
+  constructor(ports: ComparePorts, news: Pick<PeerNews, 'own' | 'poll'>) {
+    this.#news = news;
     this.#ports = ports;
   }
 
@@ -105,12 +100,8 @@ export class Compare {
   async own(): Promise<NodeSums> {
     const config = this.#ports.config();
     const files = await this.#filesOf(config.services);
-    const hasPool = poolsOn(config, this.#ports.node).length > 0;
-    const hostId = hasPool ? {hostId: await hostIdHere()} : {};
-    const told = alarmsToTell(this.#ports.alarms(), this.#ports.wallMs());
-    const alarms = told.length === 0 ? {} : {alarms: told};
-    this.#own = {digest: config.digest, parts: partDigests(config), files, ...hostId, ...alarms};
-    return this.#own;
+    this.#own = {digest: config.digest, parts: partDigests(config), files};
+    return {...this.#own, ...(await this.#news.own())}; // peer 0.3
   }
 
   async #filesOf(services: readonly ServiceConfig[]): Promise<NodeSums['files']> {
@@ -137,14 +128,16 @@ export class Compare {
 
   /**
    * Answers a peer's request for this node's checksums. The request includes `seen`, a digest of
-   * the peer's current checksums and alarms. If `seen` does not match what this node last fetched
+   * the peer's current checksums. If `seen` does not match what this node last fetched
    * from the peer, something has changed on the peer, so a new comparison is scheduled.
    */
   async answer(peer: NodeName, seen: string): Promise<NodeSums> {
     const known = this.#known.get(peer)?.sums ?? null;
-    if (known === null || digestOf(known) !== seen) this.#later(gatherMs);
-    const runs = this.#ports.runs?.told() ?? {};
-    return {...(await this.own()), ...(Object.keys(runs).length > 0 && {runs})};
+    if (known === null || digestOf(known) !== seen) {
+      this.#poller.soon();
+      this.#news.poll(); // peer 0.3
+    }
+    return this.own();
   }
 
   /**
@@ -162,25 +155,21 @@ export class Compare {
   look(): void {
     this.#read = null;
     this.#changes += 1;
-    this.#later(gatherMs);
+    this.#poller.soon();
   }
 
   /**
-   * Call this after any change that the engine reports. It schedules a new comparison if:
-   * - a peer's heartbeats have begun or ceased to show a configuration mismatch, or
-   * - an alarm was raised or cleared on this node.
+   * Call this after any change that the engine reports. It schedules a new comparison if a peer's
+   * heartbeats have begun or ceased to show a configuration mismatch.
    */
   heard(): void {
-    const told = sumOfAlarms(this.#own?.alarms ?? []);
-    const now = sumOfAlarms(alarmsToTell(this.#ports.alarms(), 0));
-    if (this.#own !== null && told.join() !== now.join()) this.#later(gatherMs);
     const skewed = new Set(this.#ports.skewed());
     const {digest} = this.#ports.config();
     const isNews = [...this.#known].some(([node, {sums}]) => {
       if (sums === null) return skewed.has(node);
       return skewed.has(node) === (sums.digest === digest);
     });
-    if (isNews) this.#later(gatherMs);
+    if (isNews) this.#poller.soon();
   }
 
   /**
@@ -188,7 +177,7 @@ export class Compare {
    * failed, or none was made yet, this schedules a new comparison.
    */
   reached(node: NodeName): void {
-    if (this.sumsOf(node).fault !== '') this.#later(gatherMs);
+    if (this.sumsOf(node).fault !== '') this.#poller.soon();
   }
 
   sumsOf(node: NodeName): {readonly sums: NodeSums | null; readonly fault: string} {
@@ -199,56 +188,16 @@ export class Compare {
     return this.#own;
   }
 
-  /** Returns the last known host ids, including those of silent nodes. */
-  hostIds(): KnownHostIds {
-    const heard = [...this.#known].flatMap(([node, {sums}]) =>
-      sums?.hostId === undefined ? [] : [[node, sums.hostId] as const],
-    );
-    return {own: this.#own?.hostId, others: new Map(heard)};
-  }
-
-  /**
-   * Returns the alarms of the other nodes. A node that does not answer is left out, because its
-   * current alarms are unknown.
-   */
-  alarmsOfOthers(): readonly AlarmView[] {
-    const wallMs = this.#ports.wallMs();
-    return [...this.#known].flatMap(([node, {sums, fault}]) =>
-      fault === '' ? shownAlarms(sums?.alarms ?? [], wallMs).map((one) => ({...one, node})) : [],
-    );
-  }
-
   differences(): Readonly<Record<string, readonly string[]>> {
     const found = [...this.#known].filter(([, {differences}]) => differences.length > 0);
     return Object.fromEntries(found.map(([node, {differences}]) => [node, differences]));
   }
 
-  async close(): Promise<void> {
-    this.#closed = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    await this.#looking;
-  }
-
-  #later(afterMs: number): void {
-    if (this.#closed) return;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => {
-      this.#later(everyMs);
-      this.#looking = this.#looking.then(() =>
-        settled(
-          'comparing this node with the others',
-          () => this.#lookAtAll(),
-          // The comparison failed. Forget this node's checksums, which may be stale, so that the
-          // status shows them as unknown.
-          () => void (this.#own = null),
-        ),
-      );
-    }, afterMs);
-    this.#timer.unref();
+  close(): Promise<void> {
+    return this.#poller.close();
   }
 
   async #lookAtAll(): Promise<void> {
-    if (this.#closed) return;
     const own = await this.own();
     const {node, config} = this.#ports;
     const others = config().nodes.filter((name) => name !== node);
@@ -266,8 +215,8 @@ export class Compare {
 
   async #lookAt(node: NodeName, own: NodeSums): Promise<void> {
     const question = {op: 'config-sums', seen: digestOf(own)} as const;
-    const answer = await askPeer(this.#ports, node, question, askMs);
-    const sums = answer.exit === exitCodes.done ? readSums(answer.data) : null;
+    const answer = await askPeer(this.#ports, node, question, {deadline: Deadline.in(askMs)});
+    const sums = readOrNull(nodeSums, dataOf(answer));
     if (sums === null) {
       this.#noteFault(
         node,
@@ -275,7 +224,6 @@ export class Compare {
       );
       return;
     }
-    this.#ports.runs?.take((answer.data as NodeSums).runs);
     const differences = sums.digest === own.digest ? [] : await this.#differ(node, own, sums);
     this.#known.set(node, {sums, fault: '', differences});
   }
@@ -311,9 +259,9 @@ export class Compare {
       op: 'config-entries',
       service: where as ServiceConfig['name'] | null,
     } as const;
-    const answer = await askPeer(this.#ports, node, question, askMs);
+    const answer = await askPeer(this.#ports, node, question, {deadline: Deadline.in(askMs)});
     const name = service === null ? 'the cluster files' : `service ${service}`;
-    const theirs = answer.exit === exitCodes.done ? readTable(answer.data) : null;
+    const theirs = readOrNull(fileTable, dataOf(answer));
     if (theirs === null)
       return [`${name}: could not get the settings from ${node}: ${answer.text}`];
     const lines = differenceLines(await this.entries(where), theirs, {ours: 'here', theirs: node});
@@ -325,44 +273,14 @@ export class Compare {
   }
 }
 
-/**
- * Combines a node's checksums and alarms into one digest. A node includes its own digest whenever
- * it asks a peer for checksums. From a changed digest, the peer learns that the asking node's files
- * or alarms have changed.
- */
+/** A node sends this with each request, so that the peer learns when its files have changed. */
 export function digestOf(sums: NodeSums): string {
   const files = Object.entries(sums.files).map(([name, {sum}]) => `${name} ${sum}`);
-  const alarms = sumOfAlarms(sums.alarms ?? []);
+  const alarms = sumOfAlarms(sums.alarms ?? []); // peer 0.3
   return digestText([sums.digest, ...files.sort(), ...alarms].join('\n'));
 }
 
 /** Returns the other nodes that get the files of this service. */
 export function othersOf(service: ServiceConfig, own: NodeName): readonly NodeName[] {
   return membersOf(service).filter((name) => name !== own);
-}
-
-function readSums(value: unknown): NodeSums | null {
-  if (!isObject(value) || typeof value['digest'] !== 'string') return null;
-  const {digest, parts, files} = value;
-  if (!isObject(parts) || !isObject(files)) return null;
-  if (!Object.values(parts).every((one) => typeof one === 'string')) return null;
-  const whole = Object.values(files).every(
-    (one) => isObject(one) && typeof one['sum'] === 'string' && Number.isFinite(one['changedMs']),
-  );
-  const hostId = readHostId(value['hostId']);
-  const known = hostId === undefined ? {} : {hostId};
-  const alarms = readAlarms(value['alarms']);
-  return whole ? ({digest, parts, files, ...known, alarms} as NodeSums) : null;
-}
-
-function readTable(value: unknown): FileTable | null {
-  if (!isObject(value)) return null;
-  const whole = Object.values(value).every(
-    (one) => isObject(one) && Object.values(one).every((text) => typeof text === 'string'),
-  );
-  return whole ? (value as FileTable) : null;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -26,7 +26,8 @@ import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {closeInTurn, inTurn} from '../process/in-turn.ts';
 import type {ArrayOrder, ArrayPorts} from './array-copies.ts';
-import {Compare, type ComparePorts} from './compare.ts';
+import {PeerNews, type NewsPorts} from '../peers/news.ts';
+import {Compare, digestOf, type ComparePorts} from './compare.ts';
 import type {KnownHostIds} from '../peers/host-ids.ts';
 import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
@@ -40,24 +41,11 @@ import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
 
-export type CopyRequest = Extract<
-  Request,
-  {
-    readonly op:
-      | 'sync'
-      | 'trial'
-      | 'sync-offer'
-      | 'copy-ready'
-      | 'copy-folder'
-      | 'copy-done'
-      | 'copy-lags'
-      | 'config-sums'
-      | 'config-files'
-      | 'config-entries';
-  }
->;
+type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
+export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
 
 export type CopiesPorts = ComparePorts &
+  Pick<NewsPorts, 'alarms'> &
   DataPorts & {
     /** The configuration that this daemon has loaded, if that is not in force yet. */
     readonly proposed?: () => ClusterConfig | null;
@@ -106,6 +94,7 @@ export class Copies {
   readonly #ports: CopiesPorts;
   readonly #records: ReturnType<typeof syncedSums>;
   readonly #compare: Compare;
+  readonly #news: PeerNews;
   #made: Replicas | undefined;
   /** For each service, the checksum of the configuration files that the daemon has loaded. */
   readonly #loaded = new Map<string, string>();
@@ -124,7 +113,10 @@ export class Copies {
     this.#arrays = arrays;
     this.#records = syncedSums(ports.state);
     // The files on disk are those of a proposal, if there is one.
-    this.#compare = new Compare({...ports, config: () => ports.proposed?.() ?? ports.config()});
+    const config = (): ClusterConfig => ports.proposed?.() ?? ports.config();
+    const digestOfFiles = async (): Promise<string> => digestOf(await this.#compare.own());
+    this.#news = new PeerNews({...ports, config, digestOfFiles});
+    this.#compare = new Compare({...ports, config}, this.#news);
   }
 
   /** Undefined as long as no configuration has needed them. */
@@ -171,7 +163,8 @@ export class Copies {
     // that they are not taken for those of the new configuration meanwhile.
     this.#loaded.clear();
     this.#compare.look();
-    const {files} = await this.#compare.own();
+    this.#news.poll();
+    const [{files}] = await Promise.all([this.#compare.own(), this.#news.own()]);
     for (const [service, {sum}] of Object.entries(files)) this.#loaded.set(service, sum);
   }
 
@@ -179,6 +172,7 @@ export class Copies {
   heard(): void {
     this.#ports.runs.heard();
     this.#compare.heard();
+    this.#news.heard();
     this.#replicas?.timetable.changed();
     void this.#replicas?.data.noteUse();
   }
@@ -186,6 +180,7 @@ export class Copies {
   /** Call this when another node can be reached again. */
   reached(node: NodeName): void {
     this.#compare.reached(node);
+    this.#news.reached(node);
   }
 
   /**
@@ -243,7 +238,7 @@ export class Copies {
   }
 
   hostIds(): KnownHostIds {
-    return this.#compare.hostIds();
+    return this.#news.hostIds();
   }
 
   /**
@@ -257,7 +252,7 @@ export class Copies {
     readonly alarmsOfOthers: readonly AlarmView[];
   } {
     const differences = this.#compare.differences();
-    const alarmsOfOthers = this.#compare.alarmsOfOthers();
+    const alarmsOfOthers = this.#news.alarmsOfOthers();
     return {copies: this.#views(about), differences, hostIds: this.hostIds(), alarmsOfOthers};
   }
 
@@ -265,7 +260,7 @@ export class Copies {
   async close(): Promise<void> {
     this.#closing.abort();
     const {data = null, timetable = null} = this.#replicas ?? {};
-    await closeInTurn([data, timetable, this.#compare, this.#ports.runs]);
+    await closeInTurn([data, timetable, this.#compare, this.#news, this.#ports.runs]);
   }
 
   async #answer(
@@ -287,6 +282,8 @@ export class Copies {
         return (await this.#needed()).data.answer(request, peer);
       case 'copy-lags':
         return done(this.#replicas?.data.traces(request.service) ?? []);
+      case 'node-news':
+        return done(await this.#news.answer(peer, request.seen));
       case 'config-sums':
         return done(await this.#compare.answer(peer, request.seen));
       case 'config-entries':

@@ -11,8 +11,8 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {DrbdDisk} from '../../drivers/disk/drbd/type.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import type {Exchange, Reply} from '../../operator/control/io/session.ts';
-import {protocolVersion, type Request} from '../../operator/control/types.ts';
+import type {Exchange} from '../../operator/control/io/session.ts';
+import {type Request} from '../../operator/control/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import type {Answer, Command} from '../../state/types.ts';
@@ -22,6 +22,8 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isSameHost, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Log} from '../log/log.ts';
+import {askPeer, type PeerAnswer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface CopyFencePorts {
   readonly node: NodeName;
@@ -34,7 +36,6 @@ export interface CopyFencePorts {
   command(command: Command, actor: string): Promise<Answer>;
 }
 
-type End = Extract<Reply, {readonly kind: 'end'}>;
 export type FenceRequest = Extract<Request, {readonly op: 'fence-copy'}>;
 type OutdateRequest = Extract<Request, {readonly op: 'outdate-copy'}>;
 
@@ -243,8 +244,9 @@ export class CopyFence {
     if (client?.connected !== true || !writes) {
       return {fate: null, why: vouched.text};
     }
-    const asked = await askMark(client, disk);
-    return {fate: asked.fate, why: `${vouched.text}; ${other}: ${asked.why}`};
+    const asking = {deadline: Deadline.in(answerMs), actor: 'hook drbd'};
+    const asked = await askPeer(this.#ports, other, {op: 'outdate-copy', disk}, asking);
+    return {fate: fateIn(asked), why: `${vouched.text}; ${other}: ${asked.text}`};
   }
 }
 
@@ -261,24 +263,7 @@ interface Cut {
   readonly other: NodeName;
 }
 
-/** Asks a node to mark its replica as outdated. An answer after the time limit does not count. */
-function askMark(
-  client: Pick<PeerClient, 'request'>,
-  disk: string,
-): Promise<{readonly fate: CopyFate | null; readonly why: string}> {
-  return new Promise((resolve) => {
-    const late = `there was no answer within ${formatDuration(answerMs)}`;
-    const timer = setTimeout(() => resolve({fate: null, why: late}), answerMs);
-    const base = {v: protocolVersion, id: 0, node: null, actor: 'hook drbd'} as const;
-    client.request({...base, op: 'outdate-copy', disk}, (reply) => {
-      if (reply.kind !== 'end') return;
-      clearTimeout(timer);
-      resolve({fate: fateIn(reply), why: reply.text});
-    });
-  });
-}
-
-function fateIn({data}: End): CopyFate | null {
+function fateIn({data}: PeerAnswer): CopyFate | null {
   const fate = (data as {fate?: unknown} | null)?.fate;
   return isCopyFate(fate) ? fate : null;
 }

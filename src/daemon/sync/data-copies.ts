@@ -35,9 +35,11 @@ import type {MovePorts} from './folders/moves.ts';
 import {isFolderCopy, keyOf, type FolderAnswer} from './folders/ports.ts';
 import type {Hindrance} from './folders/sender.ts';
 import type {LastRuns} from './last-runs.ts';
-import {askPeer, unlessEnded, type End, type SyncPorts} from './ports.ts';
+import type {End, SyncPorts} from './ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
@@ -437,7 +439,8 @@ export class DataCopies {
     this.#status.noteFault(key, null);
     const ageMs = Math.max(0, this.#ports.wallMs() - isAsOfMs!);
     const told = {op: 'copy-done', service: service.name, rid: resource.rid, ageMs} as const;
-    if (node !== null) await unlessEnded(askPeer(this.#ports, node, told, readyMs), context.signal);
+    const asking = {deadline: Deadline.in(readyMs), signal: context.signal};
+    if (node !== null) await askPeer(this.#ports, node, told, asking);
     return {exit: exitCodes.done, text: `${name}: copied (${detail})`};
   }
 
@@ -447,8 +450,11 @@ export class DataCopies {
     signal: AbortSignal,
   ): Promise<string | null> {
     const question = {op: 'copy-ready', service: service.name, rid: resource.rid} as const;
-    const answer = await unlessEnded(askPeer(this.#ports, node, question, readyMs), signal);
-    if (answer === null) return 'the service is being stopped';
+    const answer = await askPeer(this.#ports, node, question, {
+      deadline: Deadline.in(readyMs),
+      signal,
+    });
+    if (signal.aborted) return 'the service is being stopped';
     return answer.exit === exitCodes.done ? null : answer.text;
   }
 }

@@ -26,8 +26,10 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {filesRid} from '../../base/common/sync-verbs.ts';
 import {errorsFirst, findingLine} from '../log/findings-text.ts';
 import {bundleEntries} from './entries.ts';
-import {askPeer, membersOf, type End, type SyncPorts} from './ports.ts';
+import {membersOf, type End, type SyncPorts} from './ports.ts';
 import {readInChild} from '../files/reader.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 export type Offer = Extract<Request, {readonly op: 'sync-offer'}>;
 
@@ -90,7 +92,12 @@ async function fetchFiles(
   {service, sum}: Offer,
   ports: SyncPorts,
 ): Promise<Result<Received, string>> {
-  const answer = await askPeer(ports, from, {op: 'config-files', service}, fetchMs);
+  const answer = await askPeer(
+    ports,
+    from,
+    {op: 'config-files', service},
+    {deadline: Deadline.in(fetchMs)},
+  );
   if (answer.exit !== exitCodes.done) return err(`the files could not be received: ${answer.text}`);
   const parsed = parseBundle(answer.data, service);
   if (!parsed.ok) return err(parsed.error.message);

@@ -13,7 +13,9 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {servicesMax} from '../../base/common/limits.ts';
 import {SavedMap} from '../../base/host/saved-map.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
-import {askPeer, type End, type SyncPorts} from './ports.ts';
+import {type End, type SyncPorts} from './ports.ts';
+import {askPeer} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /** How long a receiver may take to read, check, write and load the files, ms. */
 const offerMs = 120_000;
@@ -107,7 +109,10 @@ export async function sendFiles(order: FilesOrder, context: SendContext): Promis
   } as const;
   context.progress(`${service.name}: files offered to ${targets.join(', ')}`);
   const ends = await Promise.all(
-    targets.map(async (node) => ({node, ...(await askPeer(ports, node, offer, offerMs))})),
+    targets.map(async (node) => ({
+      node,
+      ...(await askPeer(ports, node, offer, {deadline: Deadline.in(offerMs)})),
+    })),
   );
   const taken = ends.some(({exit}) => exit === exitCodes.done);
   if (taken && !order.dryRun) await context.records.keep(service.name, sum);

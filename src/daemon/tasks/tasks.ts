@@ -7,10 +7,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {AnyTask} from '../../drivers/task/type.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import type {Reply} from '../../operator/control/io/session.ts';
 import {runDetailCharsMax} from '../../operator/control/text-limits.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
-import type {Request} from '../../operator/control/types.ts';
 import {printable} from '../../base/host/output.ts';
 import {taskLabel, type TaskDriver} from '../../drivers/task/driver.ts';
 import {unmetOf} from '../../failover/conditions.ts';
@@ -23,6 +20,8 @@ import {limits} from '../../base/common/limit-table.ts';
 import type {JobRun, TaskView} from '../../base/common/schedule/types.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {Timetable, type Entry} from './timetable.ts';
+import {askPeer, dataOf} from '../peers/ask-peer.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /**
  * Maximum number of tasks that run at the same time, for all services together. The limit keeps
@@ -262,16 +261,11 @@ export class Tasks {
   }
 
   /** Returns the status of a service on another node. Null if there was no answer in time. */
-  #viewOf(node: NodeName, about: ServiceName): Promise<DaemonView | null> {
-    const whole = {...this.#envelope(), op: 'view'} as const;
-    return new Promise((resolve) => {
-      setTimeout(() => resolve(null), askPeersMs).unref();
-      const take = (reply: Reply): void => {
-        if (reply.kind !== 'end') return;
-        resolve(reply.exit === exitCodes.done ? (reply.data as DaemonView) : null);
-      };
-      this.#ports.peer(node)?.request({...whole, about}, take);
-    });
+  async #viewOf(node: NodeName, about: ServiceName): Promise<DaemonView | null> {
+    const deadline = Deadline.in(askPeersMs);
+    return dataOf(
+      await askPeer(this.#ports, node, {op: 'view', about}, {deadline}),
+    ) as DaemonView | null;
   }
 
   /**
@@ -282,12 +276,8 @@ export class Tasks {
     const told = {...run, detail: printable(run.detail, runDetailCharsMax)};
     const about = {op: 'task-ran', service: service.name, rid: resource.rid, run: told} as const;
     for (const node of this.#othersOf(service)) {
-      this.#ports.peer(node)?.request({...this.#envelope(), ...about}, () => undefined);
+      void askPeer(this.#ports, node, about, {deadline: Deadline.in(askPeersMs)});
     }
-  }
-
-  #envelope(): Pick<Request, 'v' | 'id' | 'node' | 'actor'> {
-    return {v: protocolVersion, id: 0, node: null, actor: `daemon of ${this.#ports.node}`};
   }
 
   #othersOf(service: ServiceConfig): readonly NodeName[] {

@@ -14,7 +14,7 @@ export interface WakeSetup extends Surroundings, Pick<WakePorts, 'peer'> {
 }
 
 const nothing = (): void => undefined;
-/** For a system that can not list connections. It refuses the request as older releases do. */
+/** For a system that can not list connections. It refuses the request, and is not asked again. */
 const without: Wake = {
   apply: nothing,
   heed: nothing,

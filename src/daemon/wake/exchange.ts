@@ -1,6 +1,6 @@
 /**
  * Carries the lists over the peer channel. Each node sends one request that stays open, and gets
- * first the whole lists, then their changes. Older releases refuse the request.
+ * first the whole lists, then their changes.
  */
 
 import {setImmediate as nextTurn} from 'node:timers/promises';
@@ -77,7 +77,7 @@ export function createSources(
     const listener = (reply: Reply): void => {
       const change = reply.kind === 'event' ? readChange(reply.record) : null;
       if (change !== null) heard(node, change);
-      // An older release is not asked again on this connection.
+      // A node that can not list connections is not asked again on this connection.
       if (reply.kind === 'end' && reply.exit !== exitCodes.usage) asked.delete(node);
     };
     asked.set(node, listener);

@@ -12,7 +12,16 @@ import {selectorCharsMax} from '../../base/common/selection.ts';
 import {syncVerbs} from '../../base/common/sync-verbs.ts';
 import {trialSteps} from '../../base/common/trial.ts';
 import {applyOperations} from './apply-types.ts';
-import {cases, choice, count, flag, object, only, optional, orNull} from '../../base/common/fields.ts';
+import {
+  cases,
+  choice,
+  count,
+  flag,
+  object,
+  only,
+  optional,
+  orNull,
+} from '../../base/common/fields.ts';
 import {node, service, text, texts, type Field} from '../../base/common/fields.ts';
 import {checkedServicesMax} from './parse-checks.ts';
 import {command} from './parse-command.ts';
@@ -141,9 +150,11 @@ export const operations = {
   'copy-done': {service, rid, ageMs: optional(count())},
   /** Returns the ages of the replicas over the last days (`LagTrace`), of one service or of all. */
   'copy-lags': {service: orNull(service)},
+  /** Returns a node's alarms, host id and last writers (`peers/news.ts`). Only between daemons. */
+  'node-news': {seen: sum},
   /**
-   * Returns a checksum of each service's files. `seen` is a digest of the asker's own checksums and
-   * alarms. If it is new, the other node schedules a new comparison.
+   * Returns a checksum of each service's files. `seen` is a digest of the asker's own checksums. If
+   * it is new, the other node schedules a new comparison.
    */
   'config-sums': {seen: sum},
   /** Returns the files of one service. Only between daemons. */

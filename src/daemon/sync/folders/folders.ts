@@ -14,7 +14,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {NewNames} from '../../../base/common/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
-import {askPeer, unlessEnded, type SyncPorts} from '../ports.ts';
+import {type SyncPorts} from '../ports.ts';
 import type {LastRuns} from '../last-runs.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
 import {FolderMoves, type MovePorts} from './moves.ts';
@@ -23,6 +23,8 @@ import {FolderReceiver} from './receiver.ts';
 import {FolderRecords} from './records.ts';
 import {FolderSender, type Foreign, type Hindrance, type Round} from './sender.ts';
 import {FolderStanding} from './standing.ts';
+import {askPeer} from '../../peers/ask-peer.ts';
+import {Deadline} from '../../../base/host/deadline.ts';
 
 interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck'> {
   readonly runs: Pick<LastRuns, 'of'>;
@@ -149,13 +151,17 @@ export class Folders {
   ): Promise<FolderAnswer> {
     const {service, resource} = copy;
     const question = {op: 'copy-folder', service: service.name, rid: resource.rid, step} as const;
-    const deadlineMs = answerMs + (step.kind === 'look' ? resource.runMs : 0);
-    const answer: Promise<FolderAnswer> =
-      node === null
-        ? this.answer(copy, this.#ports.node, step)
-        : askPeer(this.#ports, node, question, deadlineMs);
     const cancelled = {exit: exitCodes.failed, text: 'the transfer was cancelled', data: null};
-    return (await unlessEnded(answer, signal)) ?? cancelled;
+    if (node === null) {
+      return Deadline.in(Infinity).race(
+        this.answer(copy, this.#ports.node, step),
+        cancelled,
+        signal,
+      );
+    }
+    const deadline = Deadline.in(answerMs + (step.kind === 'look' ? resource.runMs : 0));
+    const answer = await askPeer(this.#ports, node, question, {deadline, signal});
+    return signal.aborted ? cancelled : answer;
   }
 }
 

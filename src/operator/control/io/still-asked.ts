@@ -27,6 +27,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'connections',
   'hardware',
   'copy-lags',
+  'node-news',
   'config-sums',
   'config-files',
   'config-entries',

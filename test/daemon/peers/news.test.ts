@@ -1,0 +1,130 @@
+/** Alarms, host ids and last writers reach the other node, whichever of the two runs 0.3. */
+
+import {expect, onTestFinished, test} from 'vitest';
+import {exitCodes} from '../../../src/base/common/exit-codes.ts';
+import {nodeName, serviceName, type NodeName} from '../../../src/base/common/ids.ts';
+import {hostIdHere} from '../../../src/base/host/host-id.ts';
+import {PeerNews, type NewsPorts} from '../../../src/daemon/peers/news.ts';
+import {Compare, digestOf, type ComparePorts} from '../../../src/daemon/sync/compare.ts';
+import type {Request} from '../../../src/operator/control/types.ts';
+import type {AlarmView} from '../../../src/state/view.ts';
+import {accept, twoLinks} from '../../config/support.ts';
+import {eventually} from '../../eventually.ts';
+
+const [node1, node2] = [nodeName('node1'), nodeName('node2')];
+const config = accept({
+  'cluster.conf': twoLinks,
+  'web.conf': '[DEFAULT]\nnodes = node1 node2\n[disk#1]\ntype = zpool\nname = tank\n',
+});
+const broken: AlarmView = {
+  code: 'RESOURCE_BROKEN',
+  severity: 'critical',
+  text: 'web is broken',
+  remedies: ['ha restart web'],
+  ageMs: 2_000,
+  service: serviceName('web'),
+};
+
+type Answer = (request: Request) => Promise<unknown> | number;
+
+/** `answer` gives the data of the other node's answer, or its exit code. */
+function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}): PeerNews {
+  const news = new PeerNews({
+    node,
+    config: () => config,
+    wallMs: () => 10_000,
+    alarms: () => [],
+    runs: {told: () => ({}), take: () => undefined},
+    changed: () => undefined,
+    digestOfFiles: () => Promise.resolve('files'),
+    peer: () => ({
+      forget: () => undefined,
+      request(request, listener) {
+        const end = answer(request);
+        if (typeof end === 'number')
+          return listener({kind: 'end', exit: end, text: '', data: null});
+        void end.then((data) =>
+          listener({kind: 'end', exit: 0, text: '', data: JSON.parse(JSON.stringify(data))}),
+        );
+      },
+    }),
+    ...ports,
+  });
+  onTestFinished(() => news.close());
+  return news;
+}
+
+function pair(ofOne: Partial<NewsPorts>, ofTwo: Partial<NewsPorts> = {}): [PeerNews, PeerNews] {
+  const ask =
+    (other: () => PeerNews, node: NodeName): Answer =>
+    (request) =>
+      request.op === 'node-news' ? other().answer(node, request.seen) : exitCodes.usage;
+  const one: PeerNews = newsOf(
+    node1,
+    ask(() => two, node1),
+    ofOne,
+  );
+  const two: PeerNews = newsOf(
+    node2,
+    ask(() => one, node2),
+    ofTwo,
+  );
+  return [one, two];
+}
+
+test('one question tells both nodes the host ids and the last runs', async () => {
+  const [runs, taken] = [{web: {node: node1, epoch: 3}}, [] as unknown[]];
+  const [one, two] = pair(
+    {runs: {told: () => runs, take: () => undefined}},
+    {runs: {told: () => ({}), take: (told) => void taken.push(told)}},
+  );
+  one.poll();
+  const id = await hostIdHere();
+  await eventually(() => {
+    expect(one.hostIds()).toEqual({own: id, others: new Map([[node2, id]])});
+    expect(two.hostIds().others.get(node1)).toEqual(id);
+  });
+  expect(taken).toEqual([runs]);
+});
+
+test('an alarm is told when it comes and goes, unless the states tell it', async () => {
+  let standing: AlarmView[] = [];
+  const [one, two] = pair({alarms: () => standing});
+  one.poll();
+  await eventually(() => expect(two.hostIds().others.size).toBe(1));
+  const {service: _, ...ofNode} = {...broken, code: 'JEOPARDY'} as const;
+  standing = [broken, {...broken, code: 'DUAL_ACTIVE'}, ofNode];
+  one.heard();
+  await eventually(() => expect(two.alarmsOfOthers()).toEqual([{...broken, node: node1}]));
+  standing = [];
+  one.heard();
+  await eventually(() => expect(two.alarmsOfOthers()).toEqual([]));
+});
+
+test('of a node that no longer answers, the host id stays and the alarms go', async () => {
+  const {ageMs: _, ...told} = broken;
+  const alarms = [{...told, sinceMs: 4_000}, {code: 'x'}, null, 7, {...told, sinceMs: 'now'}];
+  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, alarms});
+  const news = newsOf(node1, () => answer);
+  news.poll();
+  await eventually(() =>
+    expect(news.alarmsOfOthers()).toEqual([{...broken, node: node2, ageMs: 6_000}]),
+  );
+  answer = exitCodes.unreachable;
+  news.poll();
+  await eventually(() => expect(news.alarmsOfOthers()).toEqual([]));
+  expect(news.hostIds().others.get(node2)).toEqual({kind: 'none'});
+});
+
+test('a node of 0.3 gets and gives the news with the checksums of the files', async () => {
+  const there = newsOf(node2, () => exitCodes.unreachable, {alarms: () => [broken]});
+  const ports = {node: node2, config: () => ({...config, services: []}), tree: () => null};
+  const compare = new Compare(ports as unknown as ComparePorts, there);
+  onTestFinished(() => compare.close());
+  const here = newsOf(node1, ({op}) => (op === 'config-sums' ? compare.own() : exitCodes.usage));
+  here.poll();
+  await eventually(() => expect(here.alarmsOfOthers()).toEqual([{...broken, node: node2}]));
+  // From this digest it learns that an alarm has come or gone.
+  const sums = await compare.own();
+  expect(digestOf(sums)).not.toBe(digestOf({...sums, alarms: []}));
+});
