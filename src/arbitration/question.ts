@@ -15,6 +15,20 @@ import type {
   OwnEvidence,
   PeerEvidence,
 } from '../judge/types.ts';
+import {
+  anyText,
+  choice,
+  flag,
+  isObject,
+  list,
+  number,
+  object,
+  optional,
+  orNull,
+  readFields,
+  type Field,
+  type Table,
+} from '../base/common/fields.ts';
 
 /**
  * Increase this number whenever a field of the question is removed, or changes its meaning. A new
@@ -30,68 +44,24 @@ export function keepQuestion(question: JudgeQuestion): KeptQuestion {
   return {version: questionVersion, ...question};
 }
 
-/**
- * Returns null if the value has the right type. Otherwise returns what is wrong, such as `not a
- * number`.
- */
-type Check = (value: unknown) => string | null;
-/**
- * A table with one validation function for each field of `Value`. The compiler reports a field that
- * has none.
- */
-type Shape<Value> = {readonly [Field in keyof Required<Value>]: Check};
+/** The compiler reports a field of `Value` that the table lacks. */
+const fields = <Value>(table: Record<keyof Value, Table[string]>): Field<unknown> => object(table);
 
-const number: Check = (value) => (Number.isFinite(value) ? null : 'not a number');
-const text: Check = (value) => (typeof value === 'string' ? null : 'not a string');
-const flag: Check = (value) => (typeof value === 'boolean' ? null : 'neither true nor false');
-const oneOf =
-  (words: readonly string[]): Check =>
-  (value) =>
-    typeof value === 'string' && words.includes(value) ? null : `not one of ${words.join(', ')}`;
-const orNull =
-  (check: Check): Check =>
-  (value) =>
-    value === null ? null : check(value);
-
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined ? null : check(value);
-
-function fields<Value>(shape: Shape<Value>): Check {
-  return (value) => {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) return 'not an object';
-    const given = value as Record<string, unknown>;
-    for (const [name, check] of Object.entries<Check>(shape)) {
-      const fault = check(given[name]);
-      if (fault !== null) return `${name}: ${fault}`;
-    }
-    return null;
-  };
-}
-
-/** The maximum length of a list. Real lists of media or nodes are much shorter. */
+/** Real lists of media or nodes are much shorter. */
 const listMax = 64;
 
-function listOf(check: Check): Check {
-  return (value) => {
-    if (!Array.isArray(value) || value.length > listMax) return 'not a list, or too long';
-    return value.map(check).find((fault) => fault !== null) ?? null;
-  };
-}
-
 const link = fields<LinkEvidence>({
-  medium: text,
+  medium: anyText,
   ageMs: orNull(number),
   watchedMs: number,
   deadMs: number,
   proven: flag,
-  localFault: orNull(text),
+  localFault: orNull(anyText),
   authFailing: flag,
 });
 
 const disk = fields<DiskEvidence>({
-  medium: text,
+  medium: anyText,
   readAgeMs: orNull(number),
   writeAgeMs: orNull(number),
   changeAgeMs: orNull(number),
@@ -99,7 +69,7 @@ const disk = fields<DiskEvidence>({
   waitMs: number,
   deadMs: number,
   stopMs: number,
-  fault: orNull(text),
+  fault: orNull(anyText),
   isLong: optional(flag),
   watchdogMs: number,
 });
@@ -107,29 +77,29 @@ const disk = fields<DiskEvidence>({
 type Arbiter = NonNullable<PeerEvidence['arbiter']>;
 
 const peer = fields<PeerEvidence>({
-  node: text,
-  links: listOf(link),
-  disks: listOf(disk),
+  node: anyText,
+  links: list(link, listMax),
+  disks: list(disk, listMax),
   left: flag,
   keepingMs: orNull(number),
-  confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: text})),
+  confirmedDead: orNull(fields<NonNullable<PeerEvidence['confirmedDead']>>({by: anyText})),
   outdated: optional(flag),
-  unguarded: optional(oneOf(['service', 'frozen'])),
+  unguarded: optional(choice(['service', 'frozen'])),
   frozen: optional(flag),
   twinMs: optional(number),
   hearsay: optional(
-    fields<NonNullable<PeerEvidence['hearsay']>>({node: text, ageMs: number, restMs: number}),
+    fields<NonNullable<PeerEvidence['hearsay']>>({node: anyText, ageMs: number, restMs: number}),
   ),
-  fence: orNull(oneOf(['none', 'pending', 'confirmed', 'failed', 'damped'])),
+  fence: orNull(choice(['none', 'pending', 'confirmed', 'failed', 'damped'])),
   arbiter: orNull(
     fields<Arbiter>({
-      medium: text,
-      fault: orNull(text),
+      medium: anyText,
+      fault: orNull(anyText),
       member: orNull(
         fields<NonNullable<Arbiter['member']>>({keeping: flag, extraMs: optional(number)}),
       ),
       present: flag,
-      lease: optional(oneOf(['held', 'renewed'])),
+      lease: optional(choice(['held', 'renewed'])),
       markedMs: orNull(number),
       stopMs: number,
       resetMs: number,
@@ -138,7 +108,7 @@ const peer = fields<PeerEvidence>({
   quorum: orNull(
     fields<NonNullable<PeerEvidence['quorum']>>({
       needed: number,
-      quietMs: listOf(number),
+      quietMs: list(number, listMax),
       waitMs: number,
       stopMs: number,
       stepMs: number,
@@ -157,14 +127,14 @@ const own = fields<OwnEvidence>({
   duplicateNode: flag,
 });
 
-const kept = fields<KeptQuestion>({
+const kept: Record<keyof KeptQuestion, Table[string]> = {
   version: number,
-  service: text,
-  serviceClass: oneOf(serviceClassNames),
-  takeover: oneOf(['proven', 'manual']),
+  service: anyText,
+  serviceClass: choice(serviceClassNames),
+  takeover: choice(['proven', 'manual']),
   peer,
   own,
-});
+};
 
 /**
  * Validates the recorded inputs of a takeover decision (the "question"), so that the decision can
@@ -173,14 +143,13 @@ const kept = fields<KeptQuestion>({
 export function parseQuestion(value: unknown): Result<JudgeQuestion, string> {
   if (value === undefined)
     return err('this decision was recorded by a version that did not save the evidence');
-  const version =
-    typeof value === 'object' && value !== null && 'version' in value && value.version;
+  const version = isObject(value) && value['version'];
   if (typeof version === 'number' && version !== questionVersion) {
     return err(
       `this decision was recorded in format ${version}, but this version reads only ` +
         `format ${questionVersion}`,
     );
   }
-  const fault = kept(value);
-  return fault === null ? ok(value as JudgeQuestion) : err(`damaged (${fault})`);
+  const read = readFields(kept, value, 'question', 'ignored');
+  return read.ok ? ok(value as JudgeQuestion) : err(`damaged (${read.error})`);
 }

@@ -7,6 +7,7 @@
 import {isIPv6} from 'node:net';
 import {isName} from '../base/common/ids.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
+import {anyText, count, fits, list, object, only} from '../base/common/fields.ts';
 
 /** A certificate and its private key, as PEM. */
 export interface PemPair {
@@ -112,34 +113,19 @@ export function mayIssue({clusters, ended}: WitnessRecord): boolean {
   return clusters.length + ended.length < passesMax;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const fieldsOf = (value: unknown): Fields =>
-  typeof value === 'object' && value !== null ? (value as Fields) : {};
-
-const hasTexts = (value: unknown, ...names: readonly string[]): boolean =>
-  names.every((name) => typeof fieldsOf(value)[name] === 'string');
-
-function isRecord(value: unknown): value is WitnessRecord {
-  const {version, address, authority, clusters, ended} = fieldsOf(value);
-  return (
-    version === 1 &&
-    hasTexts(value, 'address', 'password') &&
-    isRecordedAddress(String(address)) &&
-    hasTexts(authority, 'cert', 'key') &&
-    Array.isArray(clusters) &&
-    clusters.length <= clustersMax &&
-    clusters.every(isMember) &&
-    Array.isArray(ended) &&
-    ended.every((pass) => typeof pass === 'string')
-  );
-}
-
-function isMember(value: unknown): value is Member {
-  const {name, sinceMs} = fieldsOf(value);
-  return (
-    hasTexts(value, 'name', 'pass', 'password') &&
-    nameFault(String(name)) === null &&
-    Number.isSafeInteger(sinceMs)
-  );
-}
+const member = object({
+  name: only(anyText, 'a name', (name) => nameFault(name) === null),
+  pass: anyText,
+  password: anyText,
+  sinceMs: count(Number.MIN_SAFE_INTEGER),
+});
+const isRecord = fits<WitnessRecord>(
+  object({
+    version: count(1, 1),
+    address: only(anyText, 'an address', isRecordedAddress),
+    password: anyText,
+    authority: object({cert: anyText, key: anyText}),
+    clusters: list(member, clustersMax),
+    ended: list(anyText),
+  }),
+);

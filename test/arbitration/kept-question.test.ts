@@ -101,32 +101,23 @@ describe('a question of the journal', () => {
     return undefined;
   });
 
-  const faults: readonly (readonly [string, unknown, string])[] = [
-    ['peer.links.0.ageMs', 'late', 'damaged (peer: links: ageMs: not a number)'],
-    ['peer.links.0.proven', 1, 'damaged (peer: links: proven: neither true nor false)'],
-    ['peer.links.0.medium', 7, 'damaged (peer: links: medium: not a string)'],
-    ['peer.links.0', [], 'damaged (peer: links: not an object)'],
-    ['peer.links.0', null, 'damaged (peer: links: not an object)'],
-    ['peer.links', 'hb#1', 'damaged (peer: links: not a list, or too long)'],
-    ['peer.links', Array(65).fill(silentLink), 'damaged (peer: links: not a list, or too long)'],
-    ['peer.arbiter.member', {}, 'damaged (peer: arbiter: member: keeping: neither true nor false)'],
-    ['peer.arbiter.member', 'yes', 'damaged (peer: arbiter: member: not an object)'],
-    [
-      'peer.arbiter.member',
-      {keeping: 1},
-      'damaged (peer: arbiter: member: keeping: neither true nor false)',
-    ],
-    ['peer.quorum.quietMs', ['x'], 'damaged (peer: quorum: quietMs: not a number)'],
-    [
-      'peer.fence',
-      'maybe',
-      'damaged (peer: fence: not one of none, pending, confirmed, failed, damped)',
-    ],
-    ['takeover', 'never', 'damaged (takeover: not one of proven, manual)'],
-    ['serviceClass', 'best', 'damaged (serviceClass: not one of none, address, exclusive, data)'],
-  ];
-  it.each(faults)('with %s = %j says what it found', (name, value, error) => {
-    expect(errorOf(changed(name.split('.'), value))).toBe(error);
+  it.each<readonly [string, unknown, readonly string[]]>([
+    ['peer.links.0.ageMs', 'late', ['peer.links', 'ageMs', '"late"']],
+    ['peer.links.0.proven', 1, ['peer.links', 'proven', '1']],
+    ['peer.links.0.medium', 7, ['peer.links', 'medium', '7']],
+    ['peer.links.0', [], ['peer.links', 'object', 'list']],
+    ['peer.links.0', null, ['peer.links', 'null']],
+    ['peer.links', 'hb#1', ['links', '"hb#1"']],
+    ['peer.links', Array(65).fill(silentLink), ['links', '64']],
+    ['peer.arbiter.member', {}, ['peer.arbiter.member', 'keeping']],
+    ['peer.arbiter.member', 'yes', ['peer.arbiter.member', '"yes"']],
+    ['peer.arbiter.member', {keeping: 1}, ['peer.arbiter.member', 'keeping', '1']],
+    ['peer.quorum.quietMs', ['x'], ['peer.quorum', 'quietMs', '"x"']],
+    ['peer.fence', 'maybe', ['fence', 'none, pending, confirmed, failed, damped']],
+    ['takeover', 'never', ['takeover', 'proven, manual']],
+    ['serviceClass', 'best', ['serviceClass', 'none, address, exclusive, data']],
+  ])('with %s = %j says what it found', (name, value, words) => {
+    expect(errorOf(changed(name.split('.'), value))).toEqual(naming('damaged', ...words));
   });
 
   it.each(['none', 'pending', 'confirmed', 'failed', 'damped'])('knows a fence %s', (fence) => {
@@ -142,7 +133,8 @@ describe('a question of the journal', () => {
     const next = questionVersion + 1;
     expect(errorOf({version: next})).toEqual(naming(`format ${next}`, `format ${questionVersion}`));
     expect(errorOf(undefined)).toMatchSnapshot();
-    for (const value of [null, 7, 'x', []]) expect(errorOf(value)).toBe('damaged (not an object)');
+    for (const value of [null, 7, 'x', []])
+      expect(errorOf(value)).toEqual(naming('damaged', 'object'));
     expect(errorOf({})).toMatchSnapshot();
     expect(errorOf({version: 'x'})).toMatchSnapshot();
   });

@@ -65,6 +65,11 @@ export function readOrNull<Value>(field: Field<Value>, value: unknown): Value | 
   return or(field, null)(value, {where: '', key: '', before: {}, unknown: 'ignored'});
 }
 
+/** For a value that is passed on as it is, with the fields that this release does not know. */
+export function fits<Whole>(field: Field<unknown>): (value: unknown) => value is Whole {
+  return (value): value is Whole => readOrNull(field, value) !== null;
+}
+
 function caught<Value>(read: () => Value): Result<Value, string> {
   try {
     return ok(read());
@@ -99,9 +104,9 @@ function readObject<T extends Table>(
   return read as Read<T>;
 }
 
-export function expecting<Value>(what: string, fits: (value: unknown) => boolean): Field<Value> {
+export function expecting<Value>(what: string, isRight: (value: unknown) => boolean): Field<Value> {
   return (value, {where, key}) => {
-    if (fits(value)) return value as Value;
+    if (isRight(value)) return value as Value;
     throw new Refusal(`${where}: ${key}: expected ${what}, found ${show(value)}`);
   };
 }
@@ -190,11 +195,11 @@ export function orNull<Value>(field: Field<Value>): Field<Value | null> {
 export function only<Value>(
   field: Field<Value>,
   what: string,
-  fits: (value: Value) => boolean,
+  isRight: (value: Value) => boolean,
 ): Field<Value> {
   return (value, place) => {
     const read = field(value, place);
-    if (fits(read)) return read;
+    if (isRight(read)) return read;
     throw new Refusal(`${place.where}: ${place.key}: expected ${what}`);
   };
 }

@@ -7,6 +7,15 @@
 import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
+import {
+  anyText,
+  choice,
+  count,
+  isObject,
+  object,
+  only,
+  readOrNull,
+} from '../../base/common/fields.ts';
 
 export interface BundleEntry {
   /** Path below the configuration directory: `web.conf`, `web.d`, `web.d/S10web`. */
@@ -90,7 +99,7 @@ export function parseBundle(value: unknown, service: string): Result<Bundle> {
   const entries: BundleEntry[] = [];
   let bytes = 0;
   for (const item of list as readonly unknown[]) {
-    const entry = readEntry(item);
+    const entry = readOrNull(bundleEntry, item);
     const fault =
       entry === null ? 'they include an invalid entry' : misplaced(entry, service, kinds);
     if (entry === null || fault !== null) return err(bad(fault ?? ''));
@@ -134,26 +143,18 @@ function misplaced(
   return parent === 'folder' ? null : `the parent folder of ${path} is missing`;
 }
 
-function readEntry(value: unknown): BundleEntry | null {
-  if (!isObject(value)) return null;
-  const {path, kind, mode, changedMs, content} = value;
-  if (typeof path !== 'string' || typeof content !== 'string') return null;
-  if (kind !== 'file' && kind !== 'folder' && kind !== 'link') return null;
-  if (!isCount(mode, modeMax) || !isCount(changedMs, Number.MAX_SAFE_INTEGER)) return null;
-  if (path.includes('\0') || content.includes('\0')) return null;
-  if (kind === 'file' && !/^[A-Za-z0-9+/]*={0,2}$/.test(content)) return null;
-  const isBadTarget = content === '' || content.length > targetCharsMax;
-  if ((kind === 'link' && isBadTarget) || (kind === 'folder' && content !== '')) return null;
-  return {path, kind, mode, changedMs, content};
-}
-
-function isCount(value: unknown, max: number): value is number {
-  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
+const withoutZero = only(anyText, 'no zero byte', (text) => !text.includes('\0'));
+const anyEntry = object({
+  path: withoutZero,
+  kind: choice(['file', 'folder', 'link']),
+  mode: count(0, modeMax),
+  changedMs: count(),
+  content: withoutZero,
+});
+const bundleEntry = only(anyEntry, 'its content', ({kind, content}) => {
+  if (kind === 'file') return /^[A-Za-z0-9+/]*={0,2}$/.test(content);
+  return kind === 'folder' ? content === '' : content !== '' && content.length <= targetCharsMax;
+});
 
 function bad(message: string): HaError {
   return {

@@ -14,9 +14,10 @@ import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {isObject, readNodeFacts, readServices} from './facts-format.ts';
+import {readNodeFacts, readServices} from './facts-format.ts';
 import type {BothClocks, StoredFacts} from './facts-format.ts';
 import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';
+import {isObject} from '../../base/common/fields.ts';
 
 /** The changes of one write. `nodeFacts` is null if the facts of the node itself did not change. */
 export interface FactsChange {

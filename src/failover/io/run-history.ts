@@ -7,6 +7,7 @@ import {join} from 'node:path';
 import type {JobRun} from '../../base/common/schedule/types.ts';
 import {newKey, type NewNames} from '../../base/common/new-names.ts';
 import {SavedMap} from '../../base/host/saved-map.ts';
+import {anyText, fits, flag, number, object, orNull} from '../../base/common/fields.ts';
 
 export const historyFileName = 'schedule.json';
 /** Maximum number of tasks in the file. If there are more, the oldest records are removed. */
@@ -64,14 +65,6 @@ export class RunHistory {
 }
 
 /** Checks an entry of the file, because another version of the daemon may have written it. */
-function isRun(value: unknown): value is JobRun {
-  const run = value as Partial<JobRun> | null;
-  return (
-    typeof run === 'object' &&
-    run !== null &&
-    Number.isFinite(run.begunMs) &&
-    (run.endedMs === null || Number.isFinite(run.endedMs)) &&
-    (run.ok === null || typeof run.ok === 'boolean') &&
-    typeof run.detail === 'string'
-  );
-}
+const isRun = fits<JobRun>(
+  object({begunMs: number, endedMs: orNull(number), ok: orNull(flag), detail: anyText}),
+);

@@ -8,8 +8,21 @@
  * nothing changes on the host.
  */
 
-import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {
+  anyText,
+  cases,
+  choice,
+  count,
+  ifFits,
+  list,
+  number,
+  object,
+  only,
+  optional,
+  readOrNull,
+  node,
+} from '../../base/common/fields.ts';
 
 /** The version of these messages. Both machines must have the same one. */
 export const joinProtocol = 1;
@@ -63,7 +76,7 @@ export function whyTooMuch(files: readonly JoinFile[]): string | null {
   const chars = JSON.stringify(files).length + introductionCharsMax;
   if (chars <= joinLineCharsMax) return null;
   const [largest] = files.toSorted((one, other) => other.base64.length - one.base64.length);
-  const kib = (count: number): number => Math.ceil((count * 3) / 4 / 1_024);
+  const kib = (length: number): number => Math.ceil((length * 3) / 4 / 1_024);
   return (
     `the configuration files total ${kib(chars)} KiB, but ha join sends ` +
     `at most ${kib(joinLineCharsMax)} KiB. The largest is ${largest?.name}`
@@ -86,63 +99,35 @@ export function inPortions(entries: readonly JoinEntry[]): readonly (readonly Jo
   return portions;
 }
 
+const text = only(anyText, 'a short text', ({length}) => length <= textCharsMax);
+/** The name can not point outside the configuration directory. */
+const entry = object({
+  name: only(text, 'a path', (name) =>
+    name.split('/').every((part) => /^[^.\0][^\0]*$/.test(part)),
+  ),
+  mode: count(0, 0o777),
+  base64: only(anyText, 'base64', (content) => /^[A-Za-z0-9+/]*={0,2}$/.test(content)),
+  type: optional(choice(['folder', 'link'])),
+});
+const file = only(entry, 'a file', ({type, name}) => !type && /^\w[\w.+@-]{0,127}$/.test(name));
+const introduction = {protocol: number, node, version: text, wallMs: number};
+const message = object({
+  kind: cases({
+    hello: {...introduction, takesMore: ifFits(choice([true]))},
+    more: {entries: list(entry)},
+    files: {...introduction, files: list(file, joinFilesMax)},
+    refused: {why: text},
+    ready: {},
+    go: {},
+    done: {},
+  }),
+});
+
 /** Parses a line. Returns null if the line is not a valid message. */
 export function parseMessage(line: string): JoinMessage | null {
-  let value;
   try {
-    value = JSON.parse(line) as unknown;
+    return readOrNull(message, JSON.parse(line));
   } catch {
     return null;
   }
-  if (typeof value !== 'object' || value === null) return null;
-  const fields = value as Readonly<Record<string, unknown>>;
-  switch (fields['kind']) {
-    case 'ready':
-    case 'go':
-    case 'done':
-      return {kind: fields['kind']};
-    case 'refused':
-      return isText(fields['why']) ? {kind: 'refused', why: fields['why']} : null;
-    case 'more': {
-      const {entries} = fields;
-      return Array.isArray(entries) && entries.every(isEntry) ? {kind: 'more', entries} : null;
-    }
-    case 'hello':
-    case 'files':
-      return introduced(fields, fields['kind']);
-    default:
-      return null;
-  }
-}
-
-function introduced(
-  fields: Readonly<Record<string, unknown>>,
-  kind: 'hello' | 'files',
-): JoinMessage | null {
-  const {protocol, node, version, wallMs, files} = fields;
-  if (typeof protocol !== 'number' || typeof wallMs !== 'number') return null;
-  if (!isText(node) || !isName(node) || !isText(version)) return null;
-  const who = {protocol, node, version, wallMs};
-  if (kind === 'hello')
-    return {kind, ...who, ...(fields['takesMore'] === true ? {takesMore: true} : {})};
-  if (!Array.isArray(files) || files.length > joinFilesMax || !files.every(isFile)) return null;
-  return {kind, ...who, files};
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === 'string' && value.length <= textCharsMax;
-}
-
-function isFile(value: unknown): value is JoinFile {
-  return isEntry(value) && value.type === undefined && /^\w[\w.+@-]{0,127}$/.test(value.name);
-}
-
-/** True for a valid entry. Its name can not point outside the configuration directory. */
-function isEntry(value: unknown): value is JoinEntry {
-  if (typeof value !== 'object' || value === null) return false;
-  const {name, mode, base64, type} = value as Readonly<Record<string, unknown>>;
-  if (!isText(name) || !name.split('/').every((part) => /^[^.\0][^\0]*$/.test(part))) return false;
-  if (type !== undefined && type !== 'folder' && type !== 'link') return false;
-  if (!Number.isInteger(mode) || (mode as number) < 0 || (mode as number) > 0o777) return false;
-  return typeof base64 === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(base64);
 }

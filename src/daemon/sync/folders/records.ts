@@ -9,6 +9,7 @@ import {join} from 'node:path';
 import {SavedMap} from '../../../base/host/saved-map.ts';
 import {servicesMax} from '../../../base/common/limits.ts';
 import type {NewNames} from '../../../base/common/new-names.ts';
+import {anyText, fits, list, number, object} from '../../../base/common/fields.ts';
 
 export interface FolderRecord {
   /** The identity of the folder (`placeOf`). Another folder at the same path has no record. */
@@ -110,21 +111,20 @@ export class FolderRecords {
   }
 }
 
-function isRecord(value: unknown): value is CopyRecord {
-  const {ran, end, sinceMs, due, roundMs, folders} = (value ?? {}) as Record<string, unknown>;
-  return (
-    [ran, sinceMs, due, roundMs].every(Number.isFinite) &&
-    typeof end === 'string' &&
-    Array.isArray(folders) &&
-    folders.every(isFolder)
-  );
-}
-
-function isFolder(value: unknown): boolean {
-  const {place, from, cleanMs, rounds, whole} = (value ?? {}) as Record<string, unknown>;
-  return (
-    [cleanMs, whole].every(Number.isFinite) &&
-    Array.isArray(rounds) &&
-    [place, from, ...(rounds as unknown[])].every((one) => typeof one === 'string')
-  );
-}
+const folder = object({
+  place: anyText,
+  from: anyText,
+  cleanMs: number,
+  rounds: list(anyText),
+  whole: number,
+});
+const isRecord = fits<CopyRecord>(
+  object({
+    ran: number,
+    end: anyText,
+    sinceMs: number,
+    due: number,
+    roundMs: number,
+    folders: list(folder),
+  }),
+);
