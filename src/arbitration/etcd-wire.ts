@@ -176,7 +176,7 @@ function put(
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
-/** Release 0.3 would not wait for `extraMs`, so they read that the services keep running. */
+// peer 0.3: it would not wait for `extraMs`, so it is told that the services keep running.
 function putMember(context: WireContext, member: MemberEntry): Json {
   const {extraMs, ...rest} = member;
   const entry = member.keeping || extraMs === undefined ? rest : {...member, keeping: true};

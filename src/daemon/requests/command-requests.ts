@@ -3,6 +3,7 @@
  * streamed to the client while it waits.
  */
 
+import {setTimeout as sleep} from 'node:timers/promises';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Answer, Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -10,12 +11,15 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {dateFreeze} from './date-freeze.ts';
 import {fanOutOf, mergeAnswers, othersKeepOff, serviceMeant} from './fan-out.ts';
 import type {FanOut, NodeAnswer} from './fan-out.ts';
-import {followPeers} from './follow-peers.ts';
 import type {OtherNodes} from './other-nodes.ts';
 import {nobody, type CommandRequest, type Origin, type RequestPorts} from './request-ports.ts';
 import {cloneOf, leadRound, roundRefusal} from './clone-requests.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {restartedWithStandbys, restartStandbysFirst, standbysRefusal} from './standby-restart.ts';
+import {isLogRecord, type LogRecord} from '../../operator/status/log-line.ts';
+import {askPeer, dataOf, type PeerPorts} from '../peers/ask-peer.ts';
+import {expecting, fitting, number, object, or, readOrNull} from '../../base/common/fields.ts';
+import {Deadline} from '../../base/host/deadline.ts';
 
 /**
  * How long a cluster-wide stop waits for the passive nodes to confirm that they will not take over
@@ -206,4 +210,65 @@ function acceptedText(command: Command): string {
   const subject = 'service' in command ? command.service : 'node' in command ? command.node : null;
   const name = subject === null ? '' : ` ${subject}`;
   return `${command.verb}${name} was accepted and is in progress; to follow it, type: ha events -f`;
+}
+
+interface PeerLogs {
+  readonly service: ServiceName;
+  readonly nodes: readonly NodeName[];
+  readonly ports: PeerPorts;
+  readonly tell: (record: LogRecord) => void;
+}
+
+/**
+ * How many ms a request for new log lines may wait (long poll). After the command has finished, the
+ * client waits at most this long for the final lines.
+ */
+const lineWaitMs = 1_000;
+const answerMs = 10_000;
+
+const logPart = object({
+  last: number,
+  records: or(fitting(expecting<LogRecord>('a line of the log', isLogRecord)), []),
+});
+
+/**
+ * Polls the peers for new lines of the log, and skips those that do not respond. Returns a function
+ * that fetches the final lines and stops polling.
+ */
+function followPeers(logs: PeerLogs): () => Promise<void> {
+  const end = new AbortController();
+  const {signal} = end;
+  const followed = logs.nodes.map((node) => {
+    const seen: {last: number | null} = {last: null};
+    const read = async (waitMs: number): Promise<void> => {
+      const found = await askLog(logs, node, {after: seen.last, waitMs});
+      // The command finished during this long poll. Drop the response: the final request fetches
+      // the same lines, and they must not be shown twice.
+      if (signal.aborted && waitMs > 0) return;
+      for (const record of found?.records ?? []) logs.tell(record);
+      seen.last = found?.last ?? null;
+    };
+    // The first request only returns the number of the last line, so that older lines are skipped.
+    void read(0).then(async () => {
+      while (!signal.aborted && seen.last !== null) await read(lineWaitMs);
+    });
+    return async () => {
+      if (seen.last !== null) await read(0);
+    };
+  });
+  return async () => {
+    end.abort();
+    const rest = Promise.all(followed.map((readRest) => readRest()));
+    await Promise.race([rest, sleep(lineWaitMs)]);
+  };
+}
+
+async function askLog(
+  {service, ports}: PeerLogs,
+  node: NodeName,
+  {after, waitMs}: {readonly after: number | null; readonly waitMs: number},
+): Promise<{readonly last: number; readonly records: readonly LogRecord[]} | null> {
+  const deadline = Deadline.in(waitMs + answerMs);
+  const end = await askPeer(ports, node, {op: 'log-part', service, after, waitMs}, {deadline});
+  return readOrNull(logPart, dataOf(end));
 }
