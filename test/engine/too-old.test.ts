@@ -8,6 +8,7 @@ import {naming} from '../naming.ts';
 import {healthy} from '../status/views.ts';
 import {clusterConfig, Desk, exchange, freeze, node1, node2, run, takeSends, web} from './rig.ts';
 import {asTooOld} from './too-old.ts';
+import {hasOtherConfig} from '../../src/ownership/skew.ts';
 
 /** For class `none` silence alone would permit a takeover. */
 const config = clusterConfig({serviceClass: 'none'});
@@ -63,6 +64,17 @@ describe('a node that is too old', () => {
       id,
       answer: expect.objectContaining({exit}),
     });
+  });
+
+  it.each([
+    [{}, true],
+    [{config: config.digest}, false],
+  ])('is also known by its entry in etcd, if it was never heard: %j', (digest, isRefused) => {
+    const {engine} = new Desk(config);
+    const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
+    const row = {node: node2, present: null, mark: null, member: {...entry, ...digest}};
+    engine.arbiter.rows = new Map([[node2, row]]);
+    expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
   });
 
   it('is welcome after its upgrade', () => {

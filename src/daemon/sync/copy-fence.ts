@@ -32,7 +32,7 @@ export interface CopyFencePorts {
   config(): ClusterConfig;
   /** Returns the state of the service on this node. */
   stateOf(service: ServiceName): ServiceState;
-  peer(node: NodeName): Pick<PeerClient, 'connected' | 'request'> | null;
+  peer(node: NodeName): Pick<PeerClient, 'connected' | 'request' | 'forget'> | null;
   command(command: Command, actor: string): Promise<Answer>;
 }
 

@@ -53,6 +53,7 @@ async function fence(around: Around, change: Partial<FenceRequest> = {}): Promis
   const log = {info: () => undefined, warn: () => undefined, error};
   const client = {
     connected: mark !== undefined,
+    forget: () => undefined,
     request: (request: Request, listener: (reply: Reply) => void) => {
       asked.push(request.op);
       listener({kind: 'end', exit: 0, text: 'as told', data: {fate: mark}});
