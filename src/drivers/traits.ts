@@ -180,7 +180,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
 };
 
 export function traitsOf({type}: Pick<ResourceConfig, 'type'>): Traits<ResourceConfig> {
-  return (traits[type] ?? {}) as Traits<ResourceConfig>;
+  return traits[type] ?? {};
 }
 
 export function storedOn(resource: ResourceConfig): readonly DiskSource[] {

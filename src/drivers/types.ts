@@ -112,7 +112,7 @@ export type ResourceOf<Type extends ResourceConfig['type']> = Extract<
 export const kindList = Object.values(resourceTypes) as readonly ResourceKind[];
 
 export function kindOf({type}: Pick<ResourceConfig, 'type'>): ResourceKind<ResourceConfig> {
-  return resourceTypes[type] as ResourceKind<ResourceConfig>;
+  return resourceTypes[type];
 }
 
 /**

@@ -159,14 +159,13 @@ export function agreedLines(settings: object, keys: KeyTable = clusterKeys): rea
   return fieldsOf(keys).flatMap(({name, spec, field}) => {
     if (spec.agree !== true) return [];
     const value = (settings as Readonly<Record<string, unknown>>)[field];
+    const usual = JSON.stringify(spec.default ?? null);
     const each: readonly (readonly [string, unknown])[] =
       value instanceof Map
         ? [...value].map(([node, one]) => [`${name}@${node}`, one])
         : [[name, value]];
     return each
-      .filter(
-        ([, one]) => alwaysAgreed.includes(name) || String(one) !== String(spec.default ?? null),
-      )
+      .filter(([, one]) => alwaysAgreed.includes(name) || JSON.stringify(one) !== usual)
       .map(([word, one]) => `${word} ${String(one)}`)
       .sort();
   });

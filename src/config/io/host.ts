@@ -140,16 +140,16 @@ export async function scriptFact(
 /** Size limit for the output of an agent, bytes. */
 const outputBytesMax = 512 * 1_024;
 
-/** `name` is PROVIDER/NAME. With `ask`, the agent is started to get its metadata. */
+/** `name` is PROVIDER/NAME. With `mayRun`, the agent is started to get its metadata. */
 export async function agentFact(
   name: string,
-  {ask, deadlineMs, root = system.ocfRoot}: {ask: boolean; deadlineMs: number; root?: string},
+  {mayRun, deadlineMs, root = system.ocfRoot}: {mayRun: boolean; deadlineMs: number; root?: string},
 ): Promise<AgentFact> {
   const path = `${root}/resource.d/${name}`;
   const checked = await checkProgram(path);
   const none = {metadata: null, metadataFault: ''};
   if (!checked.ok) return {fault: checked.fault, ...none};
-  if (!ask) return {fault: '', ...none};
+  if (!mayRun) return {fault: '', ...none};
   const environment = {
     OCF_ROOT: root,
     OCF_RA_VERSION_MAJOR: '1',
@@ -171,14 +171,14 @@ export async function agentFact(
     : {fault: '', metadata: null, metadataFault: read.error};
 }
 
-/** Checks whether a fence agent can run. With `ask`, also runs it to get its metadata. */
+/** Checks whether a fence agent can run. With `mayRun`, also runs it to get its metadata. */
 export async function fenceProgramFact(
   program: string,
-  {ask, deadlineMs}: {readonly ask: boolean; readonly deadlineMs: number},
+  {mayRun, deadlineMs}: {readonly mayRun: boolean; readonly deadlineMs: number},
 ): Promise<FenceProgramFact> {
   const checked = await checkProgram(program);
   if (!checked.ok) return {fault: checked.fault, parameters: null};
-  if (!ask) return {fault: '', parameters: null};
+  if (!mayRun) return {fault: '', parameters: null};
   const metadata = await fenceMetadata(checked.path, {deadlineMs});
   if (!metadata.ok) return {fault: '', parameters: null, unfit: metadata.error};
   const {parameters, seconds} = metadata.value;

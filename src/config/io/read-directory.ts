@@ -425,7 +425,7 @@ async function readAgentFacts(
   const agents = new Map<string, AgentFact>();
   await mapBounded(paths.agents, askedMax, async (name) => {
     const fact = await Deadline.in(2 * deadlineMs).race(
-      agentFact(name, {ask: asksAgents, deadlineMs}),
+      agentFact(name, {mayRun: asksAgents, deadlineMs}),
     );
     if (fact !== undefined) agents.set(name, fact);
   });
@@ -455,7 +455,7 @@ async function readFenceFacts(
   const fencePrograms = new Map<string, {fault: string; parameters: readonly string[] | null}>();
   await mapBounded(paths.fencePrograms, parallelMax, async (program) => {
     const isAgent = !program.includes('/') || /\/fence_\w+$/.test(program);
-    const options = {ask: ask && isAgent, deadlineMs};
+    const options = {mayRun: ask && isAgent, deadlineMs};
     const fact = await Deadline.in(2 * deadlineMs).race(
       fenceProgramFact(coming.locate(program), options),
     );
