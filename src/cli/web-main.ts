@@ -4,7 +4,7 @@
  * ends without killing it, it stays until the port of the next daemon takes its place.
  */
 
-import type {WebConfig} from '../config/cluster/web.ts';
+import type {WebConfig} from '../config/options/web.ts';
 import {followServing} from '../operator/control/io/serving-file.ts';
 import {apart} from '../base/host/faults.ts';
 import {beginPulse} from '../base/host/kept-helper.ts';

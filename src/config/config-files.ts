@@ -3,7 +3,7 @@
  * its devices and scripts.
  */
 
-import type {HostFacts} from './check/host-facts.ts';
+import type {HostFacts} from './host-facts.ts';
 
 /** The files as the caller read them. The parser itself does no I/O. */
 export interface ConfigFiles {

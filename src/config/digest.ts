@@ -9,7 +9,7 @@
 import {digestText} from '../base/common/hash.ts';
 import {isSecretName} from '../base/common/secret-names.ts';
 import type {ClusterConfig, Endpoint, FenceConfig} from './types.ts';
-import {agreedLines} from './cluster/cluster-keys.ts';
+import {agreedLines} from './options/cluster-keys.ts';
 
 /** The name of the checksum for the cluster-wide settings. */
 export const clusterPart = 'cluster';

@@ -1,16 +1,16 @@
 /** The keys of the heartbeats and of a service file, except those of resources. */
 
-import {failbackKeys} from './service/failback.ts';
+import {failbackKeys} from './options/failback.ts';
 import {key} from './read/key.ts';
-import {slotBlockMax, slotBlocksMax} from './read/limits.ts';
-import {retryDefaults, settleMsDefault, suspendMsDefault} from './service/deadlines.ts';
-import {placementPolicies, plainPlacement, priorityDefault} from './service/placement.ts';
-import {leftoverKeys} from './resources/leftovers.ts';
-import {roleKeys} from './service/role-commands.ts';
-import {trackKeys} from './service/track.ts';
+import {slotBlockMax, slotBlocksMax} from './findings/limits.ts';
+import {retryDefaults, settleMsDefault, suspendMsDefault} from './declare/deadlines.ts';
+import {placementPolicies, plainPlacement, priorityDefault} from './options/placement.ts';
+import {leftoverKeys} from './declare/leftovers.ts';
+import {roleKeys} from './options/role-commands.ts';
+import {trackKeys} from './options/track.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
-import {readyIntervalKeys, readyKeys} from './resources/ready-keys.ts';
-import {flexKeys} from './service/flex.ts';
+import {readyIntervalKeys, readyKeys} from './declare/ready-keys.ts';
+import {flexKeys} from './options/flex.ts';
 
 /** `[hb#N]` with `type = multicast`. */
 export const multicastKeys = {

@@ -4,21 +4,21 @@
  */
 
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
-import type {FilesCopy} from './service/files-copy.ts';
+import type {FilesCopy} from './options/files-copy.ts';
 import type {ArrayConfig} from '../drivers/array/config/array.ts';
 import type {Place} from './findings/place.ts';
-import type {Trigger} from './resources/base.ts';
-import type {FailbackConfig} from './service/failback.ts';
-import type {Placement} from './service/placement.ts';
+import type {Trigger} from './declare/base.ts';
+import type {FailbackConfig} from './options/failback.ts';
+import type {Placement} from './options/placement.ts';
 import type {ResourceConfig} from '../drivers/types.ts';
-import type {RoleCommands} from './service/role-commands.ts';
-import type {TrackCheck} from './service/track-checks.ts';
-import type {TrackConfig} from './service/track.ts';
-import type {AlertConfig} from './cluster/alert.ts';
-import type {WatchdogConfig} from './cluster/watchdog.ts';
-import type {WebConfig} from './cluster/web.ts';
-import type {Flex} from './service/flex.ts';
-import type {ClusterSettings} from './cluster/cluster-keys.ts';
+import type {RoleCommands} from './options/role-commands.ts';
+import type {TrackCheck} from './options/track-checks.ts';
+import type {TrackConfig} from './options/track.ts';
+import type {AlertConfig} from './options/alert.ts';
+import type {WatchdogConfig} from './options/watchdog.ts';
+import type {WebConfig} from './options/web.ts';
+import type {Flex} from './options/flex.ts';
+import type {ClusterSettings} from './options/cluster-keys.ts';
 
 export type {Flex, ResourceConfig, WatchdogConfig};
 

@@ -7,7 +7,7 @@ import type {DaemonView} from '../operator/control/daemon-view.ts';
 import {performance} from 'node:perf_hooks';
 import {Watchdog} from '../arbitration/io/watchdog.ts';
 import type {UnixServer} from '../operator/control/io/unix-server.ts';
-import {renamesBetween} from '../config/edit/renames.ts';
+import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../base/host/faults.ts';
 import {newNames, nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {StoredValue} from '../base/common/stored-values.ts';
-import {triggerPrograms} from '../config/resources/base.ts';
+import {triggerPrograms} from '../config/declare/base.ts';
 import type {ConfigFiles} from '../config/config-files.ts';
 import {appKind} from './app/forking/type.ts';
 import {imageKind} from './container/image/type.ts';
@@ -25,7 +25,7 @@ import {flagKind} from './fs/flag/type.ts';
 import {ipKind} from './ip/address/type.ts';
 import {carpKind} from './ip/carp/type.ts';
 import {containerAddressKind} from './ip/netns/type.ts';
-import type {HostNeeds, ResourceKind} from '../config/resources/kind.ts';
+import type {HostNeeds, ResourceKind} from '../config/declare/kind.ts';
 import {ocfKind} from './app/ocf/type.ts';
 import {postgresqlKind} from './app/postgresql/type.ts';
 import {rcKind} from './app/rc/type.ts';

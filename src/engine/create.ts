@@ -3,7 +3,7 @@
  */
 
 import {fromText} from '../config/as-text.ts';
-import {renamesBetween} from '../config/edit/renames.ts';
+import {renamesBetween} from '../config/service/renames.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {PeerView} from '../heartbeat/peer-view.ts';
 import type {PeerViewOptions} from '../heartbeat/peer-view.ts';

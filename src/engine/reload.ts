@@ -4,7 +4,7 @@
  * only opened again if they have changed.
  */
 
-import {renamesBetween} from '../config/edit/renames.ts';
+import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';

@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
-import {priorityDefault} from '../config/service/placement.ts';
+import {priorityDefault} from '../config/options/placement.ts';
 import {ordersMax, servicesPerTurnMax} from '../base/common/limits.ts';
 import {unreachable} from '../base/common/assert.ts';
 import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';

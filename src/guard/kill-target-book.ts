@@ -3,7 +3,7 @@
  * daemon and the simulator both use it.
  */
 
-import {leasedResources, reachOf} from '../config/check/guard.ts';
+import {leasedResources, reachOf} from '../config/times/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {canSuspend} from './suspension.ts';

@@ -7,7 +7,7 @@
 import {backupMs} from '../base/common/ending.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {Result} from '../base/common/result.ts';
-import {needsGuard} from '../config/check/guard.ts';
+import {needsGuard} from '../config/times/guard.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {Guard} from './guard.ts';

@@ -10,7 +10,7 @@
 
 import {proofNeeded, proofRank} from '../judge/types.ts';
 import type {Verdict} from '../judge/types.ts';
-import {isAcross, isDisasterNode} from '../config/service/sites.ts';
+import {isAcross, isDisasterNode} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isDown} from '../state/claims.ts';
 import type {PeerRuntime} from '../state/peer.ts';

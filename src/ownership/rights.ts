@@ -24,7 +24,7 @@ import {
   promiseSlackMs,
 } from '../config/times/inequalities.ts';
 import type {DiskConfig} from '../config/types.ts';
-import {siteNodes} from '../config/service/sites.ts';
+import {siteNodes} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Leases, RightsLeft} from '../state/own-rights.ts';
 import type {ServiceRuntime} from '../state/service.ts';

@@ -8,7 +8,7 @@ import {WriteAheadExecutor} from '../engine/executor.ts';
 import {createEngine, engineName, onHost, nextDueMs} from '../engine/index.ts';
 import type {Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../state/types.ts';
-import {isPlacedByLoad} from '../config/service/placement.ts';
+import {isPlacedByLoad} from '../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {GuardReport} from '../guard/types.ts';
 import type {LinkId, ServiceName} from '../base/common/ids.ts';

@@ -5,7 +5,7 @@
  * separate process, so it keeps running while the daemon is paused.
  */
 
-import {SeenOn} from '../config/cluster/fence-seen.ts';
+import {SeenOn} from '../config/times/fence-seen.ts';
 import {powerPollMs} from '../base/common/fence-agent.ts';
 import type {FenceConfig} from '../config/types.ts';
 import type {Effect, Input} from '../state/types.ts';

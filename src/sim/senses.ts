@@ -3,7 +3,7 @@
  * load of its machine.
  */
 
-import {isPlacedByLoad} from '../config/service/placement.ts';
+import {isPlacedByLoad} from '../config/options/placement.ts';
 import type {ClusterConfig, PingConfig} from '../config/types.ts';
 import type {Input} from '../state/types.ts';
 import {interfaceLookMs} from '../base/common/reach.ts';

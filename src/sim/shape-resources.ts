@@ -1,6 +1,6 @@
 /** The resources of a simulated service: which are optional, parallel, or require others. */
 
-import {baseDefaults, type Trigger} from '../config/resources/base.ts';
+import {baseDefaults, type Trigger} from '../config/declare/base.ts';
 import type {Place} from '../config/findings/place.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
 import {Chance} from '../base/common/chance.ts';

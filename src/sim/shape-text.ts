@@ -5,7 +5,7 @@
 
 import {formatDuration, parseDuration} from '../base/common/duration.ts';
 import {plansParallelMax} from '../base/common/limits.ts';
-import {placementPolicies} from '../config/service/placement.ts';
+import {placementPolicies} from '../config/options/placement.ts';
 import {serviceClasses} from '../config/types.ts';
 import {defaultService, defaultShape} from './shape.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';

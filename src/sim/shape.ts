@@ -3,12 +3,12 @@
  * duration of their scripts. It is converted to a normal configuration.
  */
 
-import {retryDefaults} from '../config/service/deadlines.ts';
+import {retryDefaults} from '../config/declare/deadlines.ts';
 import {diskConfig} from '../config/cluster/disk-lease.ts';
 import type {Place} from '../config/findings/place.ts';
-import {baseDefaults} from '../config/resources/base.ts';
+import {baseDefaults} from '../config/declare/base.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
-import {plainPlacement, type Placement, type PlacementPolicy} from '../config/service/placement.ts';
+import {plainPlacement, type Placement, type PlacementPolicy} from '../config/options/placement.ts';
 import {quorumOf} from '../config/cluster/quorum.ts';
 import type {
   ArbiterConfig,
@@ -27,7 +27,7 @@ import {diskId, linkId, nodeName, serviceName} from '../base/common/ids.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
-import {clusterKeys, clusterSettings} from '../config/cluster/cluster-keys.ts';
+import {clusterKeys, clusterSettings} from '../config/options/cluster-keys.ts';
 
 /** A service: the real duration of its scripts, and its configured time limits. */
 export interface ServiceShape extends ResourcesShape {

@@ -4,7 +4,7 @@
  */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {Flex} from '../config/service/flex.ts';
+import type {Flex} from '../config/options/flex.ts';
 
 export interface Tallied {
   readonly service: ServiceName;

@@ -1,7 +1,7 @@
 /** What a node knows of a service's `[track#N]` checks, and which role it has announced. */
 
-import type {Role} from '../config/service/role-commands.ts';
-import type {TrackCheck} from '../config/service/track-checks.ts';
+import type {Role} from '../config/options/role-commands.ts';
+import type {TrackCheck} from '../config/options/track-checks.ts';
 
 /** A command that the daemon was asked to run. After `untilMs` its result counts as lost. */
 export interface Run {

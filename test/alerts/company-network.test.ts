@@ -22,7 +22,7 @@ import * as tls from 'node:tls';
 import {afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi} from 'vitest';
 import type {Answer} from '../../src/operator/alerts/answer.ts';
 import {deliver} from '../../src/operator/alerts/io/deliver.ts';
-import type {AlertConfig} from '../../src/config/cluster/alert.ts';
+import type {AlertConfig} from '../../src/config/options/alert.ts';
 import {AlertProcess} from '../../src/daemon/node/alert-process.ts';
 import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';

@@ -2,7 +2,7 @@ import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import type {Answer} from '../../src/operator/alerts/answer.ts';
 import {retryingDeferred} from '../../src/operator/alerts/io/deferred-mail.ts';
 import type {Message} from '../../src/operator/alerts/message.ts';
-import type {MailWay} from '../../src/config/cluster/alert.ts';
+import type {MailWay} from '../../src/config/options/alert.ts';
 import {alertOf, messageOf} from './support.ts';
 
 beforeEach(() => void vi.useFakeTimers());

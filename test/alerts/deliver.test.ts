@@ -10,7 +10,7 @@ import {join} from 'node:path';
 import {SMTPServer, type SMTPServerOptions} from 'smtp-server';
 import {afterAll, afterEach, beforeAll, expect, test} from 'vitest';
 import {deliver} from '../../src/operator/alerts/io/deliver.ts';
-import type {AlertConfig, MailWay} from '../../src/config/cluster/alert.ts';
+import type {AlertConfig, MailWay} from '../../src/config/options/alert.ts';
 import {naming} from '../naming.ts';
 import {alertOf, causeOf, messageOf} from './support.ts';
 

@@ -1,6 +1,6 @@
 /** Causes, alerts and messages for tests. */
 
-import type {AlertConfig} from '../../src/config/cluster/alert.ts';
+import type {AlertConfig} from '../../src/config/options/alert.ts';
 import type {Cause} from '../../src/operator/alerts/causes.ts';
 import type {Message} from '../../src/operator/alerts/message.ts';
 

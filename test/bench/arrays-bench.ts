@@ -3,7 +3,7 @@
  * the turn of one service, on arrays that answer at once.
  */
 
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {Hp3parResource} from '../../src/drivers/array/hp3par/type.ts';
 import {decideCopy} from '../../src/drivers/array/rules/decide-copy.ts';
 import type {CopyOrder, GroupSight} from '../../src/drivers/array/rules/copy-types.ts';

@@ -5,7 +5,7 @@
 
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
-import {resourcesMax} from '../../src/config/read/limits.ts';
+import {resourcesMax} from '../../src/config/findings/limits.ts';
 import {servicesMax} from '../../src/base/common/limits.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {startMeasured, type Cost, type MeasuredCluster} from './growth/cluster.ts';

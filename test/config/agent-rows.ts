@@ -1,7 +1,7 @@
 /** Texts that produce each finding about resource agents and units. */
 
-import {readOcfMetadata} from '../../src/drivers/app/ocf/config/metadata.ts';
-import type {UnitFact} from '../../src/config/check/host-facts.ts';
+import {readOcfMetadata} from '../../src/config/read/ocf-metadata.ts';
+import type {UnitFact} from '../../src/config/host-facts.ts';
 import {twoLinks, type Texts} from './support.ts';
 
 const service = (text: string): Texts => ({

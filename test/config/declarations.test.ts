@@ -3,7 +3,7 @@
 import {describe, expect, expectTypeOf, test} from 'vitest';
 import {readIni} from '../../src/config/read/ini.ts';
 import {key} from '../../src/config/read/key.ts';
-import {readSection} from '../../src/config/read/section.ts';
+import {readSection} from '../../src/config/section/section.ts';
 import {agreedOf, checkedSettings, type Settings} from '../../src/config/read/settings.ts';
 import {valuesFor} from '../promises/key-values.ts';
 import {sections} from '../promises/sections.ts';

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {accept, openhaFiles, webService, withDisk, type Texts} from './support.ts';
-import {agreedLines} from '../../src/config/cluster/cluster-keys.ts';
+import {agreedLines} from '../../src/config/options/cluster-keys.ts';
 import {key} from '../../src/config/read/key.ts';
 
 const base: Texts = {'cluster.conf': withDisk, 'web.conf': webService};

@@ -8,7 +8,7 @@ import {silent} from '../../src/config/findings/findings.ts';
 import {defaultText} from '../docs/key-rows.ts';
 import {keyTables as tables} from './key-tables.ts';
 import {parse, render, twoLinks} from './support.ts';
-import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
+import {clusterKeys} from '../../src/config/options/cluster-keys.ts';
 
 const read = (name: string): string =>
   readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {configCodes, type ConfigCode} from '../../src/config/findings/codes.ts';
-import type {HostFacts} from '../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
 import {naming} from '../naming.ts';
 import {sectionRows} from './section-rows.ts';
 import {openhaFiles, parse, render, twoLinks, webService, withDisk, type Texts} from './support.ts';

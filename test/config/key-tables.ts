@@ -1,7 +1,7 @@
 /** Every table of keys, by the heading of its section. */
 
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
-import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
+import {filesCopyKeys} from '../../src/config/options/files-copy.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
 import {
@@ -11,17 +11,17 @@ import {
   serviceOverrideKeys,
   unicastKeys,
 } from '../../src/config/keys.ts';
-import {commonKeys} from '../../src/config/resources/common-keys.ts';
-import {subsetKeys} from '../../src/config/resources/subsets.ts';
+import {commonKeys} from '../../src/config/section/common-keys.ts';
+import {subsetKeys} from '../../src/config/service/subsets.ts';
 import {kindList} from '../../src/drivers/types.ts';
 import {pingKeys} from '../../src/config/cluster/ping.ts';
 import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
-import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
-import {alertKeys} from '../../src/config/cluster/alert.ts';
-import {trackCheckKeys} from '../../src/config/service/track-checks.ts';
-import {webKeys} from '../../src/config/cluster/web.ts';
-import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
+import {watchdogKeys} from '../../src/config/options/watchdog.ts';
+import {alertKeys} from '../../src/config/options/alert.ts';
+import {trackCheckKeys} from '../../src/config/options/track-checks.ts';
+import {webKeys} from '../../src/config/options/web.ts';
+import {clusterKeys} from '../../src/config/options/cluster-keys.ts';
 
 /** `[app#N]`; where a section is of several kinds, with the type that each of them takes. */
 function kindTable({keys, sections}: (typeof kindList)[number]): readonly [string, KeyTable] {

@@ -5,7 +5,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {evaluateService} from '../../src/config/service/service-values.ts';
+import {evaluateService} from '../../src/config/edit/service-values.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {accept, filesOf, gettingStarted as pair, parse, render, twoLinks} from './support.ts';
 

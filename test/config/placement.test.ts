@@ -1,7 +1,7 @@
 /** Keys about nodes and other services, read over all files together. */
 
 import {describe, expect, test} from 'vitest';
-import {isPlacedByLoad, plainPlacement} from '../../src/config/service/placement.ts';
+import {isPlacedByLoad, plainPlacement} from '../../src/config/options/placement.ts';
 import {naming} from '../naming.ts';
 import {accept, parse, render, twoLinks} from './support.ts';
 

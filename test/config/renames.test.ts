@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {asText, fromText} from '../../src/config/as-text.ts';
-import {renamesBetween} from '../../src/config/edit/renames.ts';
+import {renamesBetween} from '../../src/config/service/renames.ts';
 import {accept, parse, withDisk, type Texts} from './support.ts';
 
 const app = (words: string, more = ''): string =>

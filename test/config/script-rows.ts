@@ -1,6 +1,6 @@
 /** Texts and hosts that produce each finding about a script that would not run. */
 
-import type {HostFacts} from '../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
 import {launchKey, asDaemon} from '../../src/base/common/run-as.ts';
 import {webService, withDisk} from './support.ts';
 

@@ -1,7 +1,7 @@
 /** Which nodes belong to which site of a service, and which get its copies. */
 
 import {describe, expect, it} from 'vitest';
-import {mainNodes, siteNodes} from '../../src/config/service/sites.ts';
+import {mainNodes, siteNodes} from '../../src/config/times/sites.ts';
 import {copyReceivers} from '../../src/base/common/copy-receivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks, webService} from './support.ts';

@@ -1,7 +1,7 @@
 /** What of a configuration says how clients reach a service. */
 
 import {describe, expect, it} from 'vitest';
-import type {TrackConfig} from '../../src/config/service/track.ts';
+import type {TrackConfig} from '../../src/config/options/track.ts';
 import {naming} from '../naming.ts';
 import {accept, parse, twoLinks} from './support.ts';
 

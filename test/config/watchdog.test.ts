@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {inequalities} from '../../src/config/times/rules.ts';
 import type {ClusterConfig, WatchdogConfig} from '../../src/config/types.ts';
-import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
+import {watchdogKeys} from '../../src/config/options/watchdog.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {accept, withDisk} from './support.ts';

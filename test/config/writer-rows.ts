@@ -1,6 +1,6 @@
 /** Texts and hosts that produce each finding about somebody else who can change a file. */
 
-import type {HostFacts} from '../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
 import {openToAll} from '../../src/base/common/foreign-writer.ts';
 import {webService, withDisk} from './support.ts';
 

@@ -8,7 +8,7 @@ import {spawn, spawnSync, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {existsSync, truncateSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {IscsiShare} from '../../src/drivers/share/iscsi/type.ts';
 import {comstar} from '../../src/drivers/share/iscsi/comstar.ts';
 import {ctld} from '../../src/drivers/share/iscsi/ctld.ts';

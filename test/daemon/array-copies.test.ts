@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import type {Hp3parResource} from '../../src/drivers/array/hp3par/type.ts';
 import type {SymcloneResource} from '../../src/drivers/array/symclone/type.ts';
 import type {SymsrdfsResource} from '../../src/drivers/array/symsrdfs/type.ts';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import {
   groupsFor,
   runGroups,

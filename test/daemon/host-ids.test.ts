@@ -1,7 +1,7 @@
 /** Nodes that ZFS can not tell apart are told of long before a pool has to move. */
 
 import {describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {ZpoolResource} from '../../src/drivers/disk/zpool/type.ts';
 import {hostIdAlarms} from '../../src/daemon/peers/host-ids.ts';
 import {hostIdOf, readHostId, type HostId} from '../../src/base/common/host-id.ts';

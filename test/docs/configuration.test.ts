@@ -7,7 +7,7 @@ import {posix} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {knownNames} from '../../src/config/language/names.ts';
 import {modifierNames} from '../../src/config/language/reference.ts';
-import {conditionActions, triggerActions} from '../../src/config/resources/action-keys.ts';
+import {conditionActions, triggerActions} from '../../src/config/section/action-keys.ts';
 import {kindList} from '../../src/drivers/types.ts';
 import {keyTables, sectionTables} from '../config/key-tables.ts';
 import {codes, hasRow, keyTable} from './key-rows.ts';

@@ -3,7 +3,7 @@ import {constants, link, mkdir, open, readdir, rename, rm} from 'node:fs/promise
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {SimpleAppResource} from '../../src/drivers/app/simple/type.ts';
 import {createSimpleAppDriver} from '../../src/drivers/app/simple/driver.ts';
 import {findProcesses} from '../../src/base/host/find-processes.ts';

@@ -2,7 +2,7 @@
 
 import {access} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {FlagResource} from '../../src/drivers/fs/flag/type.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {createRegistry} from './all-drivers.ts';

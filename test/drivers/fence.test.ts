@@ -1,5 +1,5 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {SeenOn} from '../../src/config/cluster/fence-seen.ts';
+import {SeenOn} from '../../src/config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../src/config/types.ts';
 import {fenceNode, powerOf} from '../../src/drivers/fence/fence.ts';
 import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';

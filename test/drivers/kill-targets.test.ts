@@ -1,8 +1,8 @@
 /** What the drivers of the registry give the guard, through all their wrappers. */
 
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {reachOf} from '../../src/config/check/guard.ts';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {reachOf} from '../../src/config/times/guard.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {IpResource} from '../../src/drivers/ip/address/type.ts';
 import {resourceTypes, type ResourceConfig} from '../../src/drivers/types.ts';
 import {call} from '../../src/drivers/kit/call.ts';

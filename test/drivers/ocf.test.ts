@@ -2,7 +2,7 @@ import {mkdir} from 'node:fs/promises';
 import {existsSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {OcfResource} from '../../src/drivers/app/ocf/type.ts';
 import {createOcfDriver} from '../../src/drivers/app/ocf/driver.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

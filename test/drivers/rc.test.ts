@@ -1,5 +1,5 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {RcResource} from '../../src/drivers/app/rc/type.ts';
 import {createRcDriver} from '../../src/drivers/app/rc/driver.ts';
 import {nodeName, resourceId} from '../../src/base/common/ids.ts';

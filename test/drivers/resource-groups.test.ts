@@ -5,7 +5,7 @@ import {existsSync, readFileSync, rmSync} from 'node:fs';
 import {writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test} from 'vitest';
-import {leasedResources} from '../../src/config/check/guard.ts';
+import {leasedResources} from '../../src/config/times/guard.ts';
 import type {TaskResource} from '../../src/drivers/task/type.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';

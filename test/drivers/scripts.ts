@@ -1,12 +1,12 @@
 /** Real scripts in a folder of their own, and the configuration records that name them. */
 
-import {plainPlacement} from '../../src/config/service/placement.ts';
+import {plainPlacement} from '../../src/config/options/placement.ts';
 import {chmod, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {launcherDefaults, type AppResource} from '../../src/drivers/app/forking/type.ts';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {LxcResource} from '../../src/drivers/container/lxc/type.ts';
 import type {FsResource} from '../../src/drivers/fs/mount/type.ts';
 import type {ScsiReservation} from '../../src/drivers/disk/scsireserv/type.ts';

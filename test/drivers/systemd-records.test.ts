@@ -1,7 +1,7 @@
 /** How the commands of a stop are recorded, if the daemon itself is a unit of systemd. */
 
 import {afterEach, expect, onTestFinished, test, vi} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {SystemdResource} from '../../src/drivers/app/systemd/type.ts';
 import type {DriverHost} from '../../src/drivers/kit/call.ts';
 import {shownProperties} from '../../src/drivers/app/systemd/unit.ts';

@@ -1,5 +1,5 @@
 import {afterAll, afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {SystemdResource} from '../../src/drivers/app/systemd/type.ts';
 import {createSystemdDriver} from '../../src/drivers/app/systemd/driver.ts';
 import {readUnit, unitVerdict} from '../../src/drivers/app/systemd/unit.ts';

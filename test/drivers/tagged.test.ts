@@ -5,7 +5,7 @@ import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {makeRig, statefulScript, type Rig} from '../failover/io/rig.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from './scripts.ts';
-import {heedTags} from '../../src/config/resources/read-base.ts';
+import {heedTags} from '../../src/config/declare/read-base.ts';
 
 let folder: Folder;
 let rig: Rig;

@@ -1,5 +1,5 @@
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {Trigger} from '../../src/config/resources/base.ts';
+import type {Trigger} from '../../src/config/declare/base.ts';
 import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {DriverContext} from '../../src/failover/types.ts';

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {reachOf} from '../../src/config/check/guard.ts';
+import {reachOf} from '../../src/config/times/guard.ts';
 import type {ResourceConfig} from '../../src/drivers/types.ts';
 import {carpResource} from './carp/resource.ts';
 import {startRank} from '../../src/drivers/traits.ts';

@@ -1,7 +1,7 @@
 /** What changes between an order and its effect, or between a question and its answer. */
 
 import {describe, expect, it} from 'vitest';
-import {plainPlacement} from '../../src/config/service/placement.ts';
+import {plainPlacement} from '../../src/config/options/placement.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, startedHere, web} from './rig.ts';

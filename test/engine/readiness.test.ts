@@ -1,7 +1,7 @@
 /** What a node measures about a service that it does not run, and what the other one hears. */
 
 import {describe, expect, it} from 'vitest';
-import {plainPlacement, type Placement} from '../../src/config/service/placement.ts';
+import {plainPlacement, type Placement} from '../../src/config/options/placement.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {rehearse, view, type Command} from '../../src/engine/index.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';

@@ -4,7 +4,7 @@
  */
 
 import {describe, expect, it} from 'vitest';
-import {plainPlacement, type Placement} from '../../src/config/service/placement.ts';
+import {plainPlacement, type Placement} from '../../src/config/options/placement.ts';
 import {placementOrder} from '../../src/engine/placement/placement.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';

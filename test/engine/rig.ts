@@ -2,8 +2,8 @@
  * One engine on a desk: inputs by hand, effects as readable lines, a peer that speaks when told to.
  */
 
-import {plainPlacement} from '../../src/config/service/placement.ts';
-import {baseDefaults} from '../../src/config/resources/base.ts';
+import {plainPlacement} from '../../src/config/options/placement.ts';
+import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../src/config/types.ts';
 import type {LeftoverKind} from '../../src/state/ports.ts';
 import {createEngine, nextDueMs, step, view} from '../../src/engine/index.ts';
@@ -22,7 +22,7 @@ import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';
 import type {Readiness} from '../../src/base/common/readiness.ts';
-import {clusterSettings} from '../../src/config/cluster/cluster-keys.ts';
+import {clusterSettings} from '../../src/config/options/cluster-keys.ts';
 
 /** What an operator's freeze says. */
 export const freeze = {

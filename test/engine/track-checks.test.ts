@@ -1,7 +1,7 @@
 /** `[track#N]` and the commands for the roles, on two engines that hear each other. */
 
 import {describe, expect, it} from 'vitest';
-import type {TrackCheck} from '../../src/config/service/track-checks.ts';
+import type {TrackCheck} from '../../src/config/options/track-checks.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
 import type {RunCommand} from '../../src/state/types.ts';

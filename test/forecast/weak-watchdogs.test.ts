@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import type {HostFacts} from '../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
 import {weakWatchdogs} from '../../src/operator/forecast/weak-watchdogs.ts';
 import {accept, filesOf, withDisk} from '../config/support.ts';
 

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {configCodes} from '../../src/config/findings/codes.ts';
 import {setKey} from '../../src/config/edit/ini.ts';
 import {parseHastConf} from '../../src/drivers/disk/hast/config/parse.ts';
-import {readOcfMetadata} from '../../src/drivers/app/ocf/config/metadata.ts';
+import {readOcfMetadata} from '../../src/config/read/ocf-metadata.ts';
 import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts';
 import {readPython} from '../../src/drivers/array/config/proxy/python-data.ts';
 import type {Finding} from '../../src/config/findings/place.ts';

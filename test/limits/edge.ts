@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {parse, type Texts} from '../config/support.ts';
 import type {Finding} from '../../src/config/findings/place.ts';
-import type {HostFacts} from '../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../src/config/host-facts.ts';
 
 /** '' where all of it works; else all that is said. */
 export type Edge = (count: number) => string | Promise<string>;

@@ -5,7 +5,7 @@ import type {Defect} from './defect.ts';
 export const fencing: readonly Defect[] = [
   {
     name: 'off of a node that the device never knew is taken for a proof',
-    file: 'config/cluster/fence-seen.ts',
+    file: 'config/times/fence-seen.ts',
     find: "if (state !== 'on') return;",
     replace: "if (state === 'unknown') return;",
     by: {scenario: 'fence-never-on'},

@@ -1,26 +1,26 @@
 /** Keys that users wrote are written again: each must be read, and change what it changed. */
 
-import {alertKeys} from '../../src/config/cluster/alert.ts';
+import {alertKeys} from '../../src/config/options/alert.ts';
 import {arbitratorKeys} from '../../src/config/cluster/arbitrator.ts';
 import {arrayKeys} from '../../src/drivers/array/config/array.ts';
 import {fenceKeys} from '../../src/config/cluster/fence.ts';
-import {filesCopyKeys} from '../../src/config/service/files-copy.ts';
-import {flexKeys} from '../../src/config/service/flex.ts';
-import {trackCheckKeys} from '../../src/config/service/track-checks.ts';
+import {filesCopyKeys} from '../../src/config/options/files-copy.ts';
+import {flexKeys} from '../../src/config/options/flex.ts';
+import {trackCheckKeys} from '../../src/config/options/track-checks.ts';
 import type {KeyTable} from '../../src/config/read/key-spec.ts';
 import * as keys from '../../src/config/keys.ts';
 import {pingKeys} from '../../src/config/cluster/ping.ts';
 import {allowKeys, proxyKeys} from '../../src/drivers/array/config/proxy/proxy-file.ts';
-import {actionKeysOf, serviceTriggerKeys} from '../../src/config/resources/action-keys.ts';
-import {commonKeys} from '../../src/config/resources/common-keys.ts';
-import {subsetKeys} from '../../src/config/resources/subsets.ts';
+import {actionKeysOf, serviceTriggerKeys} from '../../src/config/section/action-keys.ts';
+import {commonKeys} from '../../src/config/section/common-keys.ts';
+import {subsetKeys} from '../../src/config/service/subsets.ts';
 import {kindList} from '../../src/drivers/types.ts';
-import {watchdogKeys} from '../../src/config/cluster/watchdog.ts';
-import {webKeys} from '../../src/config/cluster/web.ts';
+import {watchdogKeys} from '../../src/config/options/watchdog.ts';
+import {webKeys} from '../../src/config/options/web.ts';
 import {isOpen, valuesFor} from './key-values.ts';
 import {keepPromises} from './promised.ts';
 import {sections} from './sections.ts';
-import {clusterKeys} from '../../src/config/cluster/cluster-keys.ts';
+import {clusterKeys} from '../../src/config/options/cluster-keys.ts';
 
 function kindOf(type: string): KeyTable {
   return kindList.find((kind) => kind.type === type)!.keys;

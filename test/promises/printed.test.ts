@@ -3,7 +3,7 @@
 import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {SeenOn} from '../../src/config/cluster/fence-seen.ts';
+import {SeenOn} from '../../src/config/times/fence-seen.ts';
 import {fenceNode} from '../../src/drivers/fence/fence.ts';
 import {serve} from '../cli/cli.ts';
 import {accept, twoLinks} from '../config/support.ts';

@@ -5,7 +5,7 @@
  */
 
 import {reparse} from '../../config/io/read-directory.ts';
-import {newErrors, newFindings} from '../../config/service/service-values.ts';
+import {newErrors, newFindings} from '../../config/edit/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';

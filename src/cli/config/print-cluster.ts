@@ -4,8 +4,8 @@
  * files.
  */
 
-import type {TrackConfig} from '../../config/service/track.ts';
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {TrackConfig} from '../../config/options/track.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatDuration} from '../../base/common/duration.ts';

@@ -13,7 +13,7 @@ import {
   evaluateService,
   readers,
   type EvaluatedSection,
-} from '../../config/service/service-values.ts';
+} from '../../config/edit/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import {findingLines} from './config-lines.ts';

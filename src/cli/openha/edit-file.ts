@@ -7,7 +7,7 @@
 import {isUtf8} from 'node:buffer';
 import {readFile, stat} from 'node:fs/promises';
 import {reparse} from '../../config/io/read-directory.ts';
-import {newErrors} from '../../config/service/service-values.ts';
+import {newErrors} from '../../config/edit/service-values.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Result} from '../../base/common/result.ts';

@@ -1,6 +1,6 @@
 /** OpenHA's command `hb`. */
 
-import {unknownHost} from '../../config/check/host-facts.ts';
+import {unknownHost} from '../../config/host-facts.ts';
 import {parseConfig} from '../../config/parse.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {openhaLinks, type OpenhaLine as LinkLine} from '../../operator/status/openha.ts';
@@ -8,7 +8,7 @@ import {printable} from '../../operator/status/text.ts';
 import {askPart, explainFailure, viewOf} from '../ask-daemon/ask.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {editFile} from './edit-file.ts';
-import {readMonitor, type MonitorLine} from '../../config/openha/lines.ts';
+import {readMonitor, type MonitorLine} from '../../config/read/openha-lines.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {OpenhaLine} from './openha-line.ts';

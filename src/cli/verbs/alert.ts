@@ -10,7 +10,7 @@ import {deliver} from '../../operator/alerts/io/deliver.ts';
 import {askForTest} from '../../operator/alerts/io/test-socket.ts';
 import type {Entry, Telling} from '../../operator/alerts/book.ts';
 import type {Message} from '../../operator/alerts/message.ts';
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';

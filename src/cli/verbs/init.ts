@@ -10,7 +10,7 @@ import {hostname} from 'node:os';
 import {silent} from '../../config/findings/findings.ts';
 import {initialClusterConf, type InitialChoice} from '../../config/edit/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
-import {readNodes} from '../../config/openha/lines.ts';
+import {readNodes} from '../../config/read/openha-lines.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';

@@ -8,7 +8,7 @@ import {resolve} from 'node:path';
 import {arrayFiles} from '../../drivers/array/config/array-host.ts';
 import {readBounded} from '../../config/io/bounded.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
-import {fileBytesMax} from '../../config/read/limits.ts';
+import {fileBytesMax} from '../../config/findings/limits.ts';
 import {
   proxyFile,
   readProxyFile,

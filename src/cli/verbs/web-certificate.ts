@@ -1,6 +1,6 @@
 /** `ha web certificate` prints the authority of `tls = yes`, replaces it, or adds names to it. */
 
-import {defaultWeb} from '../../config/cluster/web.ts';
+import {defaultWeb} from '../../config/options/web.ts';
 import type {Certified} from '../../base/host/certificates.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';

@@ -5,7 +5,7 @@
  */
 
 import {hostname} from 'node:os';
-import {defaultWeb, type WebConfig} from '../../config/cluster/web.ts';
+import {defaultWeb, type WebConfig} from '../../config/options/web.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';

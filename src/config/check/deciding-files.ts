@@ -6,7 +6,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
-import {alertScripts, alertSecrets} from '../cluster/alert.ts';
+import {alertScripts, alertSecrets} from '../options/alert.ts';
 import {arrayFiles, copyAdvice} from '../../drivers/array/config/array-host.ts';
 import {credentialPaths} from '../cluster/arbitrator.ts';
 import {judgedPath} from './stored.ts';
@@ -15,7 +15,7 @@ import type {ConfigFiles} from '../config-files.ts';
 import {fencesOn} from './fence-host.ts';
 import type {Report} from '../findings/findings.ts';
 import type {Place} from '../findings/place.ts';
-import {triggerPrograms} from '../resources/base.ts';
+import {triggerPrograms} from '../declare/base.ts';
 import {needsOf, storedOf} from '../../drivers/types.ts';
 import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';

@@ -8,7 +8,7 @@ import {offMsMax} from '../../base/common/fence-agent.ts';
 import {isSecretName} from '../../base/common/secret-names.ts';
 import {tellShort} from '../cluster/fence.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import type {HostFacts} from './host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, FenceConfig} from '../types.ts';

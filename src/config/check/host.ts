@@ -16,14 +16,14 @@ import type {ClusterDraft} from '../draft.ts';
 import type {DiskDraft} from '../cluster/drafts.ts';
 import {checkFenceHost, fencesOn} from './fence-host.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import {secretBytesMin} from '../read/limits.ts';
+import {secretBytesMin} from '../findings/limits.ts';
 import {checkHolds} from '../service/held-clients.ts';
-import type {HostFacts} from './host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
-import type {Launch} from '../resources/run-as.ts';
+import type {Launch} from '../declare/run-as.ts';
 import {needsOf, kindList, kindOf} from '../../drivers/types.ts';
-import {checkWatchdogHost} from '../cluster/watchdog.ts';
+import {checkWatchdogHost} from '../options/watchdog.ts';
 import type {ResourceConfig} from '../types.ts';
 import type {Lack} from '../../base/common/lack.ts';
 

@@ -7,7 +7,7 @@
 import type {ConfigFiles} from '../config-files.ts';
 import {silent, type Report} from '../findings/findings.ts';
 import {readIni, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
-import {defaultKeyFate} from '../read/known-keys.ts';
+import {defaultKeyFate} from '../section/known-keys.ts';
 import {canonicalKey, familyOfSection} from '../language/aliases.ts';
 import type {Finding} from '../findings/place.ts';
 import {serviceFileName} from '../service/service-names.ts';

@@ -9,10 +9,10 @@ import type {Report} from '../findings/findings.ts';
 import {inequalityCodes} from '../times/inequalities.ts';
 import type {Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
-import {mainNodes} from '../service/sites.ts';
+import {mainNodes} from '../times/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
 import type {ServiceClass, ServiceConfig} from '../types.ts';
-import {isUncapped} from '../service/flex.ts';
+import {isUncapped} from '../options/flex.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 
 /**

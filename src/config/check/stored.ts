@@ -7,7 +7,7 @@ import {
   type StoredValue,
 } from '../../base/common/stored-values.ts';
 import type {Report} from '../findings/findings.ts';
-import type {HostFacts} from './host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
 import {storedOf, type ResourceConfig} from '../../drivers/types.ts';
 
 /**

@@ -6,11 +6,11 @@
 
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import type {HostFacts} from '../check/host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
 import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
 import type {Place} from '../findings/place.ts';
-import {readSection, type Section} from '../read/section.ts';
+import {readSection, type Section} from '../section/section.ts';
 import type {ArbiterConfig, ArbiterFiles} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type {DiskId, NodeName} from '../../base/common/ids.ts';
-import {slotBlocksMax} from '../read/limits.ts';
+import {slotBlocksMax} from '../findings/limits.ts';
 import {diskDeadMsMin, leaseWaitMs} from '../times/inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {DiskConfig} from '../types.ts';

@@ -9,10 +9,10 @@ import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
-import {fenceLevelsMax} from '../read/limits.ts';
+import {fenceLevelsMax} from '../findings/limits.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
-import {readSection, type Section} from '../read/section.ts';
+import {readSection, type Section} from '../section/section.ts';
 import type {FenceConfig, FenceMethod} from '../types.ts';
 import {isPath} from '../read/value.ts';
 

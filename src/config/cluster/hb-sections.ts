@@ -8,11 +8,11 @@ import type {DiskDraft, LinkDraft, MediaDraft} from './drafts.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
 import {diskKeys, multicastKeys, unicastKeys} from '../keys.ts';
-import {slotBlocksMax} from '../read/limits.ts';
-import {isLoopback} from '../openha/media.ts';
+import {slotBlocksMax} from '../findings/limits.ts';
+import {isLoopback} from './openha-media.ts';
 import {nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
-import {readSection, type Section} from '../read/section.ts';
+import {readSection, type Section} from '../section/section.ts';
 import type {LinkEnd} from '../types.ts';
 
 export interface HbOptions {

@@ -6,10 +6,10 @@ import {nodesMax} from '../../base/common/limits.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {checkMembers, type NamedPlace} from '../read/members.ts';
 import {nearest} from '../read/nearest.ts';
-import type {NodeLine} from '../openha/lines.ts';
-import type {Section} from '../read/section.ts';
+import type {NodeLine} from '../read/openha-lines.ts';
+import type {Section} from '../section/section.ts';
 import type {Place} from '../findings/place.ts';
-import type {clusterKeys} from './cluster-keys.ts';
+import type {clusterKeys} from '../options/cluster-keys.ts';
 
 export interface NodeSources {
   readonly cluster: Section<typeof clusterKeys>;

@@ -8,7 +8,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import type {Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
-import {readSection, type Section} from '../read/section.ts';
+import {readSection, type Section} from '../section/section.ts';
 import type {PingConfig, Timing} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {pingIntervalsKept} from '../times/inequalities.ts';

@@ -12,7 +12,7 @@ import type {Report} from '../findings/findings.ts';
 import {leaseWaitMs} from '../times/inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, QuorumConfig} from '../types.ts';
-import type {clusterKeys} from './cluster-keys.ts';
+import type {clusterKeys} from '../options/cluster-keys.ts';
 import type {KeyValue} from '../read/key-spec.ts';
 
 /**

@@ -3,9 +3,9 @@
  * individual keys override.
  */
 
-import type {Section} from '../read/section.ts';
+import type {Section} from '../section/section.ts';
 import type {Timing} from '../types.ts';
-import {clusterKeys} from './cluster-keys.ts';
+import {clusterKeys} from '../options/cluster-keys.ts';
 
 /** A profile's default timing values. `ioMs` is the longest time for one disk access (D). */
 interface Profile {

@@ -6,10 +6,10 @@
 import {kindList} from '../../drivers/types.ts';
 import {defaultKeys} from '../keys.ts';
 import type {KeySpec, KeyTable} from '../read/key-spec.ts';
-import {sharedKeys} from '../resources/common-keys.ts';
-import {subsetKeys} from '../resources/subsets.ts';
-import {filesCopyKeys} from '../service/files-copy.ts';
-import {trackCheckKeys} from '../service/track-checks.ts';
+import {sharedKeys} from '../section/common-keys.ts';
+import {subsetKeys} from '../service/subsets.ts';
+import {filesCopyKeys} from '../options/files-copy.ts';
+import {trackCheckKeys} from '../options/track-checks.ts';
 
 /** Returns the words that begin with `word`. */
 export function completeKey(word: string): readonly string[] {

@@ -8,7 +8,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import {quote, silent} from '../findings/findings.ts';
 import {readIni, stripComment, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
-import {valueCharsMax} from '../read/limits.ts';
+import {valueCharsMax} from '../findings/limits.ts';
 
 /** Identifies one key in a file: its section, its name, and the text after `@`. */
 export interface KeyPath {

@@ -5,12 +5,12 @@
  */
 
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {pinSlots, withSlots} from '../cluster/disk-slots.ts';
+import {pinSlots, withSlots} from './disk-slots.ts';
 import {findKey} from './ini.ts';
 import type {Refusal, Renaming} from './services.ts';
 import {silent} from '../findings/findings.ts';
 import type {IniEntry, IniSection} from '../read/ini.ts';
-import {fieldLines} from '../openha/lines.ts';
+import {fieldLines} from '../read/openha-lines.ts';
 import {changedTexts, eachWord, rewriteFields, rewriteIni} from './rewrite-ini.ts';
 import {sectionsOf, withLastWord, wordsOf, type EntryChange} from './rewrite-ini.ts';
 import {serviceOfFile, clusterFile} from '../service/service-names.ts';

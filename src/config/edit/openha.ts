@@ -7,7 +7,7 @@ import {servicesMax} from '../../base/common/limits.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import {quote, silent} from '../findings/findings.ts';
-import {fieldLines, monitorLine, serviceLine} from '../openha/lines.ts';
+import {fieldLines, monitorLine, serviceLine} from '../read/openha-lines.ts';
 
 /** One line of the services file, as `service -a` receives it. */
 export interface ServiceFields {

@@ -4,7 +4,7 @@
  * severity separately, so that a flood of notes can not crowd out an error.
  */
 
-import {findingsMax} from '../read/limits.ts';
+import {findingsMax} from './limits.ts';
 import {configCodes, type ConfigCode} from './codes.ts';
 import {printable, type Report} from './findings.ts';
 import type {Finding, Place} from './place.ts';

@@ -8,7 +8,7 @@ import {createHash} from 'node:crypto';
 import {lstat, readlink} from 'node:fs/promises';
 import {limits} from '../../base/common/limit-table.ts';
 import {isBackup} from '../edit/bundle.ts';
-import {fileBytesMax} from '../read/limits.ts';
+import {fileBytesMax} from '../findings/limits.ts';
 import {readBounded, reasonOf} from './bounded.ts';
 
 export interface FolderPorts {

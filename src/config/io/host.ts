@@ -17,11 +17,11 @@ import type {
   FenceProgramFact,
   StoredFact,
   UnitFact,
-} from '../check/host-facts.ts';
+} from '../host-facts.ts';
 import {codeOf, isMissing, readBounded, mapBounded} from './bounded.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
-import {readOcfMetadata} from '../../drivers/app/ocf/config/metadata.ts';
+import {readOcfMetadata} from '../read/ocf-metadata.ts';
 import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {whyNoPower} from '../../base/common/fence-agent.ts';
 import {readStoredFiles} from '../../base/host/stored-files.ts';

@@ -9,7 +9,7 @@
 
 import {hostname} from 'node:os';
 import type {ConfigFiles} from '../config-files.ts';
-import {unknownHost, type HostFacts} from '../check/host-facts.ts';
+import {unknownHost, type HostFacts} from '../host-facts.ts';
 import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {mapBounded} from './bounded.ts';

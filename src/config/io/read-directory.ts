@@ -10,17 +10,17 @@ import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts
 import {rootNames, type Bundle} from '../edit/bundle.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import type {Report} from '../findings/findings.ts';
-import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../check/host-facts.ts';
-import {directoryEntriesMax, fileBytesMax, launchersMax} from '../read/limits.ts';
+import {unknownHost, type HostFacts, type AgentFact, type DeviceFact} from '../host-facts.ts';
+import {directoryEntriesMax, fileBytesMax, launchersMax} from '../findings/limits.ts';
 import {meaningFindings} from '../check/opensvc-meanings.ts';
 import {namedPaths, parseConfig, type NamedPaths} from '../parse.ts';
 import {serviceOfFile, clusterFile, isConfigFile} from '../service/service-names.ts';
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
-import {devdRules} from '../../drivers/disk/hast/config/io/devd-rules.ts';
+import {devdRules} from './devd-rules.ts';
 import {decodeText} from './decode-text.ts';
-import {drbdFact} from '../../drivers/disk/drbd/config/io/dump.ts';
+import {drbdFact} from './drbd-dump.ts';
 import {
   credentialFact,
   deviceFact,

@@ -13,7 +13,7 @@ import {
   type Bundle,
   type BundleEntry,
 } from '../edit/bundle.ts';
-import {fileBytesMax} from '../read/limits.ts';
+import {fileBytesMax} from '../findings/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {isMissing, readBounded, reasonOf} from './bounded.ts';
 import {Deadline} from '../../base/host/deadline.ts';

@@ -3,7 +3,7 @@
  * known before the disk is up.
  */
 
-import {drbdPath} from '../../drivers/disk/drbd/config/path.ts';
+import {drbdPath} from '../../base/common/drbd-path.ts';
 import {familyOfSection} from './aliases.ts';
 import {oldSections} from './generations.ts';
 

@@ -10,7 +10,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import {quote} from '../findings/findings.ts';
 import {unquote, type IniDocument, type IniEntry, type IniSection} from '../read/ini.ts';
-import {valueCharsMax} from '../read/limits.ts';
+import {valueCharsMax} from '../findings/limits.ts';
 import {didYouMean} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
 import {familyOfSection} from './aliases.ts';

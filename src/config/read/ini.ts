@@ -6,7 +6,7 @@
  */
 
 import {quote, type Report} from '../findings/findings.ts';
-import {sectionsMax, valueCharsMax} from './limits.ts';
+import {sectionsMax, valueCharsMax} from '../findings/limits.ts';
 import {readLines, type Line} from './lines.ts';
 import type {Place} from '../findings/place.ts';
 

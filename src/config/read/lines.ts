@@ -1,7 +1,7 @@
 /** Splits text into numbered lines, within the limits. All readers of the configuration use it. */
 
 import type {Report} from '../findings/findings.ts';
-import {fileBytesMax, lineCharsMax, linesMax} from './limits.ts';
+import {fileBytesMax, lineCharsMax, linesMax} from '../findings/limits.ts';
 import type {Place} from '../findings/place.ts';
 
 export interface Line extends Place {

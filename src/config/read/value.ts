@@ -16,9 +16,9 @@ import {
   type KeySpec,
   type Verb,
 } from './key-spec.ts';
-import {shellOperator} from '../language/shell-command.ts';
+import {shellOperator} from './shell-command.ts';
 import {didYouMean, nearest} from './nearest.ts';
-import {wordsMax} from './limits.ts';
+import {wordsMax} from '../findings/limits.ts';
 import {conditionsMax, parseRequires} from './requires.ts';
 import {parseSize} from './size.ts';
 import {splitWords, type WordsFailure} from './words.ts';

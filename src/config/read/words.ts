@@ -7,7 +7,7 @@
  */
 
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {wordsMax} from './limits.ts';
+import {wordsMax} from '../findings/limits.ts';
 
 /**
  * Why a command line was refused. `shell`: the text in `at` is shell syntax. `quote`: a quote is

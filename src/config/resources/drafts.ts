@@ -2,18 +2,18 @@
 
 import {silent, type Report} from '../findings/findings.ts';
 import {impliedLaunchers, appKind} from '../../drivers/app/forking/type.ts';
-import {isSettings, withReservationsSettled} from '../../drivers/disk/scsireserv/config/implied.ts';
-import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from './kind.ts';
-import {withPlugs, reportSharedNames} from '../../drivers/container/image/config/plugs.ts';
+import {isSettings, withReservationsSettled} from './implied-reservations.ts';
+import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from '../declare/kind.ts';
+import {withPlugs, reportSharedNames} from './plugs.ts';
 import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
-import {withSourcesFirst} from '../../drivers/fs/mount/config/bind-order.ts';
-import {reportTwins} from '../../drivers/app/forking/config/twins.ts';
+import {withSourcesFirst} from './bind-order.ts';
+import {reportTwins} from './twins.ts';
 import {startRank, traitsOf} from '../../drivers/traits.ts';
-import {heedTags} from './read-base.ts';
+import {heedTags} from '../declare/read-base.ts';
 import {primaryRid} from '../../base/common/roles.ts';
-import {isStorage, judgeStandby, type StandbyAround} from '../../drivers/disk/config/own-disks.ts';
+import {isStorage, judgeStandby, type StandbyAround} from './own-disks.ts';
 
 /** A parsed section, together with its resource type. */
 export interface OpenResource {

@@ -6,7 +6,7 @@
 
 import type {Report} from '../findings/findings.ts';
 import type {Condition} from '../read/key-spec.ts';
-import type {Requirement} from './base.ts';
+import type {Requirement} from '../declare/base.ts';
 import type {ResourceConfig} from '../../drivers/types.ts';
 
 /**

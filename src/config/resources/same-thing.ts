@@ -1,6 +1,6 @@
 /** Compares resources of different services: do they stand for the same thing on the host? */
 
-import {baseDefaults} from './base.ts';
+import {baseDefaults} from '../declare/base.ts';
 import type {ResourceConfig} from '../../drivers/types.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 

@@ -9,7 +9,7 @@ import type {Report} from '../findings/findings.ts';
 import {unquote, type IniDocument, type IniEntry, type IniSection} from '../read/ini.ts';
 import {familyOfSection} from '../language/aliases.ts';
 import {instead} from '../language/generations.ts';
-import type {LauncherFolder} from './launcher-folder.ts';
+import type {LauncherFolder} from '../declare/launcher-folder.ts';
 
 const otherModes = ['esx', 'hpvm', 'jail', 'kvm', 'ldom', 'ovm', 'srp', 'vz', 'xen', 'zone'];
 /**

@@ -2,7 +2,7 @@
 
 import {holdsAny, type HeldPorts} from '../../base/common/hold.ts';
 import type {Report} from '../findings/findings.ts';
-import type {HostFacts} from '../check/host-facts.ts';
+import type {HostFacts} from '../host-facts.ts';
 import type {IpResource} from '../../drivers/ip/address/type.ts';
 import type {ResourceConfig} from '../types.ts';
 import {isPlainAddress, traitsOf} from '../../drivers/traits.ts';

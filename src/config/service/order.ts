@@ -3,7 +3,7 @@
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax} from '../../base/common/limits.ts';
 import type {ServiceConfig} from '../types.ts';
-import {parentOf} from './placement.ts';
+import {parentOf} from '../options/placement.ts';
 
 /** The child starts after the parent, and stops before it. */
 export interface Tie {

@@ -17,7 +17,7 @@ import {
   plainPlacement,
   isPlain,
   placementLines,
-} from './placement.ts';
+} from '../options/placement.ts';
 import type {ServiceConfig} from '../types.ts';
 
 /**

@@ -12,7 +12,7 @@ import {unquote, type IniDocument, type IniSection} from '../read/ini.ts';
 import {instead} from '../language/generations.ts';
 import {didYouMean, nearest} from '../read/nearest.ts';
 import {appKind, checkOnlyKind} from '../../drivers/app/forking/type.ts';
-import type {ResourceKind, SectionMatch} from '../resources/kind.ts';
+import type {ResourceKind, SectionMatch} from '../declare/kind.ts';
 import {scsiReservationKind} from '../../drivers/disk/scsireserv/type.ts';
 import {rsyncKind} from '../../drivers/copy/rsync/type.ts';
 import {kindList} from '../../drivers/types.ts';

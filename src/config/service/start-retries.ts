@@ -6,7 +6,7 @@
 
 import type {Report} from '../findings/findings.ts';
 import type {retryKeys} from '../keys.ts';
-import type {Section} from '../read/section.ts';
+import type {Section} from '../section/section.ts';
 import type {ServiceConfig} from '../types.ts';
 
 export function readRetries(

@@ -8,7 +8,7 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import {servicesMax} from '../../base/common/limits.ts';
 import {deepFreeze} from '../deep-freeze.ts';
 import type {Report} from '../findings/findings.ts';
-import {findingsMax} from '../read/limits.ts';
+import {findingsMax} from '../findings/limits.ts';
 import type {WrittenPlacement} from './relations.ts';
 import {readServiceFile, type ServiceOptions, type ServiceSource} from './service-file.ts';
 import type {ServiceConfig} from '../types.ts';

@@ -3,7 +3,7 @@
  * other.
  */
 
-import {isBlind} from '../cluster/fence-seen.ts';
+import {isBlind} from './fence-seen.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ClusterConfig, FenceConfig, Timing} from '../types.ts';
 

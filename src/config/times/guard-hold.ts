@@ -8,9 +8,9 @@ import {
   sharesMachine,
   suspendLimitMs,
   type Reach,
-} from '../check/guard.ts';
+} from './guard.ts';
 import {isBoundByLease, isLeasedByMajority, leasesOf} from './inequalities.ts';
-import {mainNodes} from '../service/sites.ts';
+import {mainNodes} from './sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
 /**

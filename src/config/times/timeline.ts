@@ -11,7 +11,7 @@ import type {AbsentRule} from './rules.ts';
 import {gradeOf, takeoverOf} from './takeover.ts';
 import type {Grade, Takeover} from './takeover.ts';
 import {serviceClasses} from '../types.ts';
-import {mainNodes} from '../service/sites.ts';
+import {mainNodes} from './sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
 /** The safety grade and the predicted takeover of one service, considering only its own nodes. */

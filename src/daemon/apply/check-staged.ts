@@ -1,7 +1,7 @@
 /** Checks the files as a reload on this node would, with the staged files in place of the old. */
 
 import {lstat, readdir} from 'node:fs/promises';
-import {renamesBetween} from '../../config/edit/renames.ts';
+import {renamesBetween} from '../../config/service/renames.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../files/judge-files.ts';

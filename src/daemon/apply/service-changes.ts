@@ -1,6 +1,6 @@
 /** Says what a new configuration will do to the services. */
 
-import {alikeBetween, renamesBetween, type Rename} from '../../config/edit/renames.ts';
+import {alikeBetween, renamesBetween, type Rename} from '../../config/service/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

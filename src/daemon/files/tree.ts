@@ -7,7 +7,7 @@ import type {Stats} from 'node:fs';
 import {lstat, readdir, readlink, stat} from 'node:fs/promises';
 import {isBackup} from '../../config/edit/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
-import {fileBytesMax} from '../../config/read/limits.ts';
+import {fileBytesMax} from '../../config/findings/limits.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
 import {Deadline} from '../../base/host/deadline.ts';
 import {apart} from '../../base/host/faults.ts';

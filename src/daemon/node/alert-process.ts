@@ -4,7 +4,7 @@
  */
 
 import {programUrl} from '../../base/host/start-helper.ts';
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {KeptHelper} from '../../base/host/kept-helper.ts';
 

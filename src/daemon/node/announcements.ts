@@ -13,7 +13,7 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
 import type {Log} from '../log/log.ts';
-import {clusterKeys} from '../../config/cluster/cluster-keys.ts';
+import {clusterKeys} from '../../config/options/cluster-keys.ts';
 
 const intervalMsDefault = clusterKeys.announce_interval.default;
 

@@ -1,6 +1,6 @@
 /** Calls the fence devices of other nodes for the engine, and reports the results. */
 
-import {isBlind, SeenOn} from '../../config/cluster/fence-seen.ts';
+import {isBlind, SeenOn} from '../../config/times/fence-seen.ts';
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Fenced, FencePorts} from '../../drivers/fence/fence.ts';

@@ -5,7 +5,7 @@
 
 import {performance} from 'node:perf_hooks';
 import {Pinger} from '../../arbitration/io/pinger.ts';
-import {isPlacedByLoad} from '../../config/service/placement.ts';
+import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {ClientNetwork} from '../../drivers/ip/client-network.ts';
 import {SystemEvents} from '../../base/host/system-events.ts';

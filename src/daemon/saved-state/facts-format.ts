@@ -8,7 +8,7 @@ import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {err, ok} from '../../base/common/result.ts';
 import {nodeName, resourceId, serviceName, diskId} from '../../base/common/ids.ts';
-import {resourcesMax} from '../../config/read/limits.ts';
+import {resourcesMax} from '../../config/findings/limits.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Result} from '../../base/common/result.ts';

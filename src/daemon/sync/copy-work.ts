@@ -7,7 +7,7 @@
  * conditions and triggers.
  */
 
-import type {ActionName} from '../../config/resources/action-keys.ts';
+import type {ActionName} from '../../config/section/action-keys.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {aroundService} from '../../drivers/service/triggers.ts';
 import type {Around, Between, Work} from '../../drivers/layers/triggers.ts';

@@ -7,7 +7,7 @@ import {createHash, createHmac} from 'node:crypto';
 import type {Bundle} from '../../config/edit/bundle.ts';
 import {entriesOf, type FileEntries, type FileTable} from '../../config/edit/differences.ts';
 import {readBounded} from '../../config/io/bounded.ts';
-import {fileBytesMax} from '../../config/read/limits.ts';
+import {fileBytesMax} from '../../config/findings/limits.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 
 /** The files of the cluster itself, in the order in which they are read. */

@@ -9,7 +9,7 @@
 
 import {join} from 'node:path';
 import type {DataCopyResource} from '../../drivers/types.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {DatasetTime} from '../../drivers/copy/copier.ts';
 import {RunHistory} from '../../failover/io/run-history.ts';

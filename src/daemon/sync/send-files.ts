@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {changedMsOf} from '../../config/edit/bundle.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {servicesMax} from '../../base/common/limits.ts';

@@ -3,7 +3,7 @@
  * one is tried before, while the service still runs.
  */
 
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {Effect, Input} from '../../state/types.ts';
 import type {CopyLag} from '../../base/common/copy-view.ts';

@@ -11,7 +11,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {SeenOn} from '../../config/cluster/fence-seen.ts';
+import type {SeenOn} from '../../config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
 import type {FenceReport, PowerReport} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';

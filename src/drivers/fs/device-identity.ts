@@ -4,7 +4,7 @@
  */
 
 import {lstat, realpath, stat} from 'node:fs/promises';
-import {drbdOfPath} from '../disk/drbd/config/path.ts';
+import {drbdOfPath} from '../../base/common/drbd-path.ts';
 import {loopsOver} from '../../base/os/linux/disk-facts.ts';
 import {devicePath} from '../disk/drbd/device-path.ts';
 import {inTime} from '../../base/host/in-time.ts';

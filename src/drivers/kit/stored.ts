@@ -3,7 +3,7 @@
  * The values are passed to the command only in its environment.
  */
 
-import type {WithStored} from '../../config/resources/stored.ts';
+import type {WithStored} from '../../config/declare/stored.ts';
 import {storedPath} from '../../base/common/stored-values.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {readStoredFiles, type Variable} from '../../base/host/stored-files.ts';

@@ -4,8 +4,8 @@
  * a stop. A stop always goes on, because safety may depend on it.
  */
 
-import type {ActionName} from '../../config/resources/action-keys.ts';
-import type {Trigger} from '../../config/resources/base.ts';
+import type {ActionName} from '../../config/section/action-keys.ts';
+import type {Trigger} from '../../config/declare/base.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';

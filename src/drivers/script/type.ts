@@ -3,8 +3,8 @@
  * succeed.
  */
 
-import type {ResourceBase} from '../../config/resources/base.ts';
-import {defineType, type ResourceKind} from '../../config/resources/kind.ts';
+import type {ResourceBase} from '../../config/declare/base.ts';
+import {defineType, type ResourceKind} from '../../config/declare/kind.ts';
 import {isPath} from '../../config/read/value.ts';
 
 export interface ScriptResource extends ResourceBase {

@@ -5,17 +5,17 @@
 
 import type {RunAs} from '../../base/common/run-as.ts';
 import {ownOnly} from '../../config/read/key-spec.ts';
-import type {ResourceBase} from '../../config/resources/base.ts';
+import type {ResourceBase} from '../../config/declare/base.ts';
 import {containerOf, runKeys, type ImageContainer} from '../container/image/type.ts';
-import {defineType, type HostNeeds, type ResourceKind} from '../../config/resources/kind.ts';
-import {leftoverKeys, readLeftovers} from '../../config/resources/leftovers.ts';
-import {readRunAs, runAsKeys, triedWith} from '../../config/resources/run-as.ts';
-import {readStored, storedKeys, type WithStored} from '../../config/resources/stored.ts';
-import type {Values} from '../../config/resources/values.ts';
+import {defineType, type HostNeeds, type ResourceKind} from '../../config/declare/kind.ts';
+import {leftoverKeys, readLeftovers} from '../../config/declare/leftovers.ts';
+import {readRunAs, runAsKeys, triedWith} from '../../config/declare/run-as.ts';
+import {readStored, storedKeys, type WithStored} from '../../config/declare/stored.ts';
+import type {Values} from '../../config/declare/values.ts';
 import {key} from '../../config/read/key.ts';
 import type {Settings} from '../../config/read/settings.ts';
-import {reportMissing} from '../../config/resources/missing-key.ts';
-import type {commonKeys} from '../../config/resources/common-keys.ts';
+import {reportMissing} from '../../config/declare/missing-key.ts';
+import type {commonKeys} from '../../config/section/common-keys.ts';
 
 type TaskBase = ResourceBase & Settings<typeof whenKeys>;
 

@@ -5,7 +5,7 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {isPlacedByLoad} from '../../config/service/placement.ts';
+import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {hasLooked} from '../../ownership/fresh-probe.ts';
 import {peersOf} from '../../ownership/instance.ts';

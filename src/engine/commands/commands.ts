@@ -3,7 +3,7 @@
  * sender, and passed to the state machine. A command that takes time is tracked until it finishes.
  */
 
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';

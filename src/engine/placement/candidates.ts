@@ -4,7 +4,7 @@
  * get the same result.
  */
 
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import {isShut, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf} from '../../state/state.ts';

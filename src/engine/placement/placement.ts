@@ -6,7 +6,7 @@
  * start it, the order in the key `nodes` decides. That order is the same on all nodes.
  */
 
-import type {PlacementPolicy} from '../../config/service/placement.ts';
+import type {PlacementPolicy} from '../../config/options/placement.ts';
 import {hashName, mix32} from '../../base/common/hash.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {NodeLoad} from '../../base/common/node-load.ts';

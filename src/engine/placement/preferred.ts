@@ -3,7 +3,7 @@
  * alone, and is the same on all nodes. So no failback can undo another one.
  */
 
-import {isAcross, isDisasterNode} from '../../config/service/sites.ts';
+import {isAcross, isDisasterNode} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

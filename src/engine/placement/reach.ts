@@ -4,7 +4,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import type {TrackConfig} from '../../config/service/track.ts';
+import type {TrackConfig} from '../../config/options/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
 import {announceService} from '../../state/claims.ts';

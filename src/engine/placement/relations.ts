@@ -4,14 +4,14 @@
  */
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
-import type {Placement} from '../../config/service/placement.ts';
+import type {Placement} from '../../config/options/placement.ts';
 import {
   isByOrder,
   isPlain,
   parentOf,
   plainPlacement,
   type PlacementPolicy,
-} from '../../config/service/placement.ts';
+} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {cause} from '../../state/emit.ts';

@@ -5,7 +5,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {deviceMark, deviceSettings, isBlind} from '../../config/cluster/fence-seen.ts';
+import {deviceMark, deviceSettings, isBlind} from '../../config/times/fence-seen.ts';
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import type {PowerReport} from '../../failover/types.ts';

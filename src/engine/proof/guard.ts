@@ -9,7 +9,7 @@ import {
   resetBarrier,
   sharesMachine,
   suspendLimitMs,
-} from '../../config/check/guard.ts';
+} from '../../config/times/guard.ts';
 import type {GuardNews, GuardReport, Term} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';

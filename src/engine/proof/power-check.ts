@@ -10,7 +10,7 @@
  */
 
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
-import {deviceMark} from '../../config/cluster/fence-seen.ts';
+import {deviceMark} from '../../config/times/fence-seen.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';

@@ -6,7 +6,7 @@
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
-import {sharesMachine} from '../../config/check/guard.ts';
+import {sharesMachine} from '../../config/times/guard.ts';
 import {feedSlackMs, feedsPerTimeout} from '../../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';

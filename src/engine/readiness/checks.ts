@@ -1,7 +1,7 @@
 /** Lists everything that decides whether this node could start a service that it does not run. */
 
 import type {AgedCheck, Check} from '../../base/common/readiness.ts';
-import {parentOf, plainPlacement} from '../../config/service/placement.ts';
+import {parentOf, plainPlacement} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';

@@ -1,6 +1,6 @@
 /** What each means of proof was last seen to do: fence devices, etcd, disks, ping and the guard. */
 
-import {isBlind} from '../../config/cluster/fence-seen.ts';
+import {isBlind} from '../../config/times/fence-seen.ts';
 import type {DiskConfig, FenceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';

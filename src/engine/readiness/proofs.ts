@@ -4,8 +4,8 @@
  */
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
-import {resetBarrier} from '../../config/check/guard.ts';
-import {isAcross} from '../../config/service/sites.ts';
+import {resetBarrier} from '../../config/times/guard.ts';
+import {isAcross} from '../../config/times/sites.ts';
 import {takeoverOf, allMeans, type Means, type Takeover} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';

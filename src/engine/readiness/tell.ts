@@ -1,6 +1,6 @@
 /** Makes one word of the checks of a service, tells it to the other nodes, and hears theirs. */
 
-import {plainPlacement} from '../../config/service/placement.ts';
+import {plainPlacement} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {holdsMove, readyBitsOf, readyClaimOf, weakestOf} from '../../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts';

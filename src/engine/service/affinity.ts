@@ -3,7 +3,7 @@
  * its rules no longer allow. The usual rules for a start then bring it up where they do.
  */
 
-import {plainPlacement} from '../../config/service/placement.ts';
+import {plainPlacement} from '../../config/options/placement.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
 import {cause, notice} from '../../state/emit.ts';

@@ -13,7 +13,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {biasMs} from '../../config/times/fence-time.ts';
-import {isAcross} from '../../config/service/sites.ts';
+import {isAcross} from '../../config/times/sites.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';

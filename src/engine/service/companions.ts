@@ -4,7 +4,7 @@
  * needs, and is started after that service.
  */
 
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';

@@ -4,7 +4,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import type {FailbackConfig} from '../../config/service/failback.ts';
+import type {FailbackConfig} from '../../config/options/failback.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {plural} from '../../base/common/plural.ts';

@@ -6,7 +6,7 @@
  * - The start failed, and a part of the service may still run: see failed-stop.ts.
  */
 
-import {retryDefaults} from '../../config/service/deadlines.ts';
+import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import type {ServiceState} from '../../base/common/words.ts';

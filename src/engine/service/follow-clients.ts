@@ -6,7 +6,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {isAcross} from '../../config/service/sites.ts';
+import {isAcross} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {moveAway} from './companions.ts';

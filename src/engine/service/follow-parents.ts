@@ -1,7 +1,7 @@
 /** The child's side of the order: it stops when a parent goes down, and comes back after it. */
 
 import {tiesToParents} from '../../config/service/order.ts';
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {passOthers} from '../../ownership/instance.ts';

@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {siteNodes} from '../../config/service/sites.ts';
+import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
 import {lacksCopy} from '../../ownership/copies.ts';

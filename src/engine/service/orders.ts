@@ -4,7 +4,7 @@
  * here.
  */
 
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {ordersMax} from '../../base/common/limits.ts';

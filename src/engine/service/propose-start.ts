@@ -3,7 +3,7 @@
  * and words the reason if the machine agrees.
  */
 
-import {isByOrder} from '../../config/service/placement.ts';
+import {isByOrder} from '../../config/options/placement.ts';
 import {proofRank, type ProofClass, type Verdict} from '../../judge/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

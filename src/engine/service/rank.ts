@@ -1,6 +1,6 @@
 /** Condition 4 for a start (docs/safety.md): which of the possible nodes starts the service. */
 
-import {isByOrder} from '../../config/service/placement.ts';
+import {isByOrder} from '../../config/options/placement.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {betterPlaced, firstByOrder, isCandidate} from '../placement/candidates.ts';

@@ -8,7 +8,7 @@ import {
   renamesBetween,
   withFolderMoved,
   type Rename,
-} from '../../config/edit/renames.ts';
+} from '../../config/service/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {serviceName, type ServiceName} from '../../base/common/ids.ts';

@@ -5,7 +5,7 @@
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {retryDefaults} from '../../config/service/deadlines.ts';
+import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {Pace} from '../../state/facts.ts';
 import type {Failures} from '../../state/service.ts';

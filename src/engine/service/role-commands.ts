@@ -4,7 +4,7 @@
  * replica" must not undo what the start has done.
  */
 
-import type {Role} from '../../config/service/role-commands.ts';
+import type {Role} from '../../config/options/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {unlearnedOrders} from '../../ownership/orders-rule.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';

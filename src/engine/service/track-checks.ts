@@ -4,7 +4,7 @@
  * another. If the check is required, the service stops here and does not start.
  */
 
-import type {TrackCheck} from '../../config/service/track-checks.ts';
+import type {TrackCheck} from '../../config/options/track-checks.ts';
 import {actionMsMax} from '../../base/common/ending.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';

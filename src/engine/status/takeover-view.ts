@@ -4,7 +4,7 @@
  */
 
 import {proofRank} from '../../judge/types.ts';
-import {isDisasterNode, mainNodes} from '../../config/service/sites.ts';
+import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';

@@ -4,7 +4,7 @@
  * further change.
  */
 
-import {isAcross} from '../../config/service/sites.ts';
+import {isAcross} from '../../config/times/sites.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
 import {awaitChildren} from '../service/children-first.ts';

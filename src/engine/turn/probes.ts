@@ -8,7 +8,7 @@
  * probe that fails to find out the state never starts anything.
  */
 
-import {isDisasterNode} from '../../config/service/sites.ts';
+import {isDisasterNode} from '../../config/times/sites.ts';
 import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';

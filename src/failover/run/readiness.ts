@@ -1,6 +1,6 @@
 /** Asks the resources of a service whether they could start on this node. It changes nothing. */
 
-import type {Trigger} from '../../config/resources/base.ts';
+import type {Trigger} from '../../config/declare/base.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {familyOf} from '../../base/common/families.ts';
 import type {ResourceId} from '../../base/common/ids.ts';

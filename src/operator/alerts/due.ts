@@ -1,7 +1,7 @@
 /** Decides which alerts this node has to send now. */
 
 import {backoff} from '../../base/common/backoff.ts';
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import type {Answer} from './answer.ts';
 import {isEvent, untold, type Entry, type Telling} from './book.ts';
 import {isAtLeast} from './causes.ts';

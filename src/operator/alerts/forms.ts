@@ -1,6 +1,6 @@
 /** The JSON that a webhook gets, in the format that its receiver expects. */
 
-import type {WebhookWay} from '../../config/cluster/alert.ts';
+import type {WebhookWay} from '../../config/options/alert.ts';
 import {textOf, titleOf, type Message} from './message.ts';
 
 type Json = string | number | boolean | null | readonly Json[] | {readonly [key: string]: Json};

@@ -3,7 +3,7 @@
  * simulator both run it.
  */
 
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import {isHidden, settleMs} from '../status/hidden.ts';
 import {isPresent} from '../status/model.ts';

@@ -2,7 +2,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {plural} from '../../base/common/plural.ts';
-import type {Flex} from '../../config/service/flex.ts';
+import type {Flex} from '../../config/options/flex.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {forecastContender} from './contender.ts';
 import {faultSpecs, type FaultSpec} from './faults.ts';

@@ -12,7 +12,7 @@ import {againMs, heardMs, markedMs, questionAt, seenMs} from '../../config/times
 import type {Phase, Silence} from '../../config/times/silence.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../../base/common/reasons.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {holdOf} from '../../config/times/guard-hold.ts';
 
 /** A takeover verdict, and the time after the fault at which it is reached. */

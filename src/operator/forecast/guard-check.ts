@@ -2,10 +2,10 @@
 
 import type {Report} from '../../config/findings/findings.ts';
 import {holdOf, type Hold, type Way} from '../../config/times/guard-hold.ts';
-import {resetBarrier, sharesMachine} from '../../config/check/guard.ts';
+import {resetBarrier, sharesMachine} from '../../config/times/guard.ts';
 import {leasesOf, stopBudgetMs, stopReserveMs} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

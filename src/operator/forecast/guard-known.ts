@@ -6,8 +6,8 @@ import {
   needsCgroup,
   resetBarrier,
   sharesMachine,
-} from '../../config/check/guard.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+} from '../../config/times/guard.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import type {ClusterConfig, Outliving, ServiceConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {tooOldText} from '../../base/common/too-old.ts';

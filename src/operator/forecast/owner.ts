@@ -4,7 +4,7 @@
  */
 
 import {holdOf, type Hold} from '../../config/times/guard-hold.ts';
-import {leasedResources} from '../../config/check/guard.ts';
+import {leasedResources} from '../../config/times/guard.ts';
 import {
   feedsPerTimeout,
   leasesOf,

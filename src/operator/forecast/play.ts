@@ -8,7 +8,7 @@
 import {holdOf} from '../../config/times/guard-hold.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hangTime} from '../../config/times/hang-time.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {formatDuration as time} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {reasons} from '../../base/common/reasons.ts';

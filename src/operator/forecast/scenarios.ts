@@ -5,11 +5,11 @@
  */
 
 import {isUnguarded} from '../../config/times/guard-hold.ts';
-import {leasedResources} from '../../config/check/guard.ts';
+import {leasedResources} from '../../config/times/guard.ts';
 import {stopBudgetMs} from '../../config/times/inequalities.ts';
 import {takeoverOf} from '../../config/times/takeover.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {mainNodes} from '../../config/service/sites.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {faultSpecs} from './faults.ts';
 import {closedBy, forecastFaults} from './play.ts';

@@ -7,7 +7,7 @@ import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
-import type {Flex} from '../../config/service/flex.ts';
+import type {Flex} from '../../config/options/flex.ts';
 import type {SignsOfLife} from '../../config/times/silence.ts';
 
 /**

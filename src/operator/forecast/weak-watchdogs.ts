@@ -7,7 +7,7 @@
 
 import {presumedOptions} from '../../arbitration/watchdog-drivers.ts';
 import {gradeWatchdog} from '../../arbitration/watchdog.ts';
-import type {HostFacts} from '../../config/check/host-facts.ts';
+import type {HostFacts} from '../../config/host-facts.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';

@@ -7,7 +7,7 @@ import type {Entry} from '../../operator/alerts/book.ts';
 import {causesOf, type Cause} from '../../operator/alerts/causes.ts';
 import type {Due} from '../../operator/alerts/due.ts';
 import {Teller} from '../../operator/alerts/teller.ts';
-import type {AlertConfig} from '../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../config/options/alert.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../engine/index.ts';
 import type {ServiceView} from '../../state/view.ts';

@@ -6,7 +6,7 @@
  */
 
 import type {RecordEntry} from '../../state/types.ts';
-import {siteNodes} from '../../config/service/sites.ts';
+import {siteNodes} from '../../config/times/sites.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {interfaceLookMs} from '../../base/common/reach.ts';

@@ -2,7 +2,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-import {isPlain} from '../../config/service/placement.ts';
+import {isPlain} from '../../config/options/placement.ts';
 import {view} from '../../engine/index.ts';
 import type {World} from '../world.ts';
 import type {Contact} from './contact.ts';

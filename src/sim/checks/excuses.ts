@@ -3,7 +3,7 @@
  * simulator excuses nothing that the operator is not told.
  */
 
-import {sharesMachine} from '../../config/check/guard.ts';
+import {sharesMachine} from '../../config/times/guard.ts';
 import type {RemediedExcuse} from './rule.ts';
 import {
   isOutleased,

@@ -4,7 +4,7 @@
  */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {parentOf} from '../../config/service/placement.ts';
+import {parentOf} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import type {Command} from '../../state/types.ts';

@@ -3,14 +3,14 @@
  * the service. docs/safety.md prints these tables.
  */
 
-import {suspendMsDefault} from '../../config/service/deadlines.ts';
+import {suspendMsDefault} from '../../config/declare/deadlines.ts';
 import {
   extraLeaseMs,
   isLeasedByMajority,
   leasesOf,
   stopReserveMs,
 } from '../../config/times/inequalities.ts';
-import {isPlain, parentOf} from '../../config/service/placement.ts';
+import {isPlain, parentOf} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Action} from '../actions.ts';

@@ -1,6 +1,6 @@
 /** Rule L1: when all faults are gone, the status of each node returns to OK without an operator. */
 
-import {parentOf} from '../../config/service/placement.ts';
+import {parentOf} from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {view} from '../../engine/index.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';

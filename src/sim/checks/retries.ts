@@ -4,7 +4,7 @@
  * count is reset by a command, by a daemon restart, or by the fencing of another node.
  */
 
-import {retryDefaults} from '../../config/service/deadlines.ts';
+import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';

@@ -2,7 +2,7 @@
  * One of two machines that run the same service, and what the excuses ask about it.
  */
 
-import {resetBarrier} from '../../config/check/guard.ts';
+import {resetBarrier} from '../../config/times/guard.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../config/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';

@@ -1,6 +1,6 @@
 /** The kill targets of simulated resources, and what a guard does to them. */
 
-import {reachOf} from '../../config/check/guard.ts';
+import {reachOf} from '../../config/times/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
 import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';

@@ -1,6 +1,6 @@
 /** Two nodes and their arrays, in each state from which somebody may start, swap or fail over. */
 
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';

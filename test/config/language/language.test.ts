@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
-import {valueCharsMax} from '../../../src/config/read/limits.ts';
+import {valueCharsMax} from '../../../src/config/findings/limits.ts';
 import type {Members} from '../../../src/config/language/members.ts';
 import {naming} from '../../naming.ts';
 import {readerOf, valueOf} from './support.ts';

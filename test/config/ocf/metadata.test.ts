@@ -10,7 +10,7 @@ import {
   ocfTimeMs,
   readOcfMetadata,
   type OcfMetadata,
-} from '../../../src/drivers/app/ocf/config/metadata.ts';
+} from '../../../src/config/read/ocf-metadata.ts';
 
 const actions = ['start', 'stop', 'monitor'].map((name) => `<action name="${name}"/>`).join('');
 

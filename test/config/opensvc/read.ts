@@ -1,6 +1,6 @@
 /** Reads one service file of OpenSVC in a cluster of two nodes. */
 
-import type {HostFacts} from '../../../src/config/check/host-facts.ts';
+import type {HostFacts} from '../../../src/config/host-facts.ts';
 import type {Finding} from '../../../src/config/findings/place.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import {parse, render, twoLinks} from '../support.ts';

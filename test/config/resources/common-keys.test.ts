@@ -1,8 +1,8 @@
 /** The keys that every resource of OpenSVC takes: known, checked, and honest about their effect. */
 
 import {describe, expect, it} from 'vitest';
-import {conditionActions, triggerActions} from '../../../src/config/resources/action-keys.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {conditionActions, triggerActions} from '../../../src/config/section/action-keys.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import {accept, parse, twoLinks, webService, withDisk} from '../support.ts';
 import {naming} from '../../naming.ts';
 

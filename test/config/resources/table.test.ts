@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {commonKeys} from '../../../src/config/resources/common-keys.ts';
+import {commonKeys} from '../../../src/config/section/common-keys.ts';
 import type {KeySpec} from '../../../src/config/read/key-spec.ts';
 import {kindList, resourceTypes} from '../../../src/drivers/types.ts';
 import {familyOf, resourceFamilies} from '../../../src/base/common/families.ts';

@@ -1,7 +1,7 @@
 /** What the shell tells the engine of the machine: its load, and only where a service asks. */
 
 import {afterEach, expect, test} from 'vitest';
-import {plainPlacement} from '../../../src/config/service/placement.ts';
+import {plainPlacement} from '../../../src/config/options/placement.ts';
 import {Senses} from '../../../src/daemon/node/system-watch.ts';
 import type {Input} from '../../../src/engine/index.ts';
 import {clusterConfig, node1} from '../../engine/rig.ts';

@@ -1,7 +1,7 @@
 /** Whether DRBD may write without its other copy: who is asked, in which order, and until when. */
 
 import {describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
 import type {Reply} from '../../../src/operator/control/io/session.ts';
 import type {Request} from '../../../src/operator/control/types.ts';

@@ -1,6 +1,6 @@
 /** The resource of these tests: 10.0.0.10 as vhid 1 on em0. */
 
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {CarpResource} from '../../../src/drivers/ip/carp/type.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 

@@ -2,7 +2,7 @@
 
 import {mkdir, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
 import {createDrbdDriver} from '../../../src/drivers/disk/drbd/driver.ts';
 import {outdate} from '../../../src/drivers/disk/drbd/outdate.ts';

@@ -1,6 +1,6 @@
 import {access, mkdir, readdir, rm, writeFile} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {FlagResource} from '../../../src/drivers/fs/flag/type.ts';
 import {createFlagDriver} from '../../../src/drivers/fs/flag/driver.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';

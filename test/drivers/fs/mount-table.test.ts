@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {Identity} from '../../../src/drivers/fs/device-identity.ts';
 import {parseMountInfo} from '../../../src/base/os/linux/mounts.ts';
 import {numbersOf} from '../../../src/drivers/fs/device-identity.ts';

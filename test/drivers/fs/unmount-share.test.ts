@@ -4,7 +4,7 @@ import {afterEach, beforeEach, expect, it, vi} from 'vitest';
 import {unmount} from '../../../src/drivers/fs/unmount.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
 import {contextFor, makeFolder, type Folder} from '../scripts.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
 import {begun} from '../../../src/drivers/kit/context.ts';
 

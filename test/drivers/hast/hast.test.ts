@@ -2,7 +2,7 @@
 
 import {existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {HastDisk} from '../../../src/drivers/disk/hast/type.ts';
 import {CaughtUp} from '../../../src/drivers/disk/hast/caught-up.ts';
 import {createHastDriver} from '../../../src/drivers/disk/hast/driver.ts';

@@ -1,7 +1,7 @@
 /** The identity of a disk that is stored with its data, read by a scripted `zfs`. */
 
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {IscsiShare} from '../../../src/drivers/share/iscsi/type.ts';
 import {keepIdentity, readKept, type Kept} from '../../../src/drivers/share/iscsi/kept-identity.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';

@@ -3,7 +3,7 @@
 import {mkdir, readdir, readFile, rm, symlink} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterEach, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {IscsiServer, IscsiShare} from '../../../src/drivers/share/iscsi/type.ts';
 import {createIscsiShareDriver} from '../../../src/drivers/share/iscsi/driver.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';

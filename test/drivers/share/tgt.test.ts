@@ -5,7 +5,7 @@ import {once} from 'node:events';
 import {constants, existsSync, truncateSync} from 'node:fs';
 import {chmod, mkdir, readdir, readFile, readlink, rename} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {IscsiShare} from '../../../src/drivers/share/iscsi/type.ts';
 import {createIscsiShareDriver} from '../../../src/drivers/share/iscsi/driver.ts';
 import {inquire} from '../../../src/drivers/share/iscsi/inquiry.ts';

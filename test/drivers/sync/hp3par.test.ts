@@ -3,7 +3,7 @@
 import {describe, expect, test} from 'vitest';
 import {createArrayPool} from '../../../src/drivers/array/io/array-pool.ts';
 import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {resourceId, nodeName} from '../../../src/base/common/ids.ts';

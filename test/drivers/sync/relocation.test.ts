@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {createArrayPool} from '../../../src/drivers/array/io/array-pool.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {Hp3parResource} from '../../../src/drivers/array/hp3par/type.ts';
 import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {createHp3parDriver, type CopyRun} from '../../../src/drivers/array/hp3par/driver.ts';

@@ -1,7 +1,7 @@
 /** `sync.symclone`: a start activates what is ready, an update makes anew what nobody uses. */
 
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {SymcloneResource} from '../../../src/drivers/array/symclone/type.ts';
 import {
   createSymcloneDriver,

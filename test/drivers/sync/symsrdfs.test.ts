@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {decideSrdf} from '../../../src/drivers/array/rules/decide-srdf.ts';
 import {copyIntents, type CopyIntent} from '../../../src/drivers/array/rules/copy-types.ts';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {SymsrdfsResource} from '../../../src/drivers/array/symsrdfs/type.ts';
 import {createSymsrdfsDriver, type SrdfDriver} from '../../../src/drivers/array/symsrdfs/driver.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';

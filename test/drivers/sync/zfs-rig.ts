@@ -1,6 +1,6 @@
 /** A copy from `tank/a` on one host to `dr/site/a` on another, each with an emulated OpenZFS. */
 
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {ZfsCopyResource} from '../../../src/drivers/copy/zfs/type.ts';
 import type {Copier, CopyOutcome} from '../../../src/drivers/copy/copier.ts';
 import {createZfsCopyDriver} from '../../../src/drivers/copy/zfs/driver.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
-import {plainPlacement} from '../../../src/config/service/placement.ts';
+import {plainPlacement} from '../../../src/config/options/placement.ts';
 import {reloadBarrier} from '../../../src/engine/index.ts';
 import {freeze, web} from '../rig.ts';
 import {configOf, node, Nodes} from './nodes.ts';

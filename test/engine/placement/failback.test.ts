@@ -1,8 +1,8 @@
 /** A service that returns to the node that it prefers, on engines that hear each other. */
 
 import {describe, expect, it} from 'vitest';
-import {retryDefaults} from '../../../src/config/service/deadlines.ts';
-import {plainPlacement} from '../../../src/config/service/placement.ts';
+import {retryDefaults} from '../../../src/config/declare/deadlines.ts';
+import {plainPlacement} from '../../../src/config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view, type Command, type RecordEntry} from '../../../src/engine/index.ts';
 import {nodeName, serviceName, type NodeName} from '../../../src/base/common/ids.ts';

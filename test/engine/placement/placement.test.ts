@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
-import {placementPolicies, plainPlacement} from '../../../src/config/service/placement.ts';
-import type {PlacementPolicy} from '../../../src/config/service/placement.ts';
+import {placementPolicies, plainPlacement} from '../../../src/config/options/placement.ts';
+import type {PlacementPolicy} from '../../../src/config/options/placement.ts';
 import {step as engineStep} from '../../../src/engine/index.ts';
 import {placementOrder} from '../../../src/engine/placement/placement.ts';
 import {mix32} from '../../../src/base/common/hash.ts';

@@ -1,7 +1,7 @@
 /** A service whose clients do not reach it where it runs, on two engines that hear each other. */
 
 import {describe, expect, it} from 'vitest';
-import {plainPlacement} from '../../../src/config/service/placement.ts';
+import {plainPlacement} from '../../../src/config/options/placement.ts';
 import type {ClusterConfig, PingConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';

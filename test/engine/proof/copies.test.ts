@@ -1,7 +1,7 @@
 /** Data of which each node has a copy: on one that may be old nobody starts by himself. */
 
 import {describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {DrbdDisk} from '../../../src/drivers/disk/drbd/type.ts';
 import {view, type ServiceFacts} from '../../../src/engine/index.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';

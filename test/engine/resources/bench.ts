@@ -1,7 +1,7 @@
 /** A service on one desk. Its resources are letters, which are up or down. */
 
 import {expect} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
 import type {ServiceFacts} from '../../../src/state/saved-state.ts';
 import type {Effect} from '../../../src/state/types.ts';

@@ -1,7 +1,7 @@
 /** What is broken, gives no answer or is not whole becomes an alarm, and ends by itself. */
 
 import {describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';

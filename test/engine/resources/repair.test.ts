@@ -1,7 +1,7 @@
 /** A resource of a running service dies: restarts in place, and what follows beyond them. */
 
 import {describe, expect, it} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {MonitorAction, ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {lastLook} from '../../../src/engine/index.ts';
 import type {ResourceProbe} from '../../../src/failover/types.ts';

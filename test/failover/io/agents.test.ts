@@ -5,7 +5,7 @@ import {existsSync} from 'node:fs';
 import {mkdir} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {baseDefaults} from '../../../src/config/resources/base.ts';
+import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {OcfResource} from '../../../src/drivers/app/ocf/type.ts';
 import {createRegistry} from '../../drivers/all-drivers.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';

@@ -1,7 +1,7 @@
 /** Commands of `[DEFAULT]` around the start and the stop of a whole service, as real programs. */
 
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import type {Trigger} from '../../../src/config/resources/base.ts';
+import type {Trigger} from '../../../src/config/declare/base.ts';
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import {createRegistry} from '../../drivers/all-drivers.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';

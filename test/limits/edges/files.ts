@@ -3,7 +3,7 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {loadConfig} from '../../../src/config/io/read-directory.ts';
 import {readBundle} from '../../../src/config/io/service-bundle.ts';
-import {fileBytesMax} from '../../../src/config/read/limits.ts';
+import {fileBytesMax} from '../../../src/config/findings/limits.ts';
 import {snapshotOf} from '../../../src/daemon/files/carried.ts';
 import {noHistory, pruned, withGeneration} from '../../../src/daemon/files/history.ts';
 import {markOf, sumOf} from '../../../src/daemon/files/marks.ts';

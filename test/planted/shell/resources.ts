@@ -64,7 +64,7 @@ export const resources: readonly Defect[] = [
   },
   {
     name: 'the time-out of one node counts for the watchdogs of all',
-    file: 'config/cluster/watchdog.ts',
+    file: 'config/options/watchdog.ts',
     find: '...settings,',
     replace: "...settings, timeoutMs: values.get('timeout', nodes[0]!),",
     by: {test: 'test/config/watchdog.test.ts'},

@@ -8,7 +8,7 @@
  */
 
 import {createHash} from 'node:crypto';
-import {isDisasterNode} from '../../../config/service/sites.ts';
+import {isDisasterNode} from '../../../config/times/sites.ts';
 import {isWithin} from '../../../drivers/fs/mount-table.ts';
 import {printable} from '../../../base/host/output.ts';
 import type {CopyOutcome, Replaced} from '../../../drivers/copy/copier.ts';

@@ -10,8 +10,8 @@ import {launcherNameFault} from '../../../base/common/launcher-name.ts';
 import type {Verb} from '../../../config/read/key-spec.ts';
 import type {ConfigFiles} from '../../../config/config-files.ts';
 import {quote, type Report} from '../../../config/findings/findings.ts';
-import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import {baseDefaults, type ResourceBase} from '../../../config/declare/base.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 import {
   readRunAs,
   runAsKeys,
@@ -19,24 +19,24 @@ import {
   launchesOf,
   programsOf,
   type Commands,
-} from '../../../config/resources/run-as.ts';
+} from '../../../config/declare/run-as.ts';
 import {
   defineType,
   type ReadOptions,
   type ResourceDraft,
   type Fields,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
+} from '../../../config/declare/kind.ts';
+import {leftoverKeys, readLeftovers} from '../../../config/declare/leftovers.ts';
 import {
   readStored,
   readStoredLists,
   storedKeys,
   type WithStored,
-} from '../../../config/resources/stored.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/stored.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {isPath} from '../../../config/read/value.ts';
-import {readyCommandOf, readyKeys} from '../../../config/resources/ready-keys.ts';
+import {readyCommandOf, readyKeys} from '../../../config/declare/ready-keys.ts';
 import {key} from '../../../config/read/key.ts';
 
 export interface AppResource extends ResourceBase, WithStored {

@@ -10,25 +10,25 @@ import {limits} from '../../../base/common/limit-table.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 import type {KeyTable, Fault} from '../../../config/read/key-spec.ts';
-import {isResourceKey, resourceKeyFate} from '../../../config/read/known-keys.ts';
-import {readSection, type SectionContext} from '../../../config/read/section.ts';
+import {isResourceKey, resourceKeyFate} from '../../../config/section/known-keys.ts';
+import {readSection, type SectionContext} from '../../../config/section/section.ts';
 import {splitWords} from '../../../config/read/words.ts';
-import {sharedKeys} from '../../../config/resources/common-keys.ts';
+import {sharedKeys} from '../../../config/section/common-keys.ts';
 import {
   mustBe,
   type OpenSection,
   type ReadOptions,
   type ResourceKind,
   type Resource,
-} from '../../../config/resources/kind.ts';
-import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
-import {valuesOn, type Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import {leftoverKeys, readLeftovers} from '../../../config/declare/leftovers.ts';
+import {valuesOn, type Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import {checkedSettings} from '../../../config/read/settings.ts';
 import {checkOcfHost} from './config/check-host.ts';
 import {isInterface} from '../../ip/address/type.ts';
 import {readBoolean} from '../../../config/read/value.ts';
-import {readBase, encapsulation} from '../../../config/resources/read-base.ts';
+import {readBase, encapsulation} from '../../../config/declare/read-base.ts';
 
 export interface OcfResource extends Resource<
   'app.ocf',

@@ -6,7 +6,7 @@ import {
   mustBe,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),

@@ -3,8 +3,8 @@
  * work if the service is not enabled.
  */
 
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
-import {leftoverKeys, readLeftovers} from '../../../config/resources/leftovers.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
+import {leftoverKeys, readLeftovers} from '../../../config/declare/leftovers.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {

@@ -8,10 +8,10 @@ import {
   retcodesKey,
   type AppResource,
 } from '../forking/type.ts';
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
-import {readRunAs, runAsKeys, triedWith, launchesOf} from '../../../config/resources/run-as.ts';
-import {readStored, storedKeys, type WithStored} from '../../../config/resources/stored.ts';
-import {readyKeys} from '../../../config/resources/ready-keys.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
+import {readRunAs, runAsKeys, triedWith, launchesOf} from '../../../config/declare/run-as.ts';
+import {readStored, storedKeys, type WithStored} from '../../../config/declare/stored.ts';
+import {readyKeys} from '../../../config/declare/ready-keys.ts';
 import {key} from '../../../config/read/key.ts';
 
 export interface SimpleAppResource

@@ -6,7 +6,7 @@
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {ArrayConfig} from './array.ts';
 import type {Report} from '../../../config/findings/findings.ts';
-import type {HostFacts} from '../../../config/check/host-facts.ts';
+import type {HostFacts} from '../../../config/host-facts.ts';
 
 /**
  * Returns the path of the array's SSH key or password file. The list is empty for `method = proxy`,

@@ -6,7 +6,7 @@
 
 import {quote, type Report} from '../../../config/findings/findings.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
-import {readSection, type Section} from '../../../config/read/section.ts';
+import {readSection, type Section} from '../../../config/section/section.ts';
 import type {Place} from '../../../config/findings/place.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';

@@ -12,11 +12,11 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 
 /** One side of the replication: an array and its remote copy group. */
 export interface CopyEnd {

@@ -9,12 +9,12 @@ import {
   type ReadOptions,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import {settingsOf} from '../../../config/read/settings.ts';
 import {plainWords} from '../../../config/read/words.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 
 /**
  * A source device and its clone in the same array. Each is given by its device number, such as

@@ -2,14 +2,14 @@
 
 import {groupNamePattern} from '../../../base/common/group-name.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
 import {
   defineType,
   mustBe,
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 

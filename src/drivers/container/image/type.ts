@@ -5,18 +5,18 @@ import {quote, type Report} from '../../../config/findings/findings.ts';
 import {ownOnly} from '../../../config/read/key-spec.ts';
 import {splitVariables} from '../../../config/language/variables.ts';
 import {splitWords} from '../../../config/read/words.ts';
-import type {Requirement, ResourceBase} from '../../../config/resources/base.ts';
+import type {Requirement, ResourceBase} from '../../../config/declare/base.ts';
 import {
   defineType,
   type ReadOptions,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import {readStored, storedKeys, type WithStored} from '../../../config/resources/stored.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
+import {readStored, storedKeys, type WithStored} from '../../../config/declare/stored.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 
 export interface ImageContainer
   extends Resource<'container.image', Pick<typeof keys, 'detach' | 'rm'>>, WithStored {

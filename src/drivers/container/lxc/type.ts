@@ -1,6 +1,6 @@
 /** `[container#N]` with `type = lxc`: an LXC container. */
 
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {

@@ -4,7 +4,7 @@
  */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
 import {
   readCopy,
   targetExample,
@@ -20,13 +20,13 @@ import {
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {mayRunOnCopy, readSending, sendKeys, type Sending} from '../config/sending.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 
 /**
  * A subvolume: the label of its file system, and its path from the top level of the file system.

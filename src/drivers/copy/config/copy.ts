@@ -5,9 +5,9 @@
 
 import {parseSchedule} from '../../../base/common/schedule/parse.ts';
 import type {Schedule} from '../../../base/common/schedule/types.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import type {ReadOptions, Reading} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
+import type {ReadOptions, Reading} from '../../../config/declare/kind.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 

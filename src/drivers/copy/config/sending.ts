@@ -2,7 +2,7 @@
 
 import {parseRetention, type KeepRule} from '../../../base/common/retention.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {ReadOptions, Reading} from '../../../config/resources/kind.ts';
+import type {ReadOptions, Reading} from '../../../config/declare/kind.ts';
 import {copyTimeKeys, type CopyBase} from './copy.ts';
 import {key} from '../../../config/read/key.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import {splitWords, plainWords} from '../../../config/read/words.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import type {commonKeys} from '../../../config/resources/common-keys.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
+import type {commonKeys} from '../../../config/section/common-keys.ts';
 import {
   copyTimeKeys,
   readCopy,
@@ -22,8 +22,8 @@ import {
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
+} from '../../../config/declare/kind.ts';
+import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 

@@ -10,8 +10,8 @@ import {
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
+} from '../../../config/declare/kind.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 import {plainWords} from '../../../config/read/words.ts';

@@ -6,7 +6,7 @@
 import {stat} from 'node:fs/promises';
 import type {CryptResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import {drbdOfPath} from '../drbd/config/path.ts';
+import {drbdOfPath} from '../../../base/common/drbd-path.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {identify, type Identity} from '../../fs/device-identity.ts';

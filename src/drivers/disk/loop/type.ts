@@ -2,7 +2,7 @@
  * `[disk#N]` with `type = loop` (`[loop#N]` in older files): a file that is used as a block device.
  */
 
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {

@@ -6,7 +6,7 @@ import {
   mustBe,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
 import {isVolume} from '../../../base/common/disk-source.ts';

@@ -8,8 +8,8 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
+} from '../../../config/declare/kind.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
 

@@ -9,7 +9,7 @@ import {compareNames, resourceId} from '../../../base/common/ids.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {keyTwins, parseKey, type KeyScheme} from '../../../base/common/reservation-key.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import {baseDefaults, type ResourceBase} from '../../../config/resources/base.ts';
+import {baseDefaults, type ResourceBase} from '../../../config/declare/base.ts';
 import type {DiskSource} from '../../../base/common/disk-source.ts';
 import {
   defineType,
@@ -18,9 +18,9 @@ import {
   type Addition,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import type {Values} from '../../../config/resources/values.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
+} from '../../../config/declare/kind.ts';
+import type {Values} from '../../../config/declare/values.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
 import {key} from '../../../config/read/key.ts';
 
 export interface ScsiReservation extends ResourceBase {

@@ -1,7 +1,7 @@
 /** `[disk#N]` with `type = vg` (`[vg#N]` in older files): an LVM volume group. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
 import {isVolume} from '../../../base/common/disk-source.ts';

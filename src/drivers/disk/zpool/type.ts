@@ -2,7 +2,7 @@
 
 import {quote} from '../../../config/findings/findings.ts';
 import type {Fault} from '../../../config/read/key-spec.ts';
-import {defineType, type Resource, type ResourceKind} from '../../../config/resources/kind.ts';
+import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
 import {reservable} from '../scsireserv/type.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';

@@ -1,7 +1,7 @@
 /** The owner and mode to set on a folder when its resource starts: `user`, `group` and `perm`. */
 
 import type {Fault} from '../../../config/read/key-spec.ts';
-import {mustBe} from '../../../config/resources/kind.ts';
+import {mustBe} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 

@@ -1,8 +1,8 @@
 /** `[fs#N]` with `type = flag`: a file that exists only while the service runs on this node. */
 
 import {deviceName} from '../../../config/language/exposed.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
-import {defineType, type ResourceKind} from '../../../config/resources/kind.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
+import {defineType, type ResourceKind} from '../../../config/declare/kind.ts';
 
 export interface FlagResource extends ResourceBase {
   readonly type: 'fs.flag';

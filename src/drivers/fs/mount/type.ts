@@ -9,7 +9,7 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {ownerKeys, ownerPrograms, isMode, type Owner} from '../config/owner.ts';
 import {reservedKeys, reservable} from '../../disk/scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';

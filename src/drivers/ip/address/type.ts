@@ -9,7 +9,7 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';

@@ -11,9 +11,9 @@ import {
   mustBe,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
-import type {HostFacts} from '../../../config/check/host-facts.ts';
+import type {HostFacts} from '../../../config/host-facts.ts';
 import type {Report} from '../../../config/findings/findings.ts';
 
 /**

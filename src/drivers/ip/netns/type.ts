@@ -7,7 +7,7 @@
 import {resourceId, type ResourceId} from '../../../base/common/ids.ts';
 import {parseAddress, prefixOfMask, type IpAddress} from '../../../base/common/ip-address.ts';
 import {quote} from '../../../config/findings/findings.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
 import {interfaceName, isHostName, isInterface} from '../address/type.ts';
 import {
   defineType,
@@ -15,8 +15,8 @@ import {
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
-import {reportMissing} from '../../../config/resources/missing-key.ts';
+} from '../../../config/declare/kind.ts';
+import {reportMissing} from '../../../config/declare/missing-key.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 

@@ -1,7 +1,7 @@
 /** Checks that the programs of a start can run. */
 
 import {stat} from 'node:fs/promises';
-import type {WithStored} from '../../../config/resources/stored.ts';
+import type {WithStored} from '../../../config/declare/stored.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {launchKey, type RunAs} from '../../../base/common/run-as.ts';
 import {storedPath} from '../../../base/common/stored-values.ts';

@@ -5,7 +5,7 @@
 
 import {readlink, realpath} from 'node:fs/promises';
 import {basename, dirname, join, resolve} from 'node:path';
-import type {Trigger} from '../../../config/resources/base.ts';
+import type {Trigger} from '../../../config/declare/base.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';

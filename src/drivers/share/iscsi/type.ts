@@ -15,7 +15,7 @@ import {
   type Reading,
   type Resource,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
 import {plainWords} from '../../../config/read/words.ts';

@@ -1,13 +1,13 @@
 /** `[share#N]` with `type = nfs`: a folder that the kernel's NFS server exports to clients. */
 
 import {quote} from '../../../config/findings/findings.ts';
-import type {ResourceBase} from '../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../config/declare/base.ts';
 import {
   defineType,
   type Fields,
   type Reading,
   type ResourceKind,
-} from '../../../config/resources/kind.ts';
+} from '../../../config/declare/kind.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';

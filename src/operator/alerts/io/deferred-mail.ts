@@ -3,7 +3,7 @@
  * does. The alert counts as sent, so nothing else repeats it.
  */
 
-import type {AlertConfig} from '../../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {Message} from '../message.ts';
 import type {deliver} from './deliver.ts';
 

@@ -1,6 +1,6 @@
 /** Sends one alert by email, webhook or command, within a time limit. Never rejects. */
 
-import type {AlertConfig, CommandWay} from '../../../config/cluster/alert.ts';
+import type {AlertConfig, CommandWay} from '../../../config/options/alert.ts';
 import {quotedOutput} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {run} from '../../../base/host/run.ts';

@@ -3,7 +3,7 @@
 import {readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {createTransport} from 'nodemailer';
-import type {AlertConfig, MailWay} from '../../../config/cluster/alert.ts';
+import type {AlertConfig, MailWay} from '../../../config/options/alert.ts';
 import {run} from '../../../base/host/run.ts';
 import type {Answer} from '../answer.ts';
 import {atHost, fullName} from '../mail-names.ts';

@@ -5,7 +5,7 @@
  */
 
 import {createInterface} from 'node:readline';
-import type {AlertConfig} from '../../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../../config/options/alert.ts';
 import {controlSocketPath} from '../../control/paths.ts';
 import {DaemonSocket} from './daemon-socket.ts';
 import {retryingDeferred} from './deferred-mail.ts';

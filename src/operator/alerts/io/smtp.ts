@@ -3,7 +3,7 @@
 import {once} from 'node:events';
 import {Socket} from 'node:net';
 import {createTransport, type SendMailOptions} from 'nodemailer';
-import type {AlertConfig, MailWay} from '../../../config/cluster/alert.ts';
+import type {AlertConfig, MailWay} from '../../../config/options/alert.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {greetingName} from '../mail-names.ts';
 import {authorities, connectionFault} from './authorities.ts';

@@ -7,7 +7,7 @@ import {once} from 'node:events';
 import {rmSync} from 'node:fs';
 import {createServer, request, type IncomingMessage} from 'node:http';
 import {json} from 'node:stream/consumers';
-import type {AlertConfig} from '../../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {Answer} from '../answer.ts';
 import type {Message} from '../message.ts';
 import {deliver} from './deliver.ts';

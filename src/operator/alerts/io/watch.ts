@@ -4,7 +4,7 @@
  */
 
 import {randomUUID} from 'node:crypto';
-import type {AlertConfig} from '../../../config/cluster/alert.ts';
+import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {DaemonView} from '../../control/daemon-view.ts';
 import {isPresent} from '../../status/model.ts';
 import type {Entry, Happening} from '../book.ts';

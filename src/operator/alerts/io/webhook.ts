@@ -1,7 +1,7 @@
 /** Posts an alert to an HTTP address. */
 
 import {readFile} from 'node:fs/promises';
-import type {AlertConfig, WebhookWay} from '../../../config/cluster/alert.ts';
+import type {AlertConfig, WebhookWay} from '../../../config/options/alert.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import type {Answer} from '../answer.ts';
 import {bodyOf, filled} from '../forms.ts';

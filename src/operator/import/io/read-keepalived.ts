@@ -3,7 +3,7 @@
 import {glob} from 'node:fs/promises';
 import {basename, dirname, relative, resolve} from 'node:path';
 import {readBounded} from '../../../config/io/bounded.ts';
-import {fileBytesMax} from '../../../config/read/limits.ts';
+import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {blocksOf} from '../keepalived/blocks.ts';

@@ -6,7 +6,7 @@
 import {basename, dirname, join} from 'node:path';
 import type {Bundle} from '../../../config/edit/bundle.ts';
 import {silent} from '../../../config/findings/findings.ts';
-import {readServices} from '../../../config/openha/lines.ts';
+import {readServices} from '../../../config/read/openha-lines.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {changed, missing, type Imported, type ImportNote} from '../types.ts';

@@ -13,7 +13,7 @@ import type {IniSection} from '../../../config/read/ini.ts';
 import {readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {readBundle} from '../../../config/io/service-bundle.ts';
-import {fileBytesMax, launchersMax} from '../../../config/read/limits.ts';
+import {fileBytesMax, launchersMax} from '../../../config/findings/limits.ts';
 import {serviceOfFile} from '../../../config/service/service-names.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {plural} from '../../../base/common/plural.ts';

@@ -3,7 +3,7 @@
 import {lookup, lookupService} from 'node:dns/promises';
 import {mapBounded, readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
-import {fileBytesMax} from '../../../config/read/limits.ts';
+import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {Deadline} from '../../../base/host/deadline.ts';
 

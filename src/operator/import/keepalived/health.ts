@@ -1,7 +1,7 @@
 /** Converts the scripts and processes that keepalived tracks. Each becomes a `[track#N]`. */
 
 import {dayMs, hourMs, secondMs} from '../../../config/read/spans.ts';
-import {trackChecksMax} from '../../../config/service/track-checks.ts';
+import {trackChecksMax} from '../../../config/options/track-checks.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';
 import type {Key, PlannedSection} from '../plan.ts';

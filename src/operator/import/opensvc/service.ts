@@ -9,7 +9,7 @@ import {setKey, type KeyPath} from '../../../config/edit/ini.ts';
 import {IniView} from '../ini-view.ts';
 import {changed, missing, type ImportNote} from '../types.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
-import {shellOperator} from '../../../config/language/shell-command.ts';
+import {shellOperator} from '../../../config/read/shell-command.ts';
 import {
   alwaysOnAtDisasterSite,
   containersWithoutNetwork,

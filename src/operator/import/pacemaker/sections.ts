@@ -5,7 +5,7 @@
 
 import {createHash} from 'node:crypto';
 import type {Place} from '../../../config/findings/place.ts';
-import {isResourceKey} from '../../../config/read/known-keys.ts';
+import {isResourceKey} from '../../../config/section/known-keys.ts';
 import {dayMs} from '../../../config/read/spans.ts';
 import {formatDuration, parseDuration} from '../../../base/common/duration.ts';
 import {quotedWord} from '../commands.ts';

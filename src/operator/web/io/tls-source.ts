@@ -3,7 +3,7 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto';
 import {readFile} from 'node:fs/promises';
 import {networkInterfaces} from 'node:os';
-import type {WebConfig} from '../../../config/cluster/web.ts';
+import type {WebConfig} from '../../../config/options/web.ts';
 import type {Certified} from '../../../base/host/certificates.ts';
 import {apart} from '../../../base/host/faults.ts';
 import {identityOf, type IdentityFiles} from '../../../base/host/tls-identity.ts';

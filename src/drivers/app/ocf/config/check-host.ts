@@ -5,10 +5,10 @@
 
 import {formatDuration} from '../../../../base/common/duration.ts';
 import {quote, type Report} from '../../../../config/findings/findings.ts';
-import type {HostFacts, AgentFact} from '../../../../config/check/host-facts.ts';
+import type {HostFacts, AgentFact} from '../../../../config/host-facts.ts';
 import {checkParameters, type ParameterFault} from './check-parameters.ts';
-import {advisedMs, hasAction, type OcfMetadata} from './metadata.ts';
-import type {ResourceBase} from '../../../../config/resources/base.ts';
+import {advisedMs, hasAction, type OcfMetadata} from '../../../../config/read/ocf-metadata.ts';
+import type {ResourceBase} from '../../../../config/declare/base.ts';
 
 interface Agent extends ResourceBase {
   readonly provider: string;

@@ -1,7 +1,11 @@
 /** Checks the parameters of a resource against the metadata of its agent. */
 
 import {nearest} from '../../../../config/read/nearest.ts';
-import {ocfTimeMs, type OcfMetadata, type OcfParameter} from './metadata.ts';
+import {
+  ocfTimeMs,
+  type OcfMetadata,
+  type OcfParameter,
+} from '../../../../config/read/ocf-metadata.ts';
 
 export type ParameterFault =
   /** The agent has no parameter `name`. `near` is a similar name that it does have, or null. */

@@ -2,8 +2,8 @@
 
 import {durationMsMax, formatDuration} from '../../../../base/common/duration.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {HostFacts, UnitFact} from '../../../../config/check/host-facts.ts';
-import type {ResourceBase} from '../../../../config/resources/base.ts';
+import type {HostFacts, UnitFact} from '../../../../config/host-facts.ts';
+import type {ResourceBase} from '../../../../config/declare/base.ts';
 
 export const unitProperties = [
   'Id',

@@ -8,7 +8,7 @@ import {readArrays, type ArrayConfig} from '../array.ts';
 import {quote, type Report} from '../../../../config/findings/findings.ts';
 import {readIni, type IniSection} from '../../../../config/read/ini.ts';
 import {nearest} from '../../../../config/read/nearest.ts';
-import {readSection} from '../../../../config/read/section.ts';
+import {readSection} from '../../../../config/section/section.ts';
 import type {Finding, Place} from '../../../../config/findings/place.ts';
 import {key} from '../../../../config/read/key.ts';
 import {settingsOf, type Settings} from '../../../../config/read/settings.ts';

@@ -4,8 +4,8 @@
  */
 
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {HostFacts} from '../../../../config/check/host-facts.ts';
-import type {ResourceBase} from '../../../../config/resources/base.ts';
+import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {ResourceBase} from '../../../../config/declare/base.ts';
 
 /**
  * The handler that drbd.conf needs. The kernel calls it through drbdadm, with a PATH that lacks

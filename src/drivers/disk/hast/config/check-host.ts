@@ -1,11 +1,11 @@
 /** Checks `[disk#N]` with `type = hast` against the hast.conf of this host. */
 
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {HostFacts} from '../../../../config/check/host-facts.ts';
+import type {HostFacts} from '../../../../config/host-facts.ts';
 import {namesOfHost, resourceOn} from './on-node.ts';
 import {parseHastConf} from './parse.ts';
 import type {HastFault} from './tokens.ts';
-import type {ResourceBase} from '../../../../config/resources/base.ts';
+import type {ResourceBase} from '../../../../config/declare/base.ts';
 import {checkOldFailover} from './old-failover.ts';
 
 type Disk = ResourceBase & {readonly names: readonly string[]; readonly conf: string};

@@ -1,7 +1,7 @@
 /** Finds rules of devd that are left of a failover by CARP, and change roles or pools. */
 
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {DevdRule, HostFacts} from '../../../../config/check/host-facts.ts';
+import type {DevdRule, HostFacts} from '../../../../config/host-facts.ts';
 
 /** Keeps the numbers of the lines. */
 function withoutComments(text: string): string {

@@ -2,8 +2,8 @@
 
 import {exportLines} from '../../../../base/common/mountd-exports.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {HostFacts} from '../../../../config/check/host-facts.ts';
-import type {ResourceBase} from '../../../../config/resources/base.ts';
+import type {HostFacts} from '../../../../config/host-facts.ts';
+import type {ResourceBase} from '../../../../config/declare/base.ts';
 
 export function checkNfsHost(
   shares: readonly (ResourceBase & Parameters<typeof exportLines>[0])[],

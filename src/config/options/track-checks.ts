@@ -1,0 +1,74 @@
+/**
+ * `[track#N]`: a command that says whether a node is fit for a service. It runs on every node of
+ * the service. Each node acts on its own results, so the section is in no checksum.
+ */
+
+import {asDaemon, type RunAs} from '../../base/common/run-as.ts';
+import type {IniSection} from '../read/ini.ts';
+import {key} from '../read/key.ts';
+import {runAsKeys} from '../declare/run-as.ts';
+import {readSection, type SectionContext} from '../section/section.ts';
+import {settingsOf, type Settings} from '../read/settings.ts';
+
+export interface TrackCheck extends Omit<Settings<typeof trackCheckKeys>, 'user' | 'group'> {
+  /** The name of the section. */
+  readonly id: string;
+  readonly check: readonly string[];
+  readonly runAs: RunAs;
+}
+
+export const trackCheckKeys = {
+  check: key.command('The command. It runs without a shell.', {scoped: true}),
+  required: key.boolean(
+    'Yes: where the check fails, the service stops at once and does not start, even if it then ' +
+      'runs nowhere. A freeze keeps it running.',
+    {default: false, scoped: true},
+  ),
+  interval: key.duration('Time between the starts of two runs. Runs do not overlap.', {
+    range: ['100ms', '1d'],
+    default: '2s',
+    scoped: true,
+  }),
+  timeout: key.duration('Time limit of one run.', {
+    range: ['100ms', '1h'],
+    default: '10s',
+    scoped: true,
+  }),
+  failures: key.integer(
+    'Failures in a row before the check counts as failed. Where the service is stopped, the ' +
+      'first result of a daemon counts at once.',
+    {range: [1, 1_000], default: 1, scoped: true},
+  ),
+  successes: key.integer('Successes in a row before it counts as good again.', {
+    range: [1, 1_000],
+    default: 1,
+    scoped: true,
+  }),
+  user: runAsKeys.user,
+  group: runAsKeys.group,
+} as const;
+
+export const trackChecksMax = 32;
+
+/** Reads the sections with the values that apply to `node`. */
+export function readTrackChecks(
+  sections: readonly IniSection[],
+  node: string,
+  context: SectionContext,
+): {readonly trackChecks?: readonly TrackCheck[]} {
+  for (const section of sections.slice(trackChecksMax, trackChecksMax + 1)) {
+    const message = `the service has more than ${trackChecksMax} sections [track#N]`;
+    context.report('HA_CONF_TOO_MANY', section, message);
+  }
+  const trackChecks = sections.slice(0, trackChecksMax).flatMap((section): TrackCheck[] => {
+    const values = readSection(section, trackCheckKeys, context);
+    if (!section.entries.some((entry) => entry.key === 'check')) {
+      const message = `[${section.name}] lacks the key "check"`;
+      context.report('HA_CONF_MISSING_KEY', section, message, 'Write check = COMMAND.');
+    }
+    const {check, required, user, group, ...rest} = settingsOf(trackCheckKeys, values, node);
+    if (check === null) return [];
+    return [{id: section.name, check, ...rest, required, runAs: {...asDaemon, user, group}}];
+  });
+  return trackChecks.length === 0 ? {} : {trackChecks};
+}

@@ -1,0 +1,175 @@
+/** `[web]` of cluster.conf: the HTTP port of `ha web`. Each node may have its own values. */
+
+import {limits} from '../../base/common/limit-table.ts';
+import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {quote, type Report} from '../findings/findings.ts';
+import type {IniSection} from '../read/ini.ts';
+import {key} from '../read/key.ts';
+import type {Place} from '../findings/place.ts';
+import {readSection, type Section} from '../section/section.ts';
+import type {Settings} from '../read/settings.ts';
+
+export const webKeys = {
+  listen: key.text(
+    'Up to eight of `ADDRESS:PORT`, `[IPV6]:PORT`, `*:PORT` for all addresses, and `PORT` for ' +
+      '127.0.0.1.',
+    {default: '127.0.0.1:7780', scoped: true},
+  ),
+  user: key.word('The process becomes this user once its ports are open.', {
+    default: 'nobody',
+    scoped: true,
+  }),
+  look: key.choice(
+    'Who may read the state of the cluster. Load balancers never need a [token](web.md#tokens).',
+    {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
+  ),
+  orders: key.boolean('Accept [orders](web.md#orders) from holders of a token.', {
+    default: false,
+    scoped: true,
+  }),
+  names: key.text(
+    'Names that browsers use for this node, beside its addresses and the names of the nodes.',
+    {scoped: true},
+  ),
+  tls: key.boolean('Encrypt. Without `certificate` each node makes [its own](web.md#tls).', {
+    otherwise: 'yes with a `certificate`, else no',
+    scoped: true,
+  }),
+  certificate: key.path(
+    'Certificate of this node with its chain, PEM. A renewed file is used within seconds.',
+    {scoped: true},
+  ),
+  key: key.path('Its key, mode 0600.', {scoped: true}),
+} as const;
+
+export interface WebAddress {
+  /** An IP address. Null for all addresses of the node. */
+  readonly host: string | null;
+  readonly port: number;
+}
+
+export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'look' | 'orders'> {
+  readonly listen: readonly WebAddress[];
+  /**
+   * The host names that browsers may use for this node, in lower case. Its IP addresses are always
+   * allowed.
+   */
+  readonly names: readonly string[];
+  /** Those of `names` that are not the name of another node. */
+  readonly ownNames: readonly string[];
+  /** The TLS certificate: given as files, or `own` if the node makes it. Null if TLS is off. */
+  readonly tls: WebFiles | 'own' | null;
+  readonly place: Place;
+}
+
+export interface WebFiles {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+const listenDefault: readonly WebAddress[] = [readAddress(webKeys.listen.default)!];
+
+/** Returns the settings that `ha web` uses if there is no `[web]` section. */
+export function defaultWeb(nodes: readonly string[]): WebConfig {
+  return {
+    listen: listenDefault,
+    user: webKeys.user.default,
+    look: webKeys.look.default,
+    orders: webKeys.orders.default,
+    ownNames: [],
+    tls: null,
+    names: namesOf(nodes),
+    place: {file: 'cluster.conf', line: 0},
+  };
+}
+
+export function readWeb(
+  section: IniSection,
+  nodes: readonly string[],
+  report: Report,
+): ReadonlyMap<NodeName, WebConfig> {
+  const values = readSection(section, webKeys, {report, nodes});
+  const read = (node: string): WebConfig => {
+    const place = values.placeOf('listen', node);
+    const listen = addressesIn(values.get('listen', node), place, report);
+    const tls = tlsOf(values, node, report);
+    const needsToken = values.get('orders', node) || values.get('look', node) === 'token';
+    if (needsToken && tls === null && listen.some(({host}) => !isLoopback(host))) {
+      const message =
+        '[web] listens on the network without TLS, so others can read and use the access tokens';
+      report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
+    }
+    const more = wordsIn(values.get('names', node) ?? '');
+    return {
+      listen,
+      user: values.get('user', node),
+      look: values.get('look', node),
+      orders: values.get('orders', node),
+      names: namesOf([...nodes, ...more]),
+      ownNames: namesOf([node, ...more]),
+      tls,
+      place,
+    };
+  };
+  return new Map(nodes.map((node) => [nodeName(node), read(node)]));
+}
+
+const isLoopback = (host: string | null): boolean => /^(?:127\.|::1$)/.test(host ?? '');
+
+function tlsOf(
+  values: Section<typeof webKeys>,
+  node: string,
+  report: Report,
+): WebFiles | 'own' | null {
+  const certificate = values.get('certificate', node);
+  const keyFile = values.get('key', node);
+  if ((certificate === null) !== (keyFile === null)) {
+    const [there, missing] = keyFile === null ? ['certificate', 'key'] : ['key', 'certificate'];
+    const place = values.placeOf(there as 'key', node);
+    report(
+      'HA_CONF_MISSING_KEY',
+      place,
+      `in [web], the key "${there}" also needs the key "${missing}"`,
+    );
+  }
+  const isOn = values.get('tls', node) ?? certificate !== null;
+  if (!isOn) return null;
+  return certificate === null || keyFile === null ? 'own' : {certificate, key: keyFile};
+}
+
+const namesOf = (names: readonly string[]): readonly string[] =>
+  names.map((name) => name.toLowerCase());
+
+function wordsIn(text: string): readonly string[] {
+  return text.split(/[\s,]+/).filter((word) => word !== '');
+}
+
+function addressesIn(text: string, place: Place, report: Report): readonly WebAddress[] {
+  const words = wordsIn(text);
+  const most = limits.cluster.webAddresses.most;
+  if (words.length > most) {
+    report(
+      'HA_CONF_TOO_MANY',
+      place,
+      `the key "listen" lists ${words.length} addresses, but the limit is ${most}`,
+    );
+  }
+  const found = words.slice(0, most).map(readAddress);
+  const wrong = found.indexOf(null);
+  if (wrong < 0 && words.length > 0) return found.filter((one) => one !== null);
+  const expected = 'ADDRESS:PORT, such as 127.0.0.1:7780, [::1]:7780 or *:7780';
+  const message = `"listen" must be ${expected}, but is ${quote(words[wrong] ?? '')}`;
+  report('HA_CONF_BAD_VALUE', place, message, `Write ${expected}.`);
+  return listenDefault;
+}
+
+/** Parses `ADDRESS:PORT`. A port alone means the loopback address, which is the safe default. */
+function readAddress(word: string): WebAddress | null {
+  const match = /^(?:(?:\[([0-9a-f:.]+)\]|(\d+(?:\.\d+){3})|(\*)):)?(\d{1,5})$/i.exec(word);
+  if (match === null) return null;
+  const [, six, four, all, digits] = match;
+  const port = Number(digits);
+  const isFour = four === undefined || four.split('.').every((part) => Number(part) <= 255);
+  if (port > 65_535 || !isFour || six?.includes(':') === false) return null;
+  return {host: all === undefined ? (six ?? four ?? '127.0.0.1') : null, port};
+}
