@@ -11,7 +11,7 @@ import {inTurn} from './process/in-turn.ts';
 import {orderEnd, type EndPorts} from './requests/order-end.ts';
 import type {ServiceManager} from './start/service-manager.ts';
 import {shutdownMs} from './start/shutdown-time.ts';
-import {Deadline} from '../base/host/deadline.ts';
+import {Deadline} from '../base/os/deadline.ts';
 
 /** Maximum time to close sockets and files at the end, ms. */
 const closeMsMax = 5_000;

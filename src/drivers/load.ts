@@ -73,7 +73,7 @@ const factories = new Map(
   ]),
 );
 
-export const storageCode = lazy('the code for storage', () => import('./layers/storage.ts'));
+export const storageCode = lazy('the code for storage', () => import('./storage/layers.ts'));
 
 export const needsStorageCode = ({type}: {readonly type: string}): boolean =>
   /^(?:disk|fs|sync)\b/.test(type);

@@ -8,7 +8,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {ScsiReservation} from '../../src/drivers/disk/scsireserv/type.ts';
-import {hostTree} from '../../src/drivers/disk/scsi-paths.ts';
+import {hostTree} from '../../src/drivers/disk/scsireserv/paths.ts';
 import {createScsiReservationDriver} from '../../src/drivers/disk/scsireserv/driver.ts';
 import {derivedKey, keyOf} from '../../src/base/common/reservation-key.ts';
 import {nodeName} from '../../src/base/common/ids.ts';

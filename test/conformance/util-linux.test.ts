@@ -6,7 +6,7 @@
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
 import {storage} from '../../src/base/os/linux/storage.ts';
 import {parseMountInfo} from '../../src/base/os/linux/mounts.ts';
-import {mountAt} from '../../src/drivers/fs/mount-table.ts';
+import {mountAt} from '../../src/drivers/kit/mount-table.ts';
 import {makeFolder, type Folder} from '../drivers/scripts.ts';
 import {canMount, inNamespace, type Said} from './in-namespace.ts';
 

@@ -11,7 +11,7 @@ import {nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {naming} from '../naming.ts';
 import {contextFor, isRunning, makeFolder, serviceOf, until, type Folder} from './scripts.ts';
 import {asDaemon} from '../../src/base/common/run-as.ts';
-import {Deadline} from '../../src/base/host/deadline.ts';
+import {Deadline} from '../../src/base/os/deadline.ts';
 
 /** Lets each deadline of this length last an hour, until the test ends. */
 function stretch(limitMs: number) {

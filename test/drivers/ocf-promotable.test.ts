@@ -3,7 +3,7 @@
 import {mkdir} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
-import {Board} from '../../src/drivers/app/ocf/promotable/board.ts';
+import {Board} from '../../src/drivers/app/ocf/board.ts';
 import {createOcfDriver} from '../../src/drivers/app/ocf/driver.ts';
 import type {OcfResource} from '../../src/drivers/app/ocf/type.ts';
 import {accept, twoLinks} from '../config/support.ts';

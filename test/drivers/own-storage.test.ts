@@ -2,7 +2,7 @@
 
 import {afterEach, beforeEach, expect, it} from 'vitest';
 import type {DriverHost} from '../../src/drivers/kit/call.ts';
-import {OwnStorage, storageIdsOf} from '../../src/drivers/layers/own-storage.ts';
+import {OwnStorage, storageIdsOf} from '../../src/drivers/storage/own-storage.ts';
 import {answer} from '../../src/drivers/kit/verdict.ts';
 import type {Driver} from '../../src/failover/types.ts';
 import type {StorageIds} from '../../src/base/common/disk-source.ts';

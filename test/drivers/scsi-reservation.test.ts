@@ -3,7 +3,7 @@
 import {mkdir, rm, symlink} from 'node:fs/promises';
 import {join} from 'node:path';
 import {afterAll, beforeAll, beforeEach, describe, expect, test} from 'vitest';
-import {findLun, hostTree, type HostTree} from '../../src/drivers/disk/scsi-paths.ts';
+import {findLun, hostTree, type HostTree} from '../../src/drivers/disk/scsireserv/paths.ts';
 import {createScsiReservationDriver} from '../../src/drivers/disk/scsireserv/driver.ts';
 import {wordsOf} from '../../src/drivers/disk/scsireserv/tool.ts';
 import {keyOf} from '../../src/base/common/reservation-key.ts';

@@ -18,7 +18,7 @@ import {judgeSights} from '../../src/drivers/disk/hast/judge.ts';
 import {parseCarpLines} from '../../src/base/host/carp/ifconfig-text.ts';
 import {parsePs} from '../../src/base/os/ps-table.ts';
 import {hintOfIp, hintOfUdev} from '../../src/base/os/linux/events.ts';
-import type {Interface} from '../../src/drivers/ip/interfaces.ts';
+import type {Interface} from '../../src/drivers/kit/network/interfaces.ts';
 import {parseIfconfig} from '../../src/base/os/freebsd/network.ts';
 import {parseIpJson} from '../../src/base/os/linux/parse-ip-json.ts';
 import {parseKeys, parseReservation} from '../../src/drivers/disk/scsireserv/text.ts';

@@ -1,6 +1,6 @@
 import {getEventListeners, once} from 'node:events';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
-import {Deadline} from '../../src/base/host/deadline.ts';
+import {Deadline} from '../../src/base/os/deadline.ts';
 
 const never = new Promise<string>(() => {});
 

@@ -6,7 +6,7 @@ import {dirname, join} from 'node:path';
 import {afterAll, describe, expect, it} from 'vitest';
 import {importLines} from '../../src/cli/output/import-lines.ts';
 import {readOpensvc} from '../../src/operator/import/io/read-opensvc.ts';
-import {writeImported} from '../../src/operator/import/io/write-files.ts';
+import {writeImported} from '../../src/cli/first-steps/write-imported.ts';
 import type {Imported} from '../../src/operator/import/types.ts';
 import {naming} from '../naming.ts';
 

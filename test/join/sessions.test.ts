@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {PassThrough} from 'node:stream';
 import {expect, it, onTestFinished} from 'vitest';
 import {Channel} from '../../src/operator/join/io/channel.ts';
-import {stageFiles} from '../../src/operator/join/io/guest-files.ts';
+import {stageFiles} from '../../src/cli/first-steps/guest-files.ts';
 import {accept, welcome, type Admission} from '../../src/operator/join/io/sessions.ts';
 import {knock} from '../../src/operator/join/io/tls.ts';
 import {joinProtocol, parseMessage, type Introduction} from '../../src/operator/join/messages.ts';

@@ -55,7 +55,7 @@ export const retries: readonly Defect[] = [
   },
   {
     name: 'a look for a conflict passes for a node that takes the address',
-    file: 'drivers/ip/neighbour-packets.ts',
+    file: 'drivers/kit/network/neighbour-packets.ts',
     find: 'own, sender, target: address}',
     replace: 'own, sender: sender.map(() => 0), target: address}',
     by: {test: 'test/drivers/ip/neighbour-packets.test.ts', title: 'a look of another node'},

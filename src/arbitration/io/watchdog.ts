@@ -10,7 +10,7 @@ import type {WatchdogDevice} from '../../base/os/parts/watchdog.ts';
 import {system} from '../../base/os/system.ts';
 import {resetsNothing} from '../watchdog-drivers.ts';
 import {gradeWatchdog, type WatchdogNature, type WatchdogReport} from '../watchdog.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 const {watchdog} = system;
 

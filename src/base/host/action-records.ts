@@ -11,7 +11,7 @@ import {join} from 'node:path';
 import {foundIn, readActionLines} from './action-lines.ts';
 import type {ActionFacts, ActionLine, FoundAction} from './action-lines.ts';
 import {startedOf} from './process-table.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /** Every process of an action gets this variable with the id of the action. */
 export const markName = 'HA_ACTION_ID';

@@ -11,7 +11,7 @@ import {oneAtATime} from './inspection-lanes.ts';
 import {lastLine} from './output.ts';
 import {recentChecks} from './recent-checks.ts';
 import {run, type RunResult} from './run.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /** Maximum length of the metadata. Among Debian's agents, the longest metadata is 11 kB. */
 const outputBytesMax = 256 * 1_024;

@@ -1,7 +1,7 @@
 /** Timeouts for calls that may hang in the kernel. */
 
 import {oneAtATime} from './inspection-lanes.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /**
  * Calls `ask` and returns its result, or `late` after `deadlineMs`. If an earlier call with the

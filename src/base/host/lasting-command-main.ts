@@ -11,7 +11,7 @@ import {formatDuration} from '../common/duration.ts';
 import {replaceDurably} from './durable-file.ts';
 import {fixedPath} from './fixed-path.ts';
 import type {LastingEnd, LastingOrder} from './lasting-command.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /** The output begins anew above this size, so that it can not fill the disk of the state. */
 const outputBytesMax = 16 * 1_024 * 1_024;

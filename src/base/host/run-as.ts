@@ -8,7 +8,7 @@ import {err, ok, type Result} from '../common/result.ts';
 import {system} from '../os/system.ts';
 import {lastLine} from './output.ts';
 import {run, type RunResult} from './run.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /** Timeout for looking up a group, ms. The lookup may query a directory server on the network. */
 const lookUpMs = 5_000;

@@ -19,7 +19,7 @@ import {spawnChildIfAny} from './spawn-child.ts';
 import {recentChecks} from './recent-checks.ts';
 import {inSpawnLane} from './spawn-lanes.ts';
 import {nextTurn, spawnTurn} from './spawn-turn.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 export interface RunOptions {
   /**

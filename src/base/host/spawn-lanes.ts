@@ -4,7 +4,7 @@
  */
 
 import {Places} from '../common/places.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 /**
  * At most four spawns run at a time. The daemon has sixteen threads, so enough remain for other

@@ -10,7 +10,7 @@
 import {createHash} from 'node:crypto';
 import type {Client, ClientChannel, ConnectConfig, ServerHostKeyAlgorithm} from 'ssh2';
 import {readPrivateKey} from './secret-file.ts';
-import {Deadline} from './deadline.ts';
+import {Deadline} from '../os/deadline.ts';
 
 export interface SshTarget {
   readonly host: string;

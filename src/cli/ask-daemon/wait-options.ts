@@ -11,7 +11,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import type {World} from '../terminal/process-context.ts';
 import {misuse} from '../command-line/usage.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface Patience {
   /** Longest wait in ms, or null for no limit. */

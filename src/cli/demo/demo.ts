@@ -28,7 +28,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {picture, summary, wrap, type Scene} from './picture.ts';
 import {story, type Step} from './steps.ts';
 import {World} from './world.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /** The minimum terminal size for the live display. A smaller terminal gets plain lines. */
 const rowsMin = 24;

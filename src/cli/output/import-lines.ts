@@ -4,7 +4,7 @@
  */
 
 import type {Finding} from '../../config/findings/place.ts';
-import type {Written} from '../../operator/import/io/write-files.ts';
+import type {Written} from '../first-steps/write-imported.ts';
 import type {Imported, ImportNote} from '../../operator/import/types.ts';
 import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
 import {findingLines} from '../config/config-lines.ts';

@@ -14,7 +14,7 @@ import {readOpenha} from '../../operator/import/io/read-openha.ts';
 import {readOpensvc} from '../../operator/import/io/read-opensvc.ts';
 import {readPacemaker} from '../../operator/import/io/read-pacemaker.ts';
 import type {SourceOptions} from '../../operator/import/io/source.ts';
-import {writeImported, type Written} from '../../operator/import/io/write-files.ts';
+import {writeImported, type Written} from '../first-steps/write-imported.ts';
 import type {Imported} from '../../operator/import/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ok, type Result} from '../../base/common/result.ts';

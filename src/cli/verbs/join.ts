@@ -5,7 +5,7 @@ import {hostname} from 'node:os';
 import {resolve} from 'node:path';
 import {talk} from '../../base/host/talk.ts';
 import {Channel} from '../../operator/join/io/channel.ts';
-import {stageFiles} from '../../operator/join/io/guest-files.ts';
+import {stageFiles} from '../first-steps/guest-files.ts';
 import {accept} from '../../operator/join/io/sessions.ts';
 import {joinPort, knock, type Line} from '../../operator/join/io/tls.ts';
 import {readCode} from '../../operator/join/code.ts';

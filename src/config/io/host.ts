@@ -27,7 +27,7 @@ import {whyNoPower} from '../../base/common/fence-agent.ts';
 import {readStoredFiles} from '../../base/host/stored-files.ts';
 import type {StoredValue} from '../../base/common/stored-values.ts';
 import {storedKey} from '../check/stored.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {readUnitFacts, unitProperties} from '../../drivers/app/systemd/config/check-host.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import type {ForeignWriter} from '../../base/common/foreign-writer.ts';

@@ -15,7 +15,7 @@ import type {ConfigOutcome} from '../outcome.ts';
 import {mapBounded} from './bounded.ts';
 import {deviceFact} from './host.ts';
 import {platform} from '../../base/os/platform.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 const deadlineMs = 5_000;
 const parallelMax = 8;

@@ -41,7 +41,7 @@ import {system} from '../../base/os/system.ts';
 import {interfaceNames} from '../../base/host/interface-state.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';
 import {platform} from '../../base/os/platform.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {collectFindings} from '../findings/collect.ts';
 
 export interface ReadOptions {

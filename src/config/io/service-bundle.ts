@@ -16,7 +16,7 @@ import {
 import {fileBytesMax} from '../findings/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {isMissing, readBounded, reasonOf} from './bounded.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /** The read timeout in ms, so that a hung file system does not block a transfer. */
 const readMs = 10_000;

@@ -7,7 +7,7 @@ import {areGenerations, filesOf, headOf, type Generation, type History} from '..
 import {digestOf, foldersAbove, isFolder, sumOf, sumsIn, type Contents} from '../files/marks.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /** A history that a node is to take. */
 export interface Offer {

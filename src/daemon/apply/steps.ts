@@ -11,7 +11,7 @@ import {ownState, type NodeFiles} from '../files/node-state.ts';
 import {messageOf, refusal, type Refusal} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface StepValues {
   readonly lock: NodeFiles;

@@ -4,7 +4,7 @@ import {settled} from '../../base/host/faults.ts';
 import {acceptedOf, keepAccepted, noteUse} from './accepted-files.ts';
 import type {Log} from '../log/log.ts';
 import type {Conf} from './read-conf.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /**
  * The interval in ms at which the daemon records that it still uses the configuration. A failed

@@ -12,7 +12,7 @@ import {isDeepStrictEqual} from 'node:util';
 import {deserialize, serialize} from 'node:v8';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {deepFreeze} from '../../config/deep-freeze.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';

@@ -13,7 +13,7 @@ import type {Finding, Heard, NodeFiles, StateAnswer} from './node-state.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, messageOf, type ApplyPorts} from './ports.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface SurveyParts {
   readonly ports: ApplyPorts;

@@ -9,7 +9,7 @@ import {isBackup} from '../../config/edit/bundle.ts';
 import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
 import {fileBytesMax} from '../../config/findings/limits.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {apart} from '../../base/host/faults.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';

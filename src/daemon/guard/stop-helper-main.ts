@@ -18,7 +18,7 @@ import type {ToStopHelper} from '../../guard/messages.ts';
 import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {unpack, type StopHelperSetup} from './parcel.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 const setup = JSON.parse(process.argv[2]!) as StopHelperSetup;
 const {driverFor, runTriggers} = createRegistry(setup);

@@ -6,7 +6,7 @@
 import {performance} from 'node:perf_hooks';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
-import {Announcer} from '../../drivers/ip/announce.ts';
+import {Announcer} from '../../drivers/kit/network/announce.ts';
 import {engineName, type Engine} from '../../engine/index.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceName} from '../../base/common/ids.ts';

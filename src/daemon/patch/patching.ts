@@ -19,7 +19,7 @@ import {OtherNodes} from '../requests/other-nodes.ts';
 import {nobody, type Origin, type RequestPorts} from '../requests/request-ports.ts';
 import {Patcher, type PatchEnd, type PatcherPorts} from './patcher.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 interface PatchingSetup {
   readonly state: string;

@@ -2,7 +2,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {Deadline} from '../../base/host/deadline.ts';
+import type {Deadline} from '../../base/os/deadline.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {Reply} from '../../operator/control/io/session.ts';

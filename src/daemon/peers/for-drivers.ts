@@ -8,9 +8,9 @@ import {rolesOf} from '../../state/roles.ts';
 import type {Operation} from '../../operator/control/types.ts';
 import type {ServiceLine} from '../../failover/io/runner.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {anyText, entries, list, only, readOrNull} from '../../base/common/fields.ts';
-import {readInterfaces} from '../../drivers/ip/read-interfaces.ts';
+import {readInterfaces} from '../../drivers/kit/network/read-interfaces.ts';
 
 interface Ports extends PeerPorts {
   readonly log: (line: ServiceLine) => void;

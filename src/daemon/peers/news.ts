@@ -20,7 +20,7 @@ import {
 import {digestText} from '../../base/common/hash.ts';
 import {readHostId, type HostId} from '../../base/common/host-id.ts';
 import {serviceName, type NodeName} from '../../base/common/ids.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/check/pools.ts';

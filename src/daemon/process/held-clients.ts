@@ -16,7 +16,7 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import {parseAddress} from '../../base/common/ip-address.ts';
 import type {Holds} from '../../base/os/parts/holds.ts';
 import {system} from '../../base/os/system.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {begun, restOf} from '../../drivers/kit/context.ts';
 import {startRank} from '../../drivers/traits.ts';
 

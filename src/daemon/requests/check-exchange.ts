@@ -15,7 +15,7 @@ import type {AgedCheck} from '../../base/common/readiness.ts';
 import type {RequestPorts} from './request-ports.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 const againMs = 2_000;
 /** So many known texts of a node are renewed in one round, the oldest first. */

@@ -19,7 +19,7 @@ import {restartedWithStandbys, restartStandbysFirst, standbysRefusal} from './st
 import {isLogRecord, type LogRecord} from '../../operator/status/log-line.ts';
 import {askPeer, dataOf, type PeerPorts} from '../peers/ask-peer.ts';
 import {expecting, fitting, number, object, or, readOrNull} from '../../base/common/fields.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /**
  * How long a cluster-wide stop waits for the passive nodes to confirm that they will not take over

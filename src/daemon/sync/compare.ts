@@ -20,7 +20,7 @@ import type {Tree} from '../files/tree.ts';
 import {bundleEntries, clusterEntries} from './entries.ts';
 import {membersOf, type SyncPorts} from './ports.ts';
 import {anyText, entries, number, object, readOrNull} from '../../base/common/fields.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {askPeer, dataOf} from '../peers/ask-peer.ts';
 import {sumOfAlarms, toldAlarms, type PeerNews} from '../peers/news.ts';
 import {Poller} from '../peers/poller.ts';

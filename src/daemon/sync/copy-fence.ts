@@ -23,7 +23,7 @@ import {isSameHost, type NodeName, type ServiceName} from '../../base/common/ids
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Log} from '../log/log.ts';
 import {askPeer, type PeerAnswer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface CopyFencePorts {
   readonly node: NodeName;

@@ -10,7 +10,7 @@
 import type {ActionName} from '../../config/section/action-keys.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {aroundService} from '../../drivers/service/triggers.ts';
-import type {Around, Between, Work} from '../../drivers/layers/triggers.ts';
+import type {Around, Between, Work} from '../../drivers/kit/triggers.ts';
 import {unmetOf} from '../../failover/conditions.ts';
 import type {DriverContext, ServiceProbe, StepOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

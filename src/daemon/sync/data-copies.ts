@@ -39,7 +39,7 @@ import type {End, SyncPorts} from './ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;

@@ -29,7 +29,7 @@ import {bundleEntries} from './entries.ts';
 import {membersOf, type End, type SyncPorts} from './ports.ts';
 import {readInChild} from '../files/reader.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export type Offer = Extract<Request, {readonly op: 'sync-offer'}>;
 

@@ -15,7 +15,7 @@ import {SavedMap} from '../../base/host/saved-map.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import {type End, type SyncPorts} from './ports.ts';
 import {askPeer} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /** How long a receiver may take to read, check, write and load the files, ms. */
 const offerMs = 120_000;

@@ -21,7 +21,7 @@ import type {JobRun, TaskView} from '../../base/common/schedule/types.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
 import {Timetable, type Entry} from './timetable.ts';
 import {askPeer, dataOf} from '../peers/ask-peer.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /**
  * Maximum number of tasks that run at the same time, for all services together. The limit keeps

@@ -4,7 +4,7 @@ import {unkillableMs} from '../../base/common/ending.ts';
 import {markName, type ActionRecord} from '../../base/host/action-records.ts';
 import {endGroup, signalGroup} from '../../base/host/process-group.ts';
 import {readProcesses, type ProcessSeen} from '../../base/host/process-table.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface Remains {
   readonly records: readonly ActionRecord[];

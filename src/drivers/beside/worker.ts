@@ -44,7 +44,7 @@ export class Worker {
       this.runs.get(news.run)?.hear(news);
     });
     this.#helper = startHelper({
-      script: programUrl(new URL('./worker-process.js', import.meta.url)),
+      script: programUrl(new URL('../worker-process.js', import.meta.url)),
       flags: ['--max-old-space-size=768', '--max-semi-space-size=2', '--disable-sigusr1'],
       argument: `${process.pid}`,
       environment: {[markName]: this.mark},

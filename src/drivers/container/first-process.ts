@@ -6,7 +6,7 @@
 import type {ResourceConfig} from '../../config/types.ts';
 import {call} from '../kit/call.ts';
 import {sentence} from '../kit/outcome.ts';
-import {containerOf, lxcPlace} from './enter.ts';
+import {containerOf, lxcPlace} from '../kit/enter-container.ts';
 import {engineOf} from './engine.ts';
 import type {Act} from '../kit/act.ts';
 

@@ -9,7 +9,7 @@ import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts'
 import {emptyKillTarget} from '../../base/common/kill-target.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
-import {containerOf} from './enter.ts';
+import {containerOf} from '../kit/enter-container.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
 import {begun, restOf} from '../kit/context.ts';
 

@@ -8,7 +8,7 @@ import {commandLine} from '../../base/common/shell-word.ts';
 import {call} from '../kit/call.ts';
 import {refused, sentence, type Untimed} from '../kit/outcome.ts';
 import type {PlaceJob} from './place.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 interface FreezeJob extends PlaceJob {
   readonly resource: PlaceJob['resource'] & {

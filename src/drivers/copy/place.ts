@@ -12,7 +12,7 @@ import {remoteOptions} from '../../base/common/remote-shell.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {call, type Call, type DriverHost} from '../kit/call.ts';
 import type {TellProgress} from './copier.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import type {ActContext} from '../kit/context.ts';
 import type {Ran} from '../kit/outcome.ts';
 

@@ -23,7 +23,7 @@ import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {readSecret} from '../../base/host/secret-file.ts';
 import {sentence} from '../kit/outcome.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface FencePorts {
   /** Writes lines to the log. They contain no secrets. */

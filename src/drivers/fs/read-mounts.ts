@@ -5,7 +5,7 @@ import {inTime} from '../../base/host/in-time.ts';
 import {sharedRead} from '../kit/shared-read.ts';
 import {system} from '../../base/os/system.ts';
 import {query} from '../../base/host/query.ts';
-import type {Mount} from './mount-table.ts';
+import type {Mount} from '../kit/mount-table.ts';
 
 /** The mounts, or an error message that says why they could not be read. */
 export type MountsRead = readonly Mount[] | string;

@@ -13,7 +13,7 @@ import {sentence} from '../kit/outcome.ts';
 import {forceCommand, unmountCommand} from './commands.ts';
 import type {Holder} from '../../base/os/parts/storage.ts';
 import {holdersOf, holdersText} from './holders.ts';
-import {mountAt, mountsBelow} from './mount-table.ts';
+import {mountAt, mountsBelow} from '../kit/mount-table.ts';
 import type {MountPlace} from './place.ts';
 import {mountAnswers} from './read-mounts.ts';
 import type {Act} from '../kit/act.ts';

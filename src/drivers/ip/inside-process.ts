@@ -5,10 +5,10 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from './address/type.ts';
 import {nodeName} from '../../base/common/ids.ts';
-import {Announcer} from './announce.ts';
+import {Announcer} from '../kit/network/announce.ts';
 import {insideCodes, taskVariable, type InsideTask} from './inside.ts';
 import {createIpDriver} from './address/driver.ts';
-import {readInterfaces} from './read-interfaces.ts';
+import {readInterfaces} from '../kit/network/read-interfaces.ts';
 
 /** A process is too dear for a whole series: it ends after the first five announcements. */
 const announcedMs = 6_000;

@@ -16,7 +16,7 @@ import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
 import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
 import {answer} from '../kit/verdict.ts';
-import {parseIfInet6} from './read-interfaces.ts';
+import {parseIfInet6} from '../kit/network/read-interfaces.ts';
 import {enterNetwork, netFile} from '../../base/os/linux/network-files.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
 import type {Act} from '../kit/act.ts';

@@ -7,7 +7,7 @@
 import {Resolver} from 'node:dns/promises';
 import {readFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import type {Deadline} from '../../base/host/deadline.ts';
+import type {Deadline} from '../../base/os/deadline.ts';
 
 /**
  * `none`: the servers have answered that the name has no address. `unanswered`: it is unknown

@@ -8,8 +8,8 @@ import {ready, unknown} from '../kit/ready/answers.ts';
 import {withTools} from '../kit/ready/programs.ts';
 import {unlessProvided} from '../kit/ready/provided.ts';
 import {recentReads} from '../kit/shared-read.ts';
-import type {Interface} from './interfaces.ts';
-import {listCommand, readInterfaces} from './read-interfaces.ts';
+import type {Interface} from '../kit/network/interfaces.ts';
+import {listCommand, readInterfaces} from '../kit/network/read-interfaces.ts';
 import {system} from '../../base/os/system.ts';
 import type {Act} from '../kit/act.ts';
 

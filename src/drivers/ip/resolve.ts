@@ -10,7 +10,7 @@
 import {readFile, rename, writeFile} from 'node:fs/promises';
 import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {askServers, type Patience} from './name-servers.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 /** Maximum number of cached names. At this limit, a name whose address is not in use is evicted. */
 const namesMax = 4_096;

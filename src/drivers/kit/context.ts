@@ -4,7 +4,7 @@
  * time that is already spent.
  */
 
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import type {DriverContext} from '../../failover/types.ts';
 
 export type ActContext<Given extends DriverContext = DriverContext> = Omit<Given, 'deadlineMs'> & {

@@ -8,7 +8,7 @@ import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.
 import {printable} from '../../base/host/output.ts';
 import {killGroup} from '../../base/host/process-set.ts';
 import type {Untimed} from './outcome.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import type {ActContext} from './context.ts';
 
 export interface Ending {

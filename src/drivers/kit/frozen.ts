@@ -11,7 +11,7 @@ import {isToldToFreeze} from '../../base/host/freezer.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import {kill} from '../../base/host/kill.ts';
 import {answer} from './verdict.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 type Held = Pick<KillTarget, 'commands' | 'processes'>;
 

@@ -4,7 +4,7 @@
  */
 
 import type {DriverContext, StepOutcome} from '../../failover/types.ts';
-import type {Deadline} from '../../base/host/deadline.ts';
+import type {Deadline} from '../../base/os/deadline.ts';
 import type {Untimed} from './outcome.ts';
 
 interface Run {

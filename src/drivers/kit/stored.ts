@@ -7,7 +7,7 @@ import type {WithStored} from '../../config/declare/stored.ts';
 import {storedPath} from '../../base/common/stored-values.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {readStoredFiles, type Variable} from '../../base/host/stored-files.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export interface StoredVariables {
   /** The variables that could be read. */

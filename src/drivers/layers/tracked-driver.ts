@@ -28,7 +28,7 @@ import {
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
 import {Strays} from '../kit/strays.ts';
-import {HandedUnits} from '../app/systemd/handed.ts';
+import {HandedUnits} from './handed-units.ts';
 import {answer} from '../kit/verdict.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {begun} from '../kit/context.ts';

@@ -7,7 +7,7 @@
 import type {StepOutcome, TriggerCall} from '../../failover/types.ts';
 import {resourceId} from '../../base/common/ids.ts';
 import type {DriverHost} from '../kit/call.ts';
-import {isStuck, runSide, type Around} from '../layers/triggers.ts';
+import {isStuck, runSide, type Around} from '../kit/triggers.ts';
 
 /** A placeholder resource id for the service's own commands, which belong to no resource. */
 export const serviceRid = resourceId('service');

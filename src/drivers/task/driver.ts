@@ -17,10 +17,10 @@ import {keyOf} from '../kit/resource-groups.ts';
 import {Runs} from '../kit/runs.ts';
 import {aroundService} from '../service/triggers.ts';
 import {storedVariables, withStored} from '../kit/stored.ts';
-import {actBetween} from '../layers/triggers.ts';
+import {actBetween} from '../kit/triggers.ts';
 import {neutral} from '../kit/verdict.ts';
 import {unmeasured} from '../kit/ready/answers.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {defineDriver, actOf, type Act, type DefinedDriver} from '../kit/act.ts';
 import {stepOf} from '../kit/context.ts';
 

@@ -11,7 +11,7 @@ import {readBootId} from '../../base/host/boot-id.ts';
 import {loadSocketCalls} from '../../base/os/libc-socket.ts';
 import {holdObstacle} from '../../base/host/packet-filter.ts';
 import {readProcesses} from '../../base/host/process-table.ts';
-import {readInterfaces} from '../../drivers/ip/read-interfaces.ts';
+import {readInterfaces} from '../../drivers/kit/network/read-interfaces.ts';
 import {ownPort} from '../../base/common/connection.ts';
 import {system} from '../../base/os/system.ts';
 import {verdict, type Trial} from './trial.ts';

@@ -8,7 +8,7 @@ import {overseeRuns, run, type RunOptions, type RunResult} from '../../base/host
 import type {DriverContext} from '../../failover/types.ts';
 import {listBytesMax} from '../../base/common/limits.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 
 export type Result = 'as-expected' | 'differs' | 'not-installed' | 'not-tried';
 export type Verdict = readonly [Result, string];

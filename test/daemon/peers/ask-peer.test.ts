@@ -1,7 +1,7 @@
 import {expect, test, vi} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import {Deadline} from '../../../src/base/host/deadline.ts';
+import {Deadline} from '../../../src/base/os/deadline.ts';
 import {askPeer, dataOf, type PeerPorts} from '../../../src/daemon/peers/ask-peer.ts';
 
 type Client = NonNullable<ReturnType<PeerPorts['peer']>>;

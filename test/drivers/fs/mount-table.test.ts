@@ -1,16 +1,16 @@
 import {describe, expect, it} from 'vitest';
 import type {FsResource} from '../../../src/drivers/fs/mount/type.ts';
 import {baseDefaults} from '../../../src/config/declare/base.ts';
-import type {Identity} from '../../../src/drivers/fs/device-identity.ts';
+import type {Identity} from '../../../src/drivers/kit/device-identity.ts';
 import {parseMountInfo} from '../../../src/base/os/linux/mounts.ts';
-import {numbersOf} from '../../../src/drivers/fs/device-identity.ts';
+import {numbersOf} from '../../../src/drivers/kit/device-identity.ts';
 import {judgeMount, subvolumesBeside} from '../../../src/drivers/fs/mount/judge-mount.ts';
 import {
   bindIdentity,
   mountAround,
   mountAt,
   mountsBelow,
-} from '../../../src/drivers/fs/mount-table.ts';
+} from '../../../src/drivers/kit/mount-table.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 
 /** As Linux 6 prints it; the ninth line has an optional field less, the tenth one more. */

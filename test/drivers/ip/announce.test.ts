@@ -1,8 +1,11 @@
 /** When an address is announced, and when it must not be. The clock and the link are replaced. */
 
 import {afterEach, beforeEach, describe, expect, it, vi} from 'vitest';
-import {Announcer} from '../../../src/drivers/ip/announce.ts';
-import {announcementFrames, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
+import {Announcer} from '../../../src/drivers/kit/network/announce.ts';
+import {
+  announcementFrames,
+  hardwareBytes,
+} from '../../../src/drivers/kit/network/neighbour-packets.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
 import {hintOfIp} from '../../../src/base/os/linux/events.ts';

@@ -6,7 +6,7 @@ import {
   claimant,
   hardwareBytes,
   neighbourAdvertisement,
-} from '../../../src/drivers/ip/neighbour-packets.ts';
+} from '../../../src/drivers/kit/network/neighbour-packets.ts';
 
 const own = hardwareBytes('02:00:0a:32:00:01')!;
 const other = hardwareBytes('02:00:0a:32:00:02')!;

@@ -6,8 +6,11 @@
 
 import {describe, expect, it} from 'vitest';
 import {openArp} from '../../../src/base/os/linux/link-socket.ts';
-import {arpAnnouncements, hardwareBytes} from '../../../src/drivers/ip/neighbour-packets.ts';
-import {neighboursOn} from '../../../src/drivers/ip/neighbours.ts';
+import {
+  arpAnnouncements,
+  hardwareBytes,
+} from '../../../src/drivers/kit/network/neighbour-packets.ts';
+import {neighboursOn} from '../../../src/drivers/kit/network/neighbours.ts';
 import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
 import {naming} from '../../naming.ts';
 

@@ -1,9 +1,9 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
-import {findAddress, type Interface} from '../../../src/drivers/ip/interfaces.ts';
+import {findAddress, type Interface} from '../../../src/drivers/kit/network/interfaces.ts';
 import {parseIfconfig} from '../../../src/base/os/freebsd/network.ts';
 import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
-import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/ip/read-interfaces.ts';
+import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/kit/network/read-interfaces.ts';
 import {addressInHosts} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 

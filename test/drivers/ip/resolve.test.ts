@@ -6,7 +6,7 @@ import {searched} from '../../../src/drivers/ip/name-servers.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
 import {NameServer, type NameRow} from '../../emulators/name-server.ts';
-import {Deadline} from '../../../src/base/host/deadline.ts';
+import {Deadline} from '../../../src/base/os/deadline.ts';
 
 const patience = {deadline: Deadline.in(3_600_000), signal: new AbortController().signal};
 const text = (found: IpAddress | string): string =>

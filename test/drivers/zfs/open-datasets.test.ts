@@ -12,11 +12,11 @@ import {faultOfTransfer} from '../../../src/drivers/copy/zfs/rules/transfer-faul
 import {naming} from '../../naming.ts';
 import {contextFor, fsResource, makeFolder, serviceOf, type Folder} from '../scripts.ts';
 import {zfsCopy} from '../sync/zfs-rig.ts';
-import {Deadline} from '../../../src/base/host/deadline.ts';
+import {Deadline} from '../../../src/base/os/deadline.ts';
 
 /** The device of a volume is there from the look with the number `comesAt` on. */
 const device = vi.hoisted(() => ({looks: 0, comesAt: 1}));
-vi.mock('../../../src/drivers/fs/device-identity.ts', async (real) => ({
+vi.mock('../../../src/drivers/kit/device-identity.ts', async (real) => ({
   ...(await real<object>()),
   identify: async () => {
     device.looks += 1;

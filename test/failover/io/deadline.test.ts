@@ -9,7 +9,7 @@ import type {Driver, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {driverOf, makeRig, type Rig} from './rig.ts';
-import {Deadline} from '../../../src/base/host/deadline.ts';
+import {Deadline} from '../../../src/base/os/deadline.ts';
 
 let folder: Folder;
 let rig: Rig | null = null;

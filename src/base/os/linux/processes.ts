@@ -11,7 +11,7 @@ import {
 } from '../parts/processes.ts';
 import {readEach} from '../read-each.ts';
 import {loadLibcSpawn} from './libc-spawn.ts';
-import {Deadline} from '../../host/deadline.ts';
+import {Deadline} from '../deadline.ts';
 
 /** How long to wait for the environment of a process in uninterruptible sleep, ms. */
 const stuckMsMax = 250;

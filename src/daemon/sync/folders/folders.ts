@@ -24,7 +24,7 @@ import {FolderRecords} from './records.ts';
 import {FolderSender, type Foreign, type Hindrance, type Round} from './sender.ts';
 import {FolderStanding} from './standing.ts';
 import {askPeer} from '../../peers/ask-peer.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck'> {
   readonly runs: Pick<LastRuns, 'of'>;

@@ -6,7 +6,7 @@
  */
 
 import {copyReceivers} from '../../../base/common/copy-receivers.ts';
-import {neverWholeText} from '../../../drivers/copy/origin.ts';
+import {neverWholeText} from '../../../drivers/kit/last-run.ts';
 import {refused, type Untimed} from '../../../drivers/kit/outcome.ts';
 import type {DriverContext} from '../../../failover/types.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';

@@ -9,7 +9,7 @@
 
 import {createHash} from 'node:crypto';
 import {isDisasterNode} from '../../../config/times/sites.ts';
-import {isWithin} from '../../../drivers/fs/mount-table.ts';
+import {isWithin} from '../../../drivers/kit/mount-table.ts';
 import {printable} from '../../../base/host/output.ts';
 import type {CopyOutcome, Replaced} from '../../../drivers/copy/copier.ts';
 import type {DriverContext} from '../../../failover/types.ts';

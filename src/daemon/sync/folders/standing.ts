@@ -2,8 +2,8 @@
 
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/copy/origin.ts';
-import type {Held, Scheduled} from '../../../drivers/copy/origin.ts';
+import {scheduledReadiness, senderOf, withoutSender} from '../../../drivers/kit/last-run.ts';
+import type {Held, Scheduled} from '../../../drivers/kit/last-run.ts';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';

@@ -32,7 +32,7 @@ import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {stepOf, type ActContext} from '../../kit/context.ts';
 import {lstat, readlink} from 'node:fs/promises';
 import {dirname, resolve} from 'node:path';
-import {mountAt} from '../../fs/mount-table.ts';
+import {mountAt} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 

@@ -3,7 +3,7 @@
 import type {AgentNotice} from '../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Role} from './promotable/board.ts';
+import type {Role} from './board.ts';
 import type {OcfResource} from './type.ts';
 
 export type Variables = Readonly<Record<string, string>>;

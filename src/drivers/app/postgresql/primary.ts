@@ -15,7 +15,7 @@ import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isCovered, overridden, toAwait} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
 const soonMs = 1_000;

@@ -14,7 +14,7 @@ import type {Memory} from './memory.ts';
 import {lookCommands, readLook, type Look} from './rules/look.ts';
 import {connectionTo, type Site} from './rules/settings.ts';
 import type {PostgresqlResource} from './type.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
 import {stepOf, type ActContext} from '../../kit/context.ts';
 

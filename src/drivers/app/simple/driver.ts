@@ -34,7 +34,7 @@ import {keyOf, marksOf} from '../../kit/resource-groups.ts';
 import {storedVariables, withStored, type StoredVariables} from '../../kit/stored.ts';
 import {answer, verdictByCodes, verdictOf} from '../../kit/verdict.ts';
 import {commandReady} from '../../kit/ready/programs.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {stepOf} from '../../kit/context.ts';
 

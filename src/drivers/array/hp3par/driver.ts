@@ -22,7 +22,7 @@ import type {
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {lastRunOf} from '../../copy/origin.ts';
+import {lastRunOf} from '../../kit/last-run.ts';
 import {timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {defineDriver, actOf, type Act, type DefinedDriver} from '../../kit/act.ts';

@@ -7,7 +7,7 @@ import {run} from '../../../base/host/run.ts';
 import {datesFault, identityOf} from '../../../base/host/tls-identity.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {groupsFor} from './proxy-process.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export interface ProxyCheck {
   /** Why this process could not start the proxy, or why no client would accept it. */

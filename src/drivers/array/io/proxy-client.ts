@@ -10,7 +10,7 @@ import type {TLSSocket} from 'node:tls';
 import type {ArrayAccess} from '../config/array.ts';
 import {formOf, proxyPath, readReply} from '../rules/proxy-wire.ts';
 import type {Attempt, Way} from './attempt.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export interface ProxiedArray {
   readonly array: string;

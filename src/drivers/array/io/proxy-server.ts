@@ -23,7 +23,7 @@ import {RateLimit} from '../../../base/common/rate-limit.ts';
 import {createArrayClient, type ArrayAccessor} from './array-client.ts';
 import type {LogFile} from './log-file.ts';
 import type {Identity} from '../../../base/host/tls-identity.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export interface ProxyLogs {
   readonly access: Pick<LogFile, 'write'>;

@@ -29,7 +29,7 @@ import {refreshDisks} from '../refresh-disks.ts';
 import type {CopyRun} from '../hp3par/driver.ts';
 import {unmeasured} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {defineDriver, actOf, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export interface CloneDriver extends DefinedDriver<SymcloneResource> {

@@ -12,7 +12,7 @@ import type {SymsrdfsResource} from './type.ts';
 import type {DriverContext, ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {lastRunOf} from '../../copy/origin.ts';
+import {lastRunOf} from '../../kit/last-run.ts';
 import {outcomeOf, refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {refreshDisks} from '../refresh-disks.ts';

@@ -13,7 +13,7 @@ import {storedVariables} from '../../kit/stored.ts';
 import {engineOf} from '../engine.ts';
 import {engineEnvironment as environment, runCommand, sharedNamespaces} from './driver.ts';
 import {untilAnswered} from '../wait.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
 import {stepOf, type ActContext} from '../../kit/context.ts';
 

@@ -13,7 +13,7 @@ import {groupAround, hasOwnNetwork} from '../../../base/os/linux/foreign-group.t
 import {printable} from '../../../base/host/output.ts';
 import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
-import {lxcPlace, wordsInside} from '../enter.ts';
+import {lxcPlace, wordsInside} from '../../kit/enter-container.ts';
 import {shutdownSeconds} from '../shutdown.ts';
 import {untilAnswered} from '../wait.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';

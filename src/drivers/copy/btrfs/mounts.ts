@@ -1,7 +1,7 @@
 /** Finds the mount points of a btrfs file system on a node, by the file system's label. */
 
 import {parseMountInfo} from '../../../base/os/linux/mounts.ts';
-import type {Mount} from '../../fs/mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {callAt, nameOf, type Place, type PlaceJob} from '../place.ts';
 import {mountInfoCommand} from '../../../base/os/linux/snapshot-commands.ts';

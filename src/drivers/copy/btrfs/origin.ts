@@ -15,7 +15,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
-import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
+import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../../kit/last-run.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {judgeStart, unfinishedText} from '../judge-start.ts';

@@ -24,7 +24,7 @@ import {
 } from '../snap/snap.ts';
 import {detached, namePrefix, type Volume} from '../snap/volume.ts';
 import {remoteOptions} from '../../../base/common/remote-shell.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {actOf} from '../../kit/act.ts';
 
 /**

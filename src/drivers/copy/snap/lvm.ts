@@ -2,7 +2,7 @@
 
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {rowsOf} from '../../disk/volume-group.ts';
-import type {Mount} from '../../fs/mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
 import {output, snapshotName, type Volume} from './volume.ts';
 

@@ -3,8 +3,8 @@
 import {realpath, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {bindIdentity, isWithin, mountAround, mountsBelow} from '../../fs/mount-table.ts';
-import type {Mount} from '../../fs/mount-table.ts';
+import {bindIdentity, isWithin, mountAround, mountsBelow} from '../../kit/mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import type {PlaceJob} from '../place.ts';
 import {mappedUuid} from '../../../base/os/linux/block-devices.ts';

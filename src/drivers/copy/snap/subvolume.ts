@@ -7,7 +7,7 @@
 import {lstat} from 'node:fs/promises';
 import {dirname, join, relative} from 'node:path';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import type {Mount} from '../../fs/mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import type {PlaceJob} from '../place.ts';
 import {bindCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {looked, namePrefix, output, snapshotName, type Location, type Volume} from './volume.ts';

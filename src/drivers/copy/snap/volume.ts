@@ -6,7 +6,7 @@ import {commandLine} from '../../../base/common/shell-word.ts';
 import {call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
 import type {PlaceJob} from '../place.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 /**
  * An LVM volume or a btrfs subvolume, with the operations on its snapshot. Each resource has at

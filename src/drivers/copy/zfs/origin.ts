@@ -16,8 +16,14 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Tree} from './rules/types.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
-import {byOrder, neverWholeText, scheduledReadiness, senderOf, withoutSender} from '../origin.ts';
-import {untilFree} from '../../disk/until-free.ts';
+import {
+  byOrder,
+  neverWholeText,
+  scheduledReadiness,
+  senderOf,
+  withoutSender,
+} from '../../kit/last-run.ts';
+import {untilFree} from '../../kit/until-free.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {openDatasets} from '../../disk/zpool/open-datasets.ts';

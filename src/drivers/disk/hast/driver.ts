@@ -16,7 +16,7 @@ import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {lastRunOf} from '../../copy/origin.ts';
+import {lastRunOf} from '../../kit/last-run.ts';
 import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';

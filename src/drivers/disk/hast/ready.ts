@@ -5,7 +5,7 @@
 
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {isDueToFollow} from '../../copy/origin.ts';
+import {isDueToFollow} from '../../kit/last-run.ts';
 import {damageOf, judgeSights, type HastSight} from './judge.ts';
 
 /** `split` is the message about a split brain, or null. */

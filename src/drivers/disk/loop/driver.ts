@@ -7,7 +7,7 @@ import type {DriverHost} from '../../kit/call.ts';
 import {refused, inTurn, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {loopsOver, type Loop} from '../../../base/os/linux/disk-facts.ts';
-import {identify} from '../../fs/device-identity.ts';
+import {identify} from '../../kit/device-identity.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';

@@ -10,7 +10,7 @@ import type {DriverHost} from '../../kit/call.ts';
 import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
-import {untilFree} from '../until-free.ts';
+import {untilFree} from '../../kit/until-free.ts';
 import {
   activeVolumes,
   changesFor,

@@ -24,11 +24,11 @@ import {
   parseMembers,
   type MdArray,
 } from './text.ts';
-import {untilFree} from '../until-free.ts';
+import {untilFree} from '../../kit/until-free.ts';
 import {FoundDisks} from '../../kit/ready/found-disks.ts';
 import {raidReport} from '../../../base/os/linux/block-devices.ts';
 import {defineDriver, runStep, type DefinedDriver, type Act} from '../../kit/act.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {stepOf} from '../../kit/context.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, isFault, notReady, unknown} from '../../kit/ready/answers.ts';

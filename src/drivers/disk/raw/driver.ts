@@ -9,7 +9,7 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {plural} from '../../../base/common/plural.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {identify} from '../../fs/device-identity.ts';
+import {identify} from '../../kit/device-identity.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {allOf} from '../../kit/ready/answers.ts';

@@ -16,7 +16,7 @@ import {
   type ToolName,
 } from './text.ts';
 import type {LunSeen} from './rule.ts';
-import type {Deadline} from '../../../base/host/deadline.ts';
+import type {Deadline} from '../../../base/os/deadline.ts';
 
 /** A disk and its paths. */
 export interface Lun {

@@ -13,7 +13,7 @@ import {call, type DriverHost} from '../../kit/call.ts';
 import {inTurn, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {readMappedDevices} from '../mapped-devices.ts';
-import {untilFree} from '../until-free.ts';
+import {untilFree} from '../../kit/until-free.ts';
 import {
   activeVolumes,
   changesFor,

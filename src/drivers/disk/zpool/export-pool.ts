@@ -9,7 +9,7 @@
 
 import {call} from '../../kit/call.ts';
 import {holdersOf, holdersText} from '../../fs/holders.ts';
-import type {Mount} from '../../fs/mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import {onHost} from '../../fs/place.ts';
 import {keptElsewhere} from '../../../base/os/linux/mounts.ts';
 import {readMounts} from '../../fs/read-mounts.ts';

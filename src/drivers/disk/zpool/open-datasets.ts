@@ -4,19 +4,20 @@
  */
 
 import type {ResourceConfig} from '../../../config/types.ts';
-import {call} from '../../kit/call.ts';
+import {call, type Call} from '../../kit/call.ts';
 import {sentence} from '../../kit/outcome.ts';
 import {volumeOf} from '../../share/iscsi/trial-names.ts';
 import {untilDevice} from '../../share/iscsi/volume-device.ts';
-import type {PlaceJob} from '../../copy/place.ts';
 
-function run(job: PlaceJob, action: 'status' | 'start', argv: readonly string[]) {
+type Job = Pick<Call, 'host' | 'resource' | 'context'>;
+
+function run(job: Job, action: 'status' | 'start', argv: readonly string[]) {
   const {host, resource} = job;
   return call({host, resource, context: job.context, action, argv});
 }
 
 /** Returns null if the dataset has its key now, or needs none. Otherwise a message. */
-export async function loadKey(job: PlaceJob, dataset: string): Promise<string | null> {
+export async function loadKey(job: Job, dataset: string): Promise<string | null> {
   const asked = ['zfs', 'get', '-H', '-o', 'value', 'keystatus,encryptionroot', dataset];
   // An older ZFS refuses these names, and has no encryption.
   const [status, root = dataset] = (await run(job, 'status', asked)).stdout.split('\n');
@@ -38,7 +39,7 @@ function needsKeyNow({optional, starts, triggers}: ResourceConfig): boolean {
 }
 
 /** Opens the file systems and volumes below `root` that resources name. Null if that worked. */
-export async function openDatasets(job: PlaceJob, root: string): Promise<string | null> {
+export async function openDatasets(job: Job, root: string): Promise<string | null> {
   for (const one of job.context.service.resources) {
     if (one.disabled || (one.type !== 'fs' && one.type !== 'share.iscsi')) continue;
     const volume = volumeOf(one.device);

@@ -10,7 +10,7 @@ import {err, ok, type Result} from '../../../base/common/result.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {markProperty} from '../../copy/zfs/rules/copy-names.ts';
 import {call} from '../../kit/call.ts';
-import {isWithin, mountAt} from '../../fs/mount-table.ts';
+import {isWithin, mountAt} from '../../kit/mount-table.ts';
 import {readMounts} from '../../fs/read-mounts.ts';
 import {parseProperties} from '../../fs/zfs-dataset.ts';
 import {sentence} from '../../kit/outcome.ts';

@@ -12,7 +12,7 @@ import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
-import {identify} from '../device-identity.ts';
+import {identify} from '../../kit/device-identity.ts';
 import {ownerCommands} from '../owner.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {ready, refusal} from '../../kit/ready/answers.ts';

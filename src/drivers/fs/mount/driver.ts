@@ -13,7 +13,7 @@ import {call, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {mountCommand, unmountCommand} from '../commands.ts';
-import {presentPath, type Identity} from '../device-identity.ts';
+import {presentPath, type Identity} from '../../kit/device-identity.ts';
 import {diskAnswers} from '../../../base/os/linux/disk-answers.ts';
 import {
   hasDevice,
@@ -23,7 +23,7 @@ import {
   type MountAct,
   type Seen,
 } from './inspect-mount.ts';
-import type {Mount} from '../mount-table.ts';
+import type {Mount} from '../../kit/mount-table.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from '../zfs-dataset.ts';
 import {ownerCommands} from '../owner.ts';
 import {askMount} from '../read-mounts.ts';

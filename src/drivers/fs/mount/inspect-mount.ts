@@ -4,7 +4,12 @@
  */
 
 import type {FsResource} from './type.ts';
-import {identify, identifyInside, type Identity, type IdentityRead} from '../device-identity.ts';
+import {
+  identify,
+  identifyInside,
+  type Identity,
+  type IdentityRead,
+} from '../../kit/device-identity.ts';
 import {usedByKernel, devicesBeside} from '../../../base/os/linux/in-kernel.ts';
 import {
   isExclusive,
@@ -13,7 +18,7 @@ import {
   subvolumesBeside,
   type MountVerdict,
 } from './judge-mount.ts';
-import {mountAt, type Mount} from '../mount-table.ts';
+import {mountAt, type Mount} from '../../kit/mount-table.ts';
 import {placeOf, type MountPlace} from '../place.ts';
 import {keptElsewhere} from '../../../base/os/linux/mounts.ts';
 import {system} from '../../../base/os/system.ts';

@@ -2,8 +2,8 @@
 
 import type {FsResource} from './type.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
-import type {Identity} from '../device-identity.ts';
-import {bindIdentity, mountAt, type Mount} from '../mount-table.ts';
+import type {Identity} from '../../kit/device-identity.ts';
+import {bindIdentity, mountAt, type Mount} from '../../kit/mount-table.ts';
 
 export type MountVerdict =
   /** The resource's file system is mounted on the mount point. */

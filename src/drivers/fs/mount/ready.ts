@@ -10,7 +10,7 @@ import {withTools} from '../../kit/ready/programs.ts';
 import {onOwnStorage, unlessProvided, unlessStacked} from '../../kit/ready/provided.ts';
 import {recentReads} from '../../kit/shared-read.ts';
 import {system} from '../../../base/os/system.ts';
-import {identify, numbersOf, type Identity} from '../device-identity.ts';
+import {identify, numbersOf, type Identity} from '../../kit/device-identity.ts';
 import {hasDevice, identityOf} from './inspect-mount.ts';
 import {isOnDisk, judgeMount, subvolumesBeside, type MountVerdict} from './judge-mount.ts';
 import {onHost} from '../place.ts';

@@ -1,11 +1,28 @@
 /** The driver of `[ip#N]`. It also has addresses announced that were up before this daemon. */
 
+import {parseAddress} from '../../../base/common/ip-address.ts';
+import {apart} from '../../../base/host/faults.ts';
+import type {DefinedDriver} from '../../kit/act.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {withAdoption} from '../announce.ts';
 import {createIpDriver} from './driver.ts';
 import type {IpResource} from './type.ts';
-import type {DefinedDriver} from '../../kit/act.ts';
 
 export function createAdoptingDriver(host: DriverHost): DefinedDriver<IpResource> {
-  return withAdoption(createIpDriver(host), host.announcer);
+  const driver = createIpDriver(host);
+  const {announcer} = host;
+  if (announcer === undefined) return driver;
+  return {
+    ...driver,
+    async probe(resource, context) {
+      const seen = await driver.probe(resource, context);
+      if (seen.state !== 'up' || resource.encap) return seen;
+      apart('noting an address to announce', async () => {
+        const held = async (): Promise<string> =>
+          (await driver.killTarget?.(resource, context))?.addresses?.[0]?.address ?? '';
+        const address = resource.address ?? parseAddress(await held());
+        if (address !== null) announcer.found(address, resource.device, context.service.name);
+      });
+      return seen;
+    },
+  };
 }

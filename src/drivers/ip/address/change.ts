@@ -7,8 +7,8 @@ import type {KnownPlacement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
 import {call} from '../../kit/call.ts';
 import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
-import type {Held, Interface} from '../interfaces.ts';
-import {kernelAddresses} from '../read-interfaces.ts';
+import type {Held, Interface} from '../../kit/network/interfaces.ts';
+import {kernelAddresses} from '../../kit/network/read-interfaces.ts';
 import {removalOf, type Removal} from './removal.ts';
 import type {Caller} from '../../kit/act.ts';
 

@@ -10,11 +10,11 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {run} from '../../../base/host/run.ts';
 import {system} from '../../../base/os/system.ts';
-import type {Interface} from '../interfaces.ts';
-import {arpProbe, arpQuestion, claimant, type Bytes} from '../neighbour-packets.ts';
-import {neighboursOn} from '../neighbours.ts';
+import type {Interface} from '../../kit/network/interfaces.ts';
+import {arpProbe, arpQuestion, claimant, type Bytes} from '../../kit/network/neighbour-packets.ts';
+import {neighboursOn} from '../../kit/network/neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;

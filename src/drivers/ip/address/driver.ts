@@ -13,7 +13,7 @@ import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {recentReads} from '../../kit/shared-read.ts';
 import {answer} from '../../kit/verdict.ts';
-import {Announcer} from '../announce.ts';
+import {Announcer} from '../../kit/network/announce.ts';
 import {addAddress, removeHeld} from './change.ts';
 import {actInside, probeInside} from '../inside.ts';
 import {AddressMonitor} from './monitor.ts';
@@ -28,13 +28,13 @@ import {
   noPrefix,
   type Held,
   type Interface,
-} from '../interfaces.ts';
-import {ipv6State, readInterfaces, listCommand} from '../read-interfaces.ts';
+} from '../../kit/network/interfaces.ts';
+import {ipv6State, readInterfaces, listCommand} from '../../kit/network/read-interfaces.ts';
 import {Names} from '../resolve.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unmeasured} from '../../kit/ready/answers.ts';
 import {interfaceReady, plainlyReady} from '../ready.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 import type {ActContext} from '../../kit/context.ts';
 import type {Placement} from '../../../base/os/parts/network.ts';

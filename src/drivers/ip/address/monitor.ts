@@ -13,14 +13,14 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
 import {probeGapMs} from './conflict.ts';
-import {findAddress, type Interface} from '../interfaces.ts';
-import {neighboursOn, type Neighbours} from '../neighbours.ts';
-import {kernelAddresses} from '../read-interfaces.ts';
+import {findAddress, type Interface} from '../../kit/network/interfaces.ts';
+import {neighboursOn, type Neighbours} from '../../kit/network/neighbours.ts';
+import {kernelAddresses} from '../../kit/network/read-interfaces.ts';
 import {searchMs, Tally, type Excuse, type Finding} from './tally.ts';
 import type {ActContext} from '../../kit/context.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
 import {system} from '../../../base/os/system.ts';
-import {arpQuestion, claimant, type Bytes} from '../neighbour-packets.ts';
+import {arpQuestion, claimant, type Bytes} from '../../kit/network/neighbour-packets.ts';
 
 const turnMs = 20;
 /** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */

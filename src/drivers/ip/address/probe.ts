@@ -4,8 +4,13 @@ import type {IpResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {answer} from '../../kit/verdict.ts';
-import {findAddress} from '../interfaces.ts';
-import {glimpse, ipv6State, readInterfaces, type Ipv6Line} from '../read-interfaces.ts';
+import {findAddress} from '../../kit/network/interfaces.ts';
+import {
+  glimpse,
+  ipv6State,
+  readInterfaces,
+  type Ipv6Line,
+} from '../../kit/network/read-interfaces.ts';
 import {dependents, removalByHand} from './removal.ts';
 
 export async function probeAddress(

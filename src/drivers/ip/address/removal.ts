@@ -13,8 +13,8 @@ import {readFile, writeFile} from 'node:fs/promises';
 import {sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
 import {run} from '../../../base/host/run.ts';
 import {system} from '../../../base/os/system.ts';
-import type {Held} from '../interfaces.ts';
-import type {Glimpse} from '../read-interfaces.ts';
+import type {Held} from '../../kit/network/interfaces.ts';
+import type {Glimpse} from '../../kit/network/read-interfaces.ts';
 import {switchOf} from '../../../base/os/linux/network-files.ts';
 
 export interface Removal {

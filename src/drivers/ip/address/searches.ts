@@ -3,9 +3,9 @@
 import type {IpResource} from './type.ts';
 import type {IpAddress} from '../../../base/common/ip-address.ts';
 import {findConflict} from './conflict.ts';
-import {findAddress, guessPrefix, type Interface} from '../interfaces.ts';
+import {findAddress, guessPrefix, type Interface} from '../../kit/network/interfaces.ts';
 import type {AddressMonitor} from './monitor.ts';
-import {readInterfaces} from '../read-interfaces.ts';
+import {readInterfaces} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
 
 /**

@@ -7,8 +7,8 @@
 import type {CarpResource} from './type.ts';
 import type {Hint} from '../../../base/common/hint.ts';
 import type {DriverHost} from '../../kit/call.ts';
-import {concernsAddress} from '../interfaces.ts';
-import {platformHere} from '../commands.ts';
+import {concernsAddress} from '../../kit/network/interfaces.ts';
+import {platformHere} from '../../kit/platform.ts';
 import {createKernelCarp} from './kernel-carp.ts';
 import {createUcarp} from './ucarp.ts';
 import {defineDriver, type DefinedDriver} from '../../kit/act.ts';

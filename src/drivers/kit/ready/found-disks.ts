@@ -5,7 +5,7 @@
 
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {identify} from '../../fs/device-identity.ts';
+import {identify} from '../device-identity.ts';
 import {isFault, ready, statMs} from './answers.ts';
 import {judgePath} from './paths.ts';
 import {unlessStacked} from './provided.ts';

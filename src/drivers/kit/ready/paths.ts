@@ -2,7 +2,7 @@
 
 import {diskFault} from '../../../base/os/linux/disk-facts.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {identify, type Identity, type IdentityRead} from '../../fs/device-identity.ts';
+import {identify, type Identity, type IdentityRead} from '../device-identity.ts';
 import {notReady, ready, statMs, unknown} from './answers.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
 import type {Act} from '../act.ts';

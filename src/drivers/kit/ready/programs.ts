@@ -13,7 +13,7 @@ import {storedVariables} from '../stored.ts';
 import {allOf, isFault, notReady, ready, refusal, statMs, unknown} from './answers.ts';
 import {pathReady} from './paths.ts';
 import {onOwnStorage, unlessProvided} from './provided.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../act.ts';
 import {restOf} from '../context.ts';
 

@@ -9,7 +9,7 @@ import type {Trigger} from '../../../config/declare/base.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import {isWithin} from '../../fs/mount-table.ts';
+import {isWithin} from '../mount-table.ts';
 import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {inTime} from '../../../base/host/in-time.ts';
 import {isFault, statMs, unmeasured} from './answers.ts';

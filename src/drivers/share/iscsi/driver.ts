@@ -27,7 +27,7 @@ import type {Readiness} from '../../../base/common/readiness.ts';
 import {allOf, notReady, ready, refusal} from '../../kit/ready/answers.ts';
 import {pathReady} from '../../kit/ready/paths.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {defineDriver, type DefinedDriver, type Act} from '../../kit/act.ts';
 import {readFile, stat} from 'node:fs/promises';
 import {inTime} from '../../../base/host/in-time.ts';

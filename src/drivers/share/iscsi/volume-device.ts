@@ -1,8 +1,8 @@
 /** The device of a ZFS volume appears only after the command that has imported or cloned it. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import {identify} from '../../fs/device-identity.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {identify} from '../../kit/device-identity.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import type {ActContext} from '../../kit/context.ts';
 
 /** How long to wait for it, ms. */

@@ -8,7 +8,7 @@ import type {NfsClient, NfsShare} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {commandLine} from '../../../base/common/shell-word.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {identify} from '../../fs/device-identity.ts';
+import {identify} from '../../kit/device-identity.ts';
 import {outcomeOf, refused, type Untimed} from '../../kit/outcome.ts';
 import {answer} from '../../kit/verdict.ts';
 import {clientWord} from './nfs-client.ts';

@@ -7,7 +7,7 @@
 import {readFile} from 'node:fs/promises';
 import type {NfsShare} from './type.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {identify} from '../../fs/device-identity.ts';
+import {identify} from '../../kit/device-identity.ts';
 import {judgeShare, parseEtab, type Export, type ShareVerdict} from './etab.ts';
 import {isHostName, isSameClient} from './nfs-client.ts';
 import {hostLookup} from '../../../base/os/linux/network-files.ts';

@@ -9,7 +9,7 @@ import {agentVariables} from '../agent-variables.ts';
 import type {Message} from '../message.ts';
 import {sendMail} from './mail.ts';
 import {postHook} from './webhook.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 /** A delivery counts as failed if it is still running this many ms after its configured timeout. */
 const beyondMs = 5_000;

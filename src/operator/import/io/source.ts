@@ -5,7 +5,7 @@ import {mapBounded, readBounded} from '../../../config/io/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export interface SourceOptions {
   /** The file or folder of the old configuration. */

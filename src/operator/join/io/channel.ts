@@ -2,7 +2,7 @@
 
 import type {Readable, Writable} from 'node:stream';
 import {joinLineCharsMax, parseMessage, type JoinMessage} from '../messages.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 
 export class Channel {
   readonly #output: Writable;

@@ -6,8 +6,17 @@
 import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
 import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
-import type {StagedFiles} from './guest-files.ts';
 import {tooOldText} from '../../../base/common/too-old.ts';
+
+export interface StagedFiles {
+  /**
+   * Puts the files in place. If a different file already has one of their names, throws
+   * an error and places no file.
+   */
+  place(): Promise<void>;
+  /** Removes the staged files. */
+  drop(): Promise<void>;
+}
 
 /** Timeout for a response that needs no input from an operator, ms. */
 const answerMs = 60_000;

@@ -13,7 +13,7 @@ import {orderBody, type Order} from '../orders.ts';
 import {routeOf, type Route} from '../route.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {Deadline} from '../../../base/host/deadline.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import type {PageFiles} from './page-files.ts';
 import {openPorts, type OpenPorts} from './ports.ts';
 import {safeHeaders, send, sendFile} from './respond.ts';

@@ -10,9 +10,9 @@ import {readBootId} from '../../../../base/host/boot-id.ts';
 import type {DriverHost} from '../../../kit/call.ts';
 import type {OcfResource} from '../type.ts';
 import type {Variables} from '../variables.ts';
-import {Board, type Role} from './board.ts';
+import {Board, type Role} from '../board.ts';
 import {AgentFiles} from './files.ts';
-import {Deadline} from '../../../../base/host/deadline.ts';
+import {Deadline} from '../../../../base/os/deadline.ts';
 import type {Act} from '../../../kit/act.ts';
 import type {Ran} from '../../../kit/outcome.ts';
 

@@ -4,7 +4,7 @@
  * of failure can only be told apart by the error message of lxc-attach.
  */
 
-import type {LxcResource} from './lxc/type.ts';
+import type {LxcResource} from '../container/lxc/type.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {printable} from '../../base/host/output.ts';
 import type {RunResult} from '../../base/host/run.ts';

@@ -7,19 +7,10 @@
 import {randomBytes} from 'node:crypto';
 import {lstat, mkdir, readFile, readlink} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {stageEntries} from '../../../daemon/files/install.ts';
-import type {Staged} from '../../../daemon/files/stage.ts';
-import type {JoinEntry, JoinFile} from '../messages.ts';
-
-export interface StagedFiles {
-  /**
-   * Puts the files in place. If a different file already has one of their names, throws
-   * an error and places no file.
-   */
-  place(): Promise<void>;
-  /** Removes the staged files. */
-  drop(): Promise<void>;
-}
+import {stageEntries} from '../../daemon/files/install.ts';
+import type {Staged} from '../../daemon/files/stage.ts';
+import type {StagedFiles} from '../../operator/join/io/sessions.ts';
+import type {JoinEntry, JoinFile} from '../../operator/join/messages.ts';
 
 export interface Staging extends StagedFiles {
   /** The names in `more` under which this machine has something else, which it keeps. */

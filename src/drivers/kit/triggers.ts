@@ -10,10 +10,10 @@ import type {ResourceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
-import {call, type DriverHost} from '../kit/call.ts';
-import {outcomeOf, refused, type Untimed} from '../kit/outcome.ts';
-import {begun, restOf, stepOf} from '../kit/context.ts';
-import type {Caller} from '../kit/act.ts';
+import {call, type DriverHost} from './call.ts';
+import {outcomeOf, refused, type Untimed} from './outcome.ts';
+import {begun, restOf, stepOf} from './context.ts';
+import type {Caller} from './act.ts';
 
 /**
  * An action on a resource, with everything needed to run the triggers before and after that action.

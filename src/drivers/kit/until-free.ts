@@ -5,7 +5,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {DriverContext} from '../../failover/types.ts';
-import type {Untimed} from '../kit/outcome.ts';
+import type {Untimed} from './outcome.ts';
 
 const tries = 3;
 const pauseMs = 1_000;

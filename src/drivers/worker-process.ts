@@ -4,19 +4,26 @@
  * and nothing new begins while the daemon stands still.
  */
 
-import type {StepOutcome} from '../../failover/types.ts';
-import type {Progress} from '../../base/common/progress.ts';
-import {settled} from '../../base/host/faults.ts';
-import {beginPulse} from '../../base/host/kept-helper.ts';
-import {runContainer} from '../container/image/run-once.ts';
-import {copyTo as btrfs} from '../copy/btrfs/driver.ts';
-import {copyOnce as rsync} from '../copy/rsync/driver.ts';
-import {copyTo as zfs} from '../copy/zfs/copy-to.ts';
-import type {DriverHost} from '../kit/call.ts';
-import type {ResourceGroups} from '../kit/resource-groups.ts';
-import {callOnce} from '../task/driver.ts';
-import {lineOf, readLines, type News, type Order, type Question, type ToWorker} from './wire.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import type {StepOutcome} from '../failover/types.ts';
+import type {Progress} from '../base/common/progress.ts';
+import {settled} from '../base/host/faults.ts';
+import {beginPulse} from '../base/host/kept-helper.ts';
+import {runContainer} from './container/image/run-once.ts';
+import {copyTo as btrfs} from './copy/btrfs/driver.ts';
+import {copyOnce as rsync} from './copy/rsync/driver.ts';
+import {copyTo as zfs} from './copy/zfs/copy-to.ts';
+import type {DriverHost} from './kit/call.ts';
+import type {ResourceGroups} from './kit/resource-groups.ts';
+import {callOnce} from './task/driver.ts';
+import {
+  lineOf,
+  readLines,
+  type News,
+  type Order,
+  type Question,
+  type ToWorker,
+} from './beside/wire.ts';
+import {Deadline} from '../base/os/deadline.ts';
 
 const works = {command: callOnce, container: runContainer, rsync, zfs, btrfs};
 const daemon = Number(process.argv[2]);

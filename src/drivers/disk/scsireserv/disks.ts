@@ -7,17 +7,17 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, dirname, join} from 'node:path';
-import type {DiskSource} from '../../base/common/disk-source.ts';
-import {compareNames, type ResourceId} from '../../base/common/ids.ts';
-import {call, type DriverHost} from '../kit/call.ts';
-import {parseTagged, taggedCommand} from '../../base/host/pool-label.ts';
-import {textOf} from '../../base/host/text-of.ts';
-import {parsePhysicals, physicalsCommand} from './volume-group.ts';
-import {membersCommand, parseMembers} from './md/text.ts';
-import {poolDisksCommand, parsePoolDisks} from './zpool/pool-disks.ts';
-import {sentence} from '../kit/outcome.ts';
-import type {HostTree} from './scsi-paths.ts';
-import type {ActContext} from '../kit/context.ts';
+import type {DiskSource} from '../../../base/common/disk-source.ts';
+import {compareNames, type ResourceId} from '../../../base/common/ids.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
+import {parseTagged, taggedCommand} from '../../../base/host/pool-label.ts';
+import {textOf} from '../../../base/host/text-of.ts';
+import {parsePhysicals, physicalsCommand} from '../volume-group.ts';
+import {membersCommand, parseMembers} from '../md/text.ts';
+import {poolDisksCommand, parsePoolDisks} from '../zpool/pool-disks.ts';
+import {sentence} from '../../kit/outcome.ts';
+import type {HostTree} from './paths.ts';
+import type {ActContext} from '../../kit/context.ts';
 
 export interface DiskSearch {
   readonly host: DriverHost;

@@ -1,12 +1,12 @@
 /** What the drivers of all kinds of copies share when they are asked whether they are ready. */
 
-import type {CopyBase} from './config/copy.ts';
+import type {CopyBase} from '../copy/config/copy.ts';
 import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {DriverContext} from '../../failover/types.ts';
 import {copyReadiness, type LastRun} from '../../base/common/copy-readiness.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {CopyOrigin, Readiness} from '../../base/common/readiness.ts';
-import type {DriverHost} from '../kit/call.ts';
+import type {DriverHost} from './call.ts';
 
 type Host = Pick<DriverHost, 'node' | 'lastRun'>;
 type Asked = Pick<DriverContext, 'service'>;

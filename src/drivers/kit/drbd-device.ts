@@ -5,8 +5,8 @@
 
 import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {drbdOfPath} from '../../../base/common/drbd-path.ts';
-import {run} from '../../../base/host/run.ts';
+import {drbdOfPath} from '../../base/common/drbd-path.ts';
+import {run} from '../../base/host/run.ts';
 
 const toolMsMax = 5_000;
 

@@ -6,11 +6,7 @@
  * `reboot` count only if they are newer than the `#boot` of their node.
  */
 
-import {
-  agentBytesMax,
-  agentLineCharsMax,
-  agentLinesMax,
-} from '../../../../base/common/agent-news.ts';
+import {agentBytesMax, agentLineCharsMax, agentLinesMax} from '../../../base/common/agent-news.ts';
 
 export type Role = 'Stopped' | 'Unpromoted' | 'Promoted';
 

@@ -4,14 +4,14 @@
  */
 
 import {existsSync} from 'node:fs';
-import type {ResourceConfig} from '../../../config/types.ts';
-import type {Driver, DriverContext} from '../../../failover/types.ts';
-import type {KillTarget} from '../../../base/common/kill-target.ts';
-import type {DriverHost} from '../../kit/call.ts';
-import {keyOf} from '../../kit/resource-groups.ts';
-import {factoryOf, loadDrivers} from '../../load.ts';
-import type {SystemdResource} from './type.ts';
-import {traitsOf} from '../../traits.ts';
+import type {ResourceConfig} from '../../config/types.ts';
+import type {Driver, DriverContext} from '../../failover/types.ts';
+import type {KillTarget} from '../../base/common/kill-target.ts';
+import type {DriverHost} from '../kit/call.ts';
+import {keyOf} from '../kit/resource-groups.ts';
+import {factoryOf, loadDrivers} from '../load.ts';
+import type {SystemdResource} from '../app/systemd/type.ts';
+import {traitsOf} from '../traits.ts';
 
 interface Order {
   readonly resource: ResourceConfig;

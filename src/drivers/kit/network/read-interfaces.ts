@@ -11,15 +11,15 @@ import {
   sameAddress,
   sameNetwork,
   type IpAddress,
-} from '../../base/common/ip-address.ts';
-import {listBytesMax} from '../../base/common/limits.ts';
-import {sentence} from '../kit/outcome.ts';
-import {run} from '../../base/host/run.ts';
-import {sharedRead} from '../kit/shared-read.ts';
+} from '../../../base/common/ip-address.ts';
+import {listBytesMax} from '../../../base/common/limits.ts';
+import {sentence} from '../outcome.ts';
+import {run} from '../../../base/host/run.ts';
+import {sharedRead} from '../shared-read.ts';
 import {findAddress, type Interface} from './interfaces.ts';
-import {system} from '../../base/os/system.ts';
-import type {KernelAddresses} from '../../base/os/parts/sockets.ts';
-import {netFile} from '../../base/os/linux/network-files.ts';
+import {system} from '../../../base/os/system.ts';
+import type {KernelAddresses} from '../../../base/os/parts/sockets.ts';
+import {netFile} from '../../../base/os/linux/network-files.ts';
 
 /** A list of interfaces, or an error message that says why it could not be read. */
 export type InterfacesRead = readonly Interface[] | string;

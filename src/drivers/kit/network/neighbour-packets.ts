@@ -4,8 +4,8 @@
  * addresses have 20 bytes (RFC 4391). The sockets are in src/base/os.
  */
 
-import {internetChecksum} from '../../base/common/internet-checksum.ts';
-import type {LinkFrame} from '../../base/os/parts/sockets.ts';
+import {internetChecksum} from '../../../base/common/internet-checksum.ts';
+import type {LinkFrame} from '../../../base/os/parts/sockets.ts';
 
 export type Bytes = readonly number[];
 

@@ -16,7 +16,7 @@ import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {textOf} from '../../base/host/text-of.ts';
 import {refused, timed} from '../kit/outcome.ts';
-import {Deadline} from '../../base/host/deadline.ts';
+import {Deadline} from '../../base/os/deadline.ts';
 import {actOf, runQuery, type Act} from '../kit/act.ts';
 import {begun, restOf, stepOf} from '../kit/context.ts';
 import {traitsOf, storedOn} from '../traits.ts';

@@ -5,19 +5,17 @@
  * has the present hardware address.
  */
 
-import type {IpResource} from './address/type.ts';
-import type {Hint} from '../../base/common/hint.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
-import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
-import type {LinkSender} from '../../base/os/parts/sockets.ts';
-import {system} from '../../base/os/system.ts';
-import {apart} from '../../base/host/faults.ts';
+import type {Hint} from '../../../base/common/hint.ts';
+import type {ServiceName} from '../../../base/common/ids.ts';
+import type {IpAddress} from '../../../base/common/ip-address.ts';
+import type {LinkSender} from '../../../base/os/parts/sockets.ts';
+import {system} from '../../../base/os/system.ts';
+import {apart} from '../../../base/host/faults.ts';
 import {Schedule} from './announce-schedule.ts';
 import type {Held as Seat, Interface} from './interfaces.ts';
 import {announcementFrames} from './neighbour-packets.ts';
 import {neighboursOn} from './neighbours.ts';
 import {readInterfaces} from './read-interfaces.ts';
-import type {DefinedDriver} from '../kit/act.ts';
 
 interface AnnouncerPorts {
   /** False while this node must not draw the clients of the service to itself. */
@@ -193,26 +191,4 @@ function send(
   const isRouter = address.family === 6 && sender.routesIpv6(on.name);
   const frames = announcementFrames(there, address.bytes, isRouter);
   return frames.reduce<string | null>((fault, one) => sender.send(there.index, one) ?? fault, null);
-}
-
-/** Tells the announcer of each address that a probe finds up. */
-export function withAdoption(
-  driver: DefinedDriver<IpResource>,
-  announcer: Announcer | undefined,
-): DefinedDriver<IpResource> {
-  if (announcer === undefined) return driver;
-  return {
-    ...driver,
-    async probe(resource, context) {
-      const seen = await driver.probe(resource, context);
-      if (seen.state !== 'up' || resource.encap) return seen;
-      apart('noting an address to announce', async () => {
-        const targeted = async (): Promise<string> =>
-          (await driver.killTarget?.(resource, context))?.addresses?.[0]?.address ?? '';
-        const address = resource.address ?? parseAddress(await targeted());
-        if (address !== null) announcer.found(address, resource.device, context.service.name);
-      });
-      return seen;
-    },
-  };
 }

@@ -5,11 +5,11 @@
 
 import {readdir, realpath} from 'node:fs/promises';
 import {basename, join} from 'node:path';
-import {compareNames} from '../../base/common/ids.ts';
-import {blockFolder} from '../../base/os/linux/block-devices.ts';
-import {textOf} from '../../base/host/text-of.ts';
-import type {ToolName} from './scsireserv/text.ts';
-import type {Lun} from './scsireserv/tool.ts';
+import {compareNames} from '../../../base/common/ids.ts';
+import {blockFolder} from '../../../base/os/linux/block-devices.ts';
+import {textOf} from '../../../base/host/text-of.ts';
+import type {ToolName} from './text.ts';
+import type {Lun} from './tool.ts';
 
 /** The host's folders, files and programs that this module uses. Tests replace them. */
 export interface HostTree {

@@ -1,8 +1,8 @@
 /** Network interfaces and their addresses, in one common form for `ip` and `ifconfig`. */
 
-import type {Hint} from '../../base/common/hint.ts';
-import {sameAddress, sameNetwork, type IpAddress} from '../../base/common/ip-address.ts';
-import type {Interface, InterfaceAddress} from '../../base/os/parts/network.ts';
+import type {Hint} from '../../../base/common/hint.ts';
+import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
+import type {Interface, InterfaceAddress} from '../../../base/os/parts/network.ts';
 
 export type {Interface};
 

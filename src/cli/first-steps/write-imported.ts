@@ -5,11 +5,11 @@
 
 import {access, mkdir} from 'node:fs/promises';
 import {join} from 'node:path';
-import {rootNames, type Bundle} from '../../../config/edit/bundle.ts';
-import {createFile} from '../../../config/io/create-file.ts';
-import {installBundle} from '../../../daemon/files/install.ts';
-import {hideSecretWords, isHiddenName} from '../../../base/common/secret-names.ts';
-import type {Imported} from '../types.ts';
+import {rootNames, type Bundle} from '../../config/edit/bundle.ts';
+import {createFile} from '../../config/io/create-file.ts';
+import {installBundle} from '../../daemon/files/install.ts';
+import {hideSecretWords, isHiddenName} from '../../base/common/secret-names.ts';
+import type {Imported} from '../../operator/import/types.ts';
 
 export interface Written {
   readonly path: string;

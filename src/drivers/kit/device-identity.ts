@@ -6,7 +6,7 @@
 import {lstat, realpath, stat} from 'node:fs/promises';
 import {drbdOfPath} from '../../base/common/drbd-path.ts';
 import {loopsOver} from '../../base/os/linux/disk-facts.ts';
-import {devicePath} from '../disk/drbd/device-path.ts';
+import {devicePath} from './drbd-device.ts';
 import {inTime} from '../../base/host/in-time.ts';
 import {system} from '../../base/os/system.ts';
 
