@@ -7,7 +7,7 @@ import {spawnSync} from 'node:child_process';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
-import {checkCircles} from './tidy/circles.ts';
+import {checkCircles, checkFolderCircles} from './tidy/circles.ts';
 import {codeOnly} from './tidy/code-only.ts';
 import {checkDependencies, checkOpenings} from './tidy/documents.ts';
 import {projectRoot, readFiles, type Check, type TextFile} from './tidy/files.ts';
@@ -39,6 +39,7 @@ describe('the project', () => {
   test.each<readonly [string, Check]>([
     ['uses each library only in its place', checkLibraries],
     ['has no files that import each other in a circle', checkCircles],
+    ['has no folders that import each other in a circle', checkFolderCircles],
     ['keeps what only one system has behind the port', checkPort],
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
@@ -103,6 +104,19 @@ describe('a circle of imports', () => {
     expect(checkCircles(files)).toEqual([
       'src/base/common/a.ts:1: in a circle of imports, give what they share a file of its own: ' +
         ['a', 'b', 'c', 'a'].map((name) => `src/base/common/${name}.ts`).join(' -> '),
+    ]);
+  });
+
+  test('between folders is named, although their files are in none', () => {
+    const files = [
+      sample('src/engine/one/a.ts', "import '../two/deep/b.ts';"),
+      sample('src/engine/one/d.ts', ''),
+      sample('src/engine/two/deep/b.ts', ''),
+      sample('src/engine/two/c.ts', "import '../one/d.ts';"),
+    ];
+    expect(checkCircles(files)).toEqual([]);
+    expect(checkFolderCircles(files)).toEqual([
+      expect.stringContaining('src/engine/one -> src/engine/two -> src/engine/one'),
     ]);
   });
 

@@ -16,6 +16,7 @@ import type {Log} from './log/log.ts';
 import {endProcess} from './process/end-process.ts';
 import {parseOptions} from './process/options.ts';
 import {urgency} from '../base/os/urgency.ts';
+import {loadSavedPatch} from './patch/on-demand.ts';
 import {prepare} from './start/prepare.ts';
 import {openServiceManager} from './start/service-manager.ts';
 import {shutdownFault} from './start/shutdown-limits.ts';
@@ -54,6 +55,11 @@ export async function boot(): Promise<void> {
   const prepared = await prepare(options, clocks);
   if (!prepared.ok) {
     fail(prepared.error);
+    return;
+  }
+  const noPatch = await loadSavedPatch(options.state);
+  if (noPatch !== null) {
+    fail({exit: exitCodes.failed, lines: noPatch.split('\n')});
     return;
   }
   // As in main.ts, now for the drivers.

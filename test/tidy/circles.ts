@@ -4,15 +4,42 @@
  */
 
 import {posix} from 'node:path';
-import type {Check, TextFile} from './files.ts';
+import {readFiles, type Check, type TextFile} from './files.ts';
 import {importsOf} from './imports.ts';
 
 /** File -> the files of the project that it imports. */
 type ImportGraph = ReadonlyMap<string, readonly string[]>;
 
+export const checkCircles: Check = (files) => circlesIn(importGraph(files));
+
+/**
+ * The same for the folders and files that lie side by side in a folder of src. What the project
+ * `config` takes from the folder of a type counts as a part of `src/config`.
+ */
+export const checkFolderCircles: Check = (files) => {
+  const sources = importGraph(files.filter(({path}) => path.startsWith('src/')));
+  const graph = new Map<string, string[]>();
+  for (const [file, targets] of sources) {
+    for (const target of targets) {
+      const [from, to] = [placeOf(file), placeOf(target)];
+      const depth = from.findIndex((name, at) => name !== to[at]) + 1;
+      const [one = '', other = ''] = [from, to].map((parts) => parts.slice(0, depth).join('/'));
+      graph.set(one, [...(graph.get(one) ?? []), other]);
+    }
+  }
+  return circlesIn(graph);
+};
+
+const {include} = JSON.parse(readFiles('projects/config.json')[0]!.text) as {include: string[]};
+
+function placeOf(path: string): readonly string[] {
+  const isConfig = include.some((glob) => posix.matchesGlob(path, posix.join('projects', glob)));
+  return (isConfig ? path.replace('src/drivers/', 'src/config/(types)/') : path).split('/');
+}
+
 /** Each circle once, as the shortest way from a file back to itself. */
-export const checkCircles: Check = (files) => {
-  const graph = withoutEnds(importGraph(files));
+function circlesIn(all: ImportGraph): readonly string[] {
+  const graph = withoutEnds(all);
   const told = new Set<string>();
   return [...graph.keys()].sort().flatMap((file) => {
     const circle = circleOf(file, graph);
@@ -23,7 +50,7 @@ export const checkCircles: Check = (files) => {
     const way = [...circle, file].join(' -> ');
     return [`${file}:1: in a circle of imports, give what they share a file of its own: ${way}`];
   });
-};
+}
 
 function importGraph(files: readonly TextFile[]): ImportGraph {
   const code = files.filter(({path}) => /^(?:src|scripts|test)\/.*\.(?:ts|mjs)$/.test(path));

@@ -36,7 +36,6 @@ import type {DaemonOptions} from '../process/options.ts';
 import {readConf, refusedUnread, isRefusal} from '../files/read-conf.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';
 import {loadCode} from '../reload/load-code.ts';
-import {loadSavedPatch} from '../patch/on-demand.ts';
 
 export interface Prepared extends StartConf {
   readonly node: NodeName;
@@ -83,8 +82,6 @@ export async function prepare(
   const configs = [start.config, start.proposed?.config, start.before].flatMap((one) => one ?? []);
   const unloaded = await loadCode(configs, [...services.values()]);
   if (unloaded !== null) return err(unloaded);
-  const noPatch = await loadSavedPatch(options.state);
-  if (noPatch !== null) return err({exit: exitCodes.failed, lines: noPatch.split('\n')});
   return ok({
     ...start,
     ...memory.value,
