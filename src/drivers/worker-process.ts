@@ -22,7 +22,7 @@ import {
   type Order,
   type Question,
   type ToWorker,
-} from './beside/wire.ts';
+} from './worker/wire.ts';
 import {Deadline} from '../base/os/deadline.ts';
 
 const works = {command: callOnce, container: runContainer, rsync, zfs, btrfs};

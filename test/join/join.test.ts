@@ -16,7 +16,7 @@ import {fileURLToPath} from 'node:url';
 import {describe, expect, it, onTestFinished, vi} from 'vitest';
 import {codeOf, codeRandomChars} from '../../src/operator/join/code.ts';
 import {accept} from '../../src/operator/join/io/sessions.ts';
-import {knock} from '../../src/operator/join/io/tls.ts';
+import {dial} from '../../src/operator/join/io/tls.ts';
 import {joinProtocol} from '../../src/operator/join/messages.ts';
 import {Place, type Circumstances, type Outcome} from '../cli/cli.ts';
 import {hasSshd, prepareSshd} from '../sshd.ts';
@@ -63,7 +63,7 @@ const join = (place: Place, code: string, port: string, name = 'node2'): Promise
 
 /** Joins as node3, which can not place the files. */
 async function failToJoin(code: string, port: string): Promise<void> {
-  const line = await knock({host: here, port: Number(port), code});
+  const line = await dial({host: here, port: Number(port), code});
   if (typeof line === 'string') throw new Error(line);
   const joined = await accept(line.channel, {
     self: () => ({protocol: joinProtocol, node: 'node3', version: '0.1.0', wallMs: 0}),
@@ -290,9 +290,9 @@ describe('ha join', () => {
       /--port (\d+)\nCode: (\S+)\nThe code is valid for (\d+) minutes,/.exec(text) ?? [];
     await vi.advanceTimersByTimeAsync(Number(minutes) * 60_000 - 1);
     const door = {host: here, port: Number(port)};
-    expect(await knock({...door, code: wrongCode(code)})).toMatchSnapshot();
+    expect(await dial({...door, code: wrongCode(code)})).toMatchSnapshot();
     await vi.advanceTimersByTimeAsync(1);
-    expect(await knock({...door, code})).toMatchSnapshot();
+    expect(await dial({...door, code})).toMatchSnapshot();
     expect(await invited).toMatchObject({exit: 1, stderr: naming('expired', 'ha invite')});
   });
 

@@ -9,7 +9,7 @@ import {expect, it, onTestFinished} from 'vitest';
 import {Channel} from '../../src/operator/join/io/channel.ts';
 import {stageFiles} from '../../src/cli/first-steps/guest-files.ts';
 import {accept, welcome, type Admission} from '../../src/operator/join/io/sessions.ts';
-import {knock} from '../../src/operator/join/io/tls.ts';
+import {dial} from '../../src/operator/join/io/tls.ts';
 import {joinProtocol, parseMessage, type Introduction} from '../../src/operator/join/messages.ts';
 import {naming} from '../naming.ts';
 
@@ -162,6 +162,6 @@ it('another program on the port is recognized', async () => {
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
   const {port} = server.address() as {port: number};
-  const answer = await knock({host: '127.0.0.1', port, code: ''});
+  const answer = await dial({host: '127.0.0.1', port, code: ''});
   expect(answer).toEqual(naming(/port \d+/, '127.0.0.1', 'version'));
 });

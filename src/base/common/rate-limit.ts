@@ -22,7 +22,7 @@ export class RateLimit {
    * - `first`: it is this address's first request over the limit in this minute, so log it.
    * - `refused`: it is a later request over the limit, which need not be logged.
    */
-  knock(address: string, nowMs: number): 'welcome' | 'first' | 'refused' {
+  admit(address: string, nowMs: number): 'welcome' | 'first' | 'refused' {
     const count = this.count(address, nowMs) + 1;
     this.#counts.set(this.#nameOf(address), count);
     const excess = count - this.#perMinuteMax();

@@ -7,7 +7,7 @@ import {talk} from '../../base/host/talk.ts';
 import {Channel} from '../../operator/join/io/channel.ts';
 import {stageFiles} from '../first-steps/guest-files.ts';
 import {accept} from '../../operator/join/io/sessions.ts';
-import {joinPort, knock, type Line} from '../../operator/join/io/tls.ts';
+import {joinPort, dial, type Line} from '../../operator/join/io/tls.ts';
 import {readCode} from '../../operator/join/code.ts';
 import {joinProtocol, type Introduction} from '../../operator/join/messages.ts';
 import {formatDuration} from '../../base/common/duration.ts';
@@ -55,7 +55,7 @@ export async function join(invocation: Invocation): Promise<number> {
       'the code is missing or not valid; use the code that "ha invite" shows on the other node',
     );
   }
-  const line = overSsh ? sshTo(host) : await knock({host, port, code});
+  const line = overSsh ? sshTo(host) : await dial({host, port, code});
   if (typeof line === 'string') return fail(invocation, line);
   if (!overSsh)
     world.stderr.write(

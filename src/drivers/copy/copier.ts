@@ -11,7 +11,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {Result} from '../../base/common/result.ts';
 import type {TrialOrder} from '../../base/common/trial.ts';
-import {confirmEnd} from '../beside/beside.ts';
+import {confirmEnd} from '../worker/worker-runs.ts';
 import type {DriverHost} from '../kit/call.ts';
 import {callsKillTarget} from '../kit/calls-kill-target.ts';
 import {keyOf} from '../kit/resource-groups.ts';

@@ -9,7 +9,7 @@ import type {DriverContext, StepOutcome} from '../../failover/types.ts';
 import {ok} from '../../base/common/result.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
-import {beside, confirmEnd} from '../beside/beside.ts';
+import {inWorker, confirmEnd} from '../worker/worker-runs.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
 import {call, type DriverHost} from '../kit/call.ts';
 import {outcomeOf} from '../kit/outcome.ts';
@@ -85,7 +85,7 @@ async function runOnce({host, resource, context}: Act<AnyTask>): Promise<StepOut
   const {onError} = resource;
   const ran =
     resource.type === 'task'
-      ? await beside('command', callOnce, {host, resource, context}, {argv: resource.command})
+      ? await inWorker('command', callOnce, {host, resource, context}, {argv: resource.command})
       : await containerBeside({host, resource, context});
   if (ran.kind === 'done' || onError === null || context.signal.aborted) return ran;
   const told = await callOnce(stepOf({host, resource, context}), {argv: onError, isReport: true});
@@ -96,7 +96,7 @@ async function runOnce({host, resource, context}: Act<AnyTask>): Promise<StepOut
 }
 
 async function containerBeside(job: Parameters<typeof runContainer>[0]): Promise<StepOutcome> {
-  const ran = await beside('container', runContainer, job, null);
+  const ran = await inWorker('container', runContainer, job, null);
   if (ran.code !== 'signalled') return ran;
   // If it was the worker that was killed, nobody has removed the container.
   const {signal} = new AbortController();

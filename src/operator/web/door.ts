@@ -15,7 +15,7 @@ const perAddressMax = connectionsMax / 4;
  */
 const wrongTokensMax = 10;
 
-export type Verdict = ReturnType<RateLimit['knock']>;
+export type Verdict = ReturnType<RateLimit['admit']>;
 
 export class Door {
   readonly #connections = new Map<string, number>();
@@ -29,7 +29,7 @@ export class Door {
   enter(address: string, nowMs: number): Verdict {
     const own = this.#connections.get(address) ?? 0;
     if (this.#count >= connectionsMax || own >= perAddressMax) {
-      return this.#refusals.knock(address, nowMs);
+      return this.#refusals.admit(address, nowMs);
     }
     this.#count += 1;
     this.#connections.set(address, own + 1);
@@ -44,7 +44,7 @@ export class Door {
   }
 
   request(address: string, nowMs: number): Verdict {
-    return this.#requests.knock(address, nowMs);
+    return this.#requests.admit(address, nowMs);
   }
 
   /**
@@ -52,7 +52,7 @@ export class Door {
    * rate limit.
    */
   check(address: string, nowMs: number): Verdict {
-    return this.#checks.knock(address, nowMs);
+    return this.#checks.admit(address, nowMs);
   }
 
   /**
@@ -60,7 +60,7 @@ export class Door {
    * address over its limit. This lets the caller log that one request, and not all that follow.
    */
   wrongToken(address: string, nowMs: number): Verdict {
-    return this.#wrongTokens.knock(address, nowMs);
+    return this.#wrongTokens.admit(address, nowMs);
   }
 
   /** True if this address has sent too many wrong tokens in this minute. */

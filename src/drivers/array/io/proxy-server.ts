@@ -103,7 +103,7 @@ export class ProxyServer {
     server.on('error', (error) => complain('', error.message));
     server.on('connection', (socket: Socket) => {
       const from = socket.remoteAddress ?? '';
-      const verdict = this.#rate.knock(from, performance.now());
+      const verdict = this.#rate.admit(from, performance.now());
       if (verdict === 'welcome') return;
       socket.destroy();
       const most = this.#config.perMinuteMax;

@@ -8,7 +8,7 @@
 import type {BtrfsCopyResource} from './type.ts';
 import type {KeepRule} from '../../../base/common/retention.ts';
 import {planRetention} from '../zfs/rules/plan-retention.ts';
-import {beside} from '../../beside/beside.ts';
+import {inWorker} from '../../worker/worker-runs.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {refused, sentence, timed, type Untimed} from '../../kit/outcome.ts';
 import {createCopier, type Copier, type CopyOutcome} from '../copier.ts';
@@ -41,7 +41,7 @@ export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResourc
     noteUse: (resource, context) => noteRun(actOf(host, resource, context)),
     begin: (resource, context) => timed(() => takeSnapshot(actOf(host, resource, context), false)),
     copy: (resource, node, context) =>
-      beside('btrfs', copyTo, actOf(host, resource, context), node),
+      inWorker('btrfs', copyTo, actOf(host, resource, context), node),
     end: (resource, context) => keepHere(actOf(host, resource, context)),
     forecast: (resource, node, context) => foresee(actOf(host, resource, context), node),
     lossHere: (resource, context) => lossHere(actOf(host, resource, context)),

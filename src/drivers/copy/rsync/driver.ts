@@ -8,7 +8,7 @@ import type {RsyncResource} from './type.ts';
 import type {StepOutcome} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
-import {beside} from '../../beside/beside.ts';
+import {inWorker} from '../../worker/worker-runs.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {outcomeOf} from '../../kit/outcome.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from '../copier.ts';
@@ -90,7 +90,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
     async copy(resource, node, context) {
       const job = actOf(host, resource, context);
       const argv = rsyncArguments(resource, node);
-      const send = context.isLast === true ? copyOnce : copyBeside;
+      const send = context.isLast === true ? copyOnce : copyInWorker;
       if (!resource.snap) return send(job, argv);
       return copySnapshots(job, await snapshotsOf(job, resource.src).taken, argv, send);
     },
@@ -163,7 +163,7 @@ async function copySnapshots(
   return outcome.kind === 'done' ? {...outcome, asOfMs: taken.value.asOfMs} : outcome;
 }
 
-const copyBeside: typeof copyOnce = (job, argv) => beside('rsync', copyOnce, job, argv);
+const copyInWorker: typeof copyOnce = (job, argv) => inWorker('rsync', copyOnce, job, argv);
 
 export async function copyOnce(job: PlaceJob, argv: readonly string[]): Promise<StepOutcome> {
   const {host, resource} = job;

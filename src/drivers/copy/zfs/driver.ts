@@ -7,7 +7,7 @@
  */
 
 import type {ZfsCopyResource} from './type.ts';
-import {beside} from '../../beside/beside.ts';
+import {inWorker} from '../../worker/worker-runs.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {timed} from '../../kit/outcome.ts';
 import {createCopier, type Copier} from '../copier.ts';
@@ -43,7 +43,7 @@ export function createZfsCopyDriver(host: DriverHost): Copier<ZfsCopyResource> {
         return takeSnapshot(job);
       }),
     copy: (resource, node, context, tell) =>
-      beside('zfs', copyTo, {...actOf(host, resource, context), ...(tell && {tell})}, node),
+      inWorker('zfs', copyTo, {...actOf(host, resource, context), ...(tell && {tell})}, node),
     end: (resource, context) => keepHere(actOf(host, resource, context)),
     forecast: (resource, node, context) => foresee(actOf(host, resource, context), node),
     lossHere: (resource, context) => lossHere(actOf(host, resource, context)),

@@ -131,7 +131,7 @@ export interface Line {
   fault(): string | null;
 }
 
-export interface Knock {
+export interface Dialled {
   readonly host: string;
   readonly port: number;
   readonly code: string;
@@ -141,7 +141,7 @@ export interface Knock {
  * Connects to the machine where `ha invite` shows this code. Returns the connection, or an error
  * message that says what to do.
  */
-export function knock({host, port, code}: Knock): Promise<Line | string> {
+export function dial({host, port, code}: Dialled): Promise<Line | string> {
   return new Promise((resolve) => {
     let isOther = false;
     const socket = connect({

@@ -35,7 +35,7 @@ function sideOf({host: {actions}}: Job): Side | null {
 }
 
 /** Has the worker call `here(job, argument)`, which it knows by the name `work`. */
-export function beside<Own extends Job, Argument>(
+export function inWorker<Own extends Job, Argument>(
   work: Order['work'],
   here: (job: Own, argument: Argument) => Promise<StepOutcome>,
   job: Own,
