@@ -1,6 +1,5 @@
 import {execFile} from 'node:child_process';
 import {constants, link, mkdir, open, readdir, rename, rm} from 'node:fs/promises';
-import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {baseDefaults} from '../../src/config/declare/base.ts';

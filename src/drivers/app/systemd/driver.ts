@@ -223,18 +223,18 @@ const throughSystemd =
   '"$0" --no-ask-password --no-block stop -- "$1" || exit; ' +
   '"$0" --no-ask-password kill --signal=KILL -- "$1"; exec "$0" --no-ask-password stop -- "$1"';
 
-async function unitKillTarget(systemctl: string, unit: Unit): Promise<KillTarget> {
+async function unitKillTarget(tool: string, unit: Unit): Promise<KillTarget> {
   const {name, mainPid, controlGroup} = unit;
   const last = controlGroup.split('/').at(-1);
   // The unit that systemd makes of an init script has no main process.
   const pids = mainPid === 0 ? await pidsAt(controlGroup) : [mainPid];
   const group = pids[0] === undefined ? null : await groupAround(pids[0], (one) => one === last);
   const isWhole = unit.isAlone && (await isItsProcesses(unit, pids));
-  if (group === null) return {commands: [['sh', '-c', throughSystemd, systemctl, name]], isWhole};
-  const stop = [systemctl, '--no-ask-password', '--no-block', 'stop', '--', name];
+  if (group === null) return {commands: [['sh', '-c', throughSystemd, tool, name]], isWhole};
+  const command = [tool, '--no-ask-password', '--no-block', 'stop', '--', name];
   // A start or a stop that is under way has a time limit too.
   const mayWait = isWhole && !unit.isTimed && unit.active === 'active';
-  return {commands: [stop], processes: [{group}], isWhole, ...(mayWait && byFreezing({group}))};
+  return {commands: [command], processes: [{group}], isWhole, ...(mayWait && byFreezing({group}))};
 }
 
 /** False for a unit that only sets something up, or that hands its work to another manager. */
@@ -256,14 +256,14 @@ const folderOf = (unit: string): string => `/run/systemd/system/${unit}.d`;
 const fileOf = (unit: string): string => `${folderOf(unit)}/50-understudy.conf`;
 
 /**
- * Writes the drop-in file that makes systemd stop the daemon (`ownUnit`) before `unit`. The file
+ * Writes the drop-in file that makes systemd stop the daemon (`daemonUnit`) before `unit`. The file
  * takes effect at the next `systemctl daemon-reload`. Returns an error message if the write failed,
  * else null.
  */
-async function holdUnit(unit: string, ownUnit: string): Promise<string | null> {
+async function holdUnit(unit: string, daemonUnit: string): Promise<string | null> {
   try {
     await mkdir(folderOf(unit), {recursive: true, mode: 0o755});
-    await writeFile(fileOf(unit), `[Unit]\nBefore=${ownUnit}\n`, {mode: 0o644});
+    await writeFile(fileOf(unit), `[Unit]\nBefore=${daemonUnit}\n`, {mode: 0o644});
     return null;
   } catch (error) {
     return faultOf(fileOf(unit), error);
