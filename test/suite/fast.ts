@@ -24,7 +24,7 @@ export const long: readonly string[] = [
   'drivers/zfs/{copy,host-id,origin,zpool}',
   'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
   'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',
-  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-killTarget,share/tgt}',
+  'drivers/{drbd/drbd,disk-emulated,postgresql,stored,systemd,systemd-kill-target,share/tgt}',
   'drivers/{fs/{unmount-share,volume},nginx,postgresql/driver,share-nfs,fence}',
   'host/spawn-lanes',
   'arbitration/io/etcd',

@@ -3,7 +3,6 @@
  * streamed to the client while it waits.
  */
 
-import {setTimeout as sleep} from 'node:timers/promises';
 import type {Exchange} from '../../operator/control/io/session.ts';
 import type {Answer, Command} from '../../state/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -259,7 +258,7 @@ function followPeers(logs: PeerLogs): () => Promise<void> {
   return async () => {
     end.abort();
     const rest = Promise.all(followed.map((readRest) => readRest()));
-    await Promise.race([rest, sleep(lineWaitMs)]);
+    await Deadline.in(lineWaitMs).race(rest);
   };
 }
 

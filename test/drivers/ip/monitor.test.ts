@@ -7,6 +7,7 @@ import {canUnshare, inOwnNetwork} from './own-network.ts';
 /** A stall of the machine lets a search lapse, so each answer is asked for until it comes. */
 const beginning = (name: string, prefix: number): string => `
   const {AddressMonitor} = await from('drivers/ip/address/monitor.ts');
+  const {begun} = await from('drivers/kit/context.ts');
   const resource = ip('${name}', ${prefix});
   const hardwareOf = async () => ['02:00:00:00:00:02'];
   const change = (host, verb) => sh('ip -n ' + host + ' addr ' + verb +
@@ -20,7 +21,8 @@ const beginning = (name: string, prefix: number): string => `
   };
   const monitor = new AddressMonitor({addressOf: async ({address}) => address, hardwareOf});
   const isFree = (more) => monitor.isFree(resource, resource.address,
-    {...on(resource, more)[1], waits: true});
+    {...begun(on(resource, more)[1]), waits: true});
+  const stranger = () => monitor.stranger(resource, begun(on(resource)[1]));
   const move = {forMs: 100000, holder: 'node2'};`;
 
 describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, () => {
@@ -35,7 +37,7 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
       await until(() => isFree({proof: 'P4'}));
       const silent = await isFree({proof: 'P4', gone: ['node2']});
       await until(() => isFree({proof: 'P4', gone: ['node2'], left: ['node2']}));
-      const before = await monitor.stranger(...on(resource));
+      const before = await stranger();
       change('stranger', 'add');
       const driver = createIpDriver({node: 'node1', hardwareOn: hardwareOf});
       driver.expect(resource, move);
@@ -43,7 +45,7 @@ describe.runIf(canUnshare).concurrent('the early search', {timeout: 120_000}, ()
         const found = await driver.ready(...on(resource, {isElsewhere: true, isForMove: true}));
         return found.word === 'not-ready' && found.detail;
       });
-      await until(() => monitor.stranger(...on(resource)));
+      await until(stranger);
       return {unexpected, silent, before, refusal, after: await isFree({proof: 'P4'})};`);
     expect(seen).toEqual({
       unexpected: false,
