@@ -5,6 +5,7 @@ import {join} from 'node:path';
 import {expect} from 'vitest';
 import {parseOptions} from '../../src/daemon/process/options.ts';
 import {nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
+import {findTracking} from '../../src/base/host/cgroup-place.ts';
 import {eventually} from '../eventually.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {keepPromises} from './promised.ts';
@@ -75,7 +76,9 @@ async function look(): Promise<ReadonlyMap<string, string>> {
         found.set(`${name} of a ${who}`, stable(site, value));
       }
     }
-    for (const file of [...filesIn(site, 'state'), ...filesIn(site, 'run')]) {
+    // No release writes this one for a user who can not make cgroups. The gate can.
+    const excused = findTracking().way === 'marks' ? ['run/cgroup'] : [];
+    for (const file of [...filesIn(site, 'state'), ...filesIn(site, 'run'), ...excused]) {
       found.set(file, 'is there while the daemon runs');
     }
     return found;

@@ -91,7 +91,7 @@ test.each([
 
 test.each([
   ['pure', 'test/common/duration.test.ts'],
-  ['pure', 'test/sim/scenarios.test.ts'], // which makes it much faster
+  ['pure', 'test/sim/scenarios.test.ts'], // it starts first, beside the other pure files
   ['processes', 'test/sim/seeds.test.ts'], // by what it imports
   ['processes', 'test/power-cut/facts.test.ts'], // it replaces node:fs
   ['root', 'test/conformance/lvm.test.ts'],
