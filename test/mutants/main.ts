@@ -111,7 +111,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => 
 const core = {noticed: 0, tried: 0};
 for (const file of named === undefined ? files : [named]) {
   const {noticed, tried} = await scoreOf(file);
-  if (!promised.files.test(file)) continue;
+  if (!promised.files.includes(file)) continue;
   core.noticed += noticed;
   core.tried += tried;
 }

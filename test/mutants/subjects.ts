@@ -20,7 +20,10 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
 export const files = Object.keys(subjects);
 
 /** Of the changes of these files together the tests notice so many: docs/safety-evidence.md. */
-export const promised = {files: /^(?:fsm|ownership)\//, percentMin: 97};
+export const promised = {
+  files: files.filter((file) => subjects[file] === judged || file.startsWith('fsm/')),
+  percentMin: 97,
+};
 
 export function testsOf(file: string): readonly string[] {
   const tests = subjects[file];
