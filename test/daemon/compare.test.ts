@@ -1,6 +1,6 @@
 /** What is shown of other nodes where asking them, or reading our own files, throws. */
 
-import {mkdtempSync, rmSync, writeFileSync} from 'node:fs';
+import {mkdirSync, mkdtempSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
@@ -126,4 +126,16 @@ test('files are not read again for each piece of news, but when they may be othe
   expect(await sumOf()).toBe(second);
   await watch.read();
   expect(await sumOf()).not.toBe(second);
+});
+
+test('an edit of a file that is copied, but not listed, is seen in the next round', async () => {
+  vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout', 'performance']});
+  mkdirSync(join(directory, 'web.d'));
+  for (const name of ['web.conf', 'web.d/run.bak']) writeFileSync(join(directory, name), '# first');
+  compare = compareWith({});
+  await compare.close();
+  const first = (await compare.own()).files['web']!.sum;
+  writeFileSync(join(directory, 'web.d/run.bak'), '# second');
+  vi.advanceTimersByTime(59_000);
+  expect((await compare.own()).files['web']!.sum).not.toBe(first);
 });

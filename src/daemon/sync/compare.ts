@@ -6,7 +6,7 @@
  * the keys that differ are looked up too.
  */
 
-import {changedMsOf} from '../../config/edit/bundle.ts';
+import {changedMsOf, isBackup} from '../../config/edit/bundle.ts';
 import {differenceLines, differingParts, type FileTable} from '../../config/edit/differences.ts';
 import {clusterPart, partDigests} from '../../config/digest.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
@@ -44,6 +44,8 @@ interface Known {
 
 /** A file that could not be read is tried again after this many ms. */
 const everyMs = 60_000;
+/** Backups are copied, but the listing leaves them out. Their checksum lasts this many ms. */
+const unlistedMs = 5_000;
 const askMs = 5_000;
 /** Maximum number of services whose files are read at the same time. */
 const readsParallel = 4;
@@ -116,8 +118,10 @@ export class Compare {
     await mapBounded(copied, readsParallel, async ({name}) => {
       const read = await readBundle(this.#ports.directory, name);
       // The file system may only have been slow.
-      if (!read.ok) untilMs = performance.now() + everyMs;
+      if (!read.ok) untilMs = Math.min(untilMs, performance.now() + everyMs);
       if (!read.ok || read.value === null) return;
+      if (read.value.entries.some(({path}) => path.split('/').some(isBackup)))
+        untilMs = Math.min(untilMs, performance.now() + unlistedMs);
       files[name] = {sum: sumOf(read.value), changedMs: changedMsOf(read.value)};
     });
     // If a file changed while it was read, it is unknown which version was read. So the result is
