@@ -5,8 +5,19 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import {lstat, mkdir, readFile, readlink} from 'node:fs/promises';
+import {
+  chmod,
+  link,
+  lstat,
+  mkdir,
+  readFile,
+  readlink,
+  rmdir,
+  symlink,
+  unlink,
+} from 'node:fs/promises';
 import {dirname} from 'node:path';
+import {syncDirectory} from '../../base/host/durable-file.ts';
 import {stageEntries} from '../../daemon/files/install.ts';
 import type {Staged} from '../../daemon/files/stage.ts';
 import type {StagedFiles} from '../../operator/join/io/sessions.ts';
@@ -39,8 +50,7 @@ export async function stageFiles(
   const drop = (): Promise<void> => installation.keep();
   const place = async (): Promise<void> => {
     try {
-      for (const entry of all) await isThere(directory, entry);
-      await installation.place();
+      await placeAll(directory, all, `${folder}/new`);
     } finally {
       await drop();
     }
@@ -68,6 +78,34 @@ async function sortOut(
     if (entry.type === 'folder') folders.add(entry.name);
   }
   return {wanted, kept};
+}
+
+/** Unlike the rename of other installations, each of these calls fails if its name is taken. */
+async function placeAll(
+  directory: string,
+  entries: readonly JoinEntry[],
+  staged: string,
+): Promise<void> {
+  const placed: JoinEntry[] = [];
+  try {
+    for (const entry of entries) {
+      if (await isThere(directory, entry)) continue;
+      const path = `${directory}/${entry.name}`;
+      if (entry.type === 'folder') await mkdir(path, 0o700);
+      else if (entry.type === 'link') await symlink(Buffer.from(entry.base64, 'base64'), path);
+      else await link(`${staged}/${entry.name}`, path);
+      placed.push(entry);
+      if (entry.type === 'folder') await chmod(path, entry.mode);
+    }
+    for (const name of new Set(placed.map((entry) => dirname(entry.name)))) {
+      await syncDirectory(`${directory}/${name}`);
+    }
+  } catch (error) {
+    for (const {name, type} of placed.toReversed()) {
+      await (type === 'folder' ? rmdir : unlink)(`${directory}/${name}`);
+    }
+    throw error;
+  }
 }
 
 async function standing(
