@@ -108,8 +108,12 @@ function besideNeighbour(): void {
 }
 
 function besideTooOld(): void {
+  let tooOld = '';
+  beforeAll(async () => {
+    tooOld = join(await builtVersion(tooOldCommit), 'bin/ha');
+  });
+
   pairTest('is refused, loses no service, and is welcome one release later', {}, async (pair) => {
-    const tooOld = join(await builtVersion(tooOldCommit), 'bin/ha');
     await pair.startAs('node1', [tooOld, 'daemon']);
     await start(pair, 'node2', 'old');
     await pair.untilRuns('node1', 'node2');

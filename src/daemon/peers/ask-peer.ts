@@ -10,7 +10,7 @@ import {protocolVersion, type Operation} from '../../operator/control/types.ts';
 
 export interface PeerPorts {
   readonly node: NodeName;
-  /** The client for another node. Null if it is unknown, or if this daemon has only just started. */
+  /** The client for another node. Null if it is unknown, or this daemon has only just started. */
   readonly peer: (node: NodeName) => Pick<PeerClient, 'request' | 'forget'> | null;
 }
 

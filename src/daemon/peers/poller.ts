@@ -5,7 +5,7 @@ const everyMs = 60_000;
 /** Changes that occur within this many ms are handled together. */
 const gatherMs = 200;
 
-/** Runs a round of questions once a minute, one round at a time. It begins with the first `soon`. */
+/** Runs a round of questions once a minute, one round at a time. The first `soon` starts it. */
 export class Poller {
   readonly #round: () => Promise<void>;
   #timer: NodeJS.Timeout | undefined;

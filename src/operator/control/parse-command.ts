@@ -5,7 +5,17 @@ import {durationMsMax} from '../../base/common/duration.ts';
 import {nameCharsMax} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {selectorCharsMax} from '../../base/common/selection.ts';
-import {cases, count, flag, node, object, optional, orNull, service, text} from '../../base/common/fields.ts';
+import {
+  cases,
+  count,
+  flag,
+  node,
+  object,
+  optional,
+  orNull,
+  service,
+  text,
+} from '../../base/common/fields.ts';
 import type {Field} from '../../base/common/fields.ts';
 
 /**

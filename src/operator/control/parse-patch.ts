@@ -11,7 +11,16 @@ import {
   stopReasons,
 } from '../../base/common/patch.ts';
 import type {Patch} from '../../base/common/patch.ts';
-import {cases, choice, count, flag, object, only, orNull, readFields} from '../../base/common/fields.ts';
+import {
+  cases,
+  choice,
+  count,
+  flag,
+  object,
+  only,
+  orNull,
+  readFields,
+} from '../../base/common/fields.ts';
 import {text, texts, type Field, type OneOf} from '../../base/common/fields.ts';
 
 const line = text(lineCharsMax);

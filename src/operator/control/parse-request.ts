@@ -1,7 +1,16 @@
 /** Parses and validates requests. Each line becomes a valid request or an error message. */
 
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
-import {cases, count, isObject, node, orNull, readFields, show, text} from '../../base/common/fields.ts';
+import {
+  cases,
+  count,
+  isObject,
+  node,
+  orNull,
+  readFields,
+  show,
+  text,
+} from '../../base/common/fields.ts';
 import {operations} from './operations.ts';
 import {protocolVersion, type Request} from './types.ts';
 
