@@ -66,7 +66,9 @@ export function readOrNull<Value>(field: Field<Value>, value: unknown): Value | 
 }
 
 /** For a value that is passed on as it is, with the fields that this release does not know. */
-export function fits<Whole>(field: Field<unknown>): (value: unknown) => value is Whole {
+export function fits<Whole>(
+  field: Field<Partial<Record<keyof Whole, unknown>>>,
+): (value: unknown) => value is Whole {
   return (value): value is Whole => readOrNull(field, value) !== null;
 }
 

@@ -170,7 +170,7 @@ export class PeerNews {
       answer = await ask('config-sums', await this.#ports.digestOfFiles());
     const told = readOrNull(news, dataOf(answer));
     if (told === null) return void this.#answering.delete(node);
-    this.#known.set(node, told as News);
+    this.#known.set(node, told);
     this.#answering.add(node);
     this.#ports.runs.take(told.runs);
   }
