@@ -1,6 +1,7 @@
 /** Each excuse covers its case, and nothing else. */
 
 import {describe, expect, it} from 'vitest';
+import {plainPlacement} from '../../src/config/service/placement.ts';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
@@ -121,19 +122,32 @@ describe('the rule about hiccups', () => {
   });
 });
 
-describe('the rule against idle nodes', () => {
-  it('stays awake while an operator gives commands', () => {
-    const asking = 'ha node2 probe web; run 20s; '.repeat(3);
-    const pause = 'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web';
-    const text = `cluster; service web; ${up}; ${pause}; ${asking}run 1s`;
+describe('a rule with a time limit', () => {
+  const manual = {orchestrate: 'no'} as const;
+  const plain = {placement: plainPlacement};
+  const asking = 'ha node2 probe web; run 20s; '.repeat(6);
+
+  it.each([
+    ['L7', 'service web', 'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web', manual],
+    ['L11', 'service web track=10s', 'clients node1 cut', manual],
+    ['L12', 'service web class=data', 'crash node1; run 20s; ha node2 confirm-dead node1', manual],
+    ['L13', 'service web; service db anti=web', 'ha node1 switch web --to node2', plain],
+    [
+      'L17',
+      'service web flex=1+2+2',
+      'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web',
+      manual,
+    ],
+  ])('%s notices a lazy node, also while commands are given', (rule, services, event, change) => {
+    const text = `cluster; ${services}; ${up}; run 1s; ${event}; ${asking}run 1s`;
     const lazy: StepFunction = (engine, input, nowMs) => {
       for (const one of nowMs > 20_000 ? engine.services : []) {
-        one.config = {...one.config, orchestrate: 'no'};
+        one.config = {...one.config, ...change};
       }
       return engineStep(engine, input, nowMs);
     };
     expect(play(text)).toEqual({broken: null});
-    expect(play(text, lazy)).toEqual({broken: 'L7'});
+    expect(play(text, lazy)).toEqual({broken: rule});
   });
 });
 

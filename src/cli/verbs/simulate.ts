@@ -23,8 +23,8 @@ import {misuse} from '../command-line/usage.ts';
 import type {World} from '../terminal/process-context.ts';
 
 /**
- * The default and the maximum number of simulated runs, one per random seed. A hundred runs take a
- * few seconds, and a million take a night.
+ * The default and the maximum number of simulated runs, one per random seed. A hundred seeds take
+ * about a minute.
  */
 const seedsDefault = 100;
 const seedsMax = 1_000_000;
