@@ -24,6 +24,8 @@ export function readinessView(
   const claim = readyOn(engine, service, node);
   if (claim === null || state === undefined || isActiveHere({state})) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
+  // The other nodes have forgotten a removed service, so their last word about it is stale.
+  if (service.config.removed === true) return {};
   const startWord = claim.word;
   const isUnproven =
     peer === undefined && lacksProof(engine, service, (one) => meansAgainst(engine, one));
