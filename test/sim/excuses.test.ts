@@ -1,7 +1,7 @@
 /** Each excuse covers its case, and nothing else. */
 
 import {describe, expect, it} from 'vitest';
-import {plainPlacement} from '../../src/config/service/placement.ts';
+import {plainPlacement} from '../../src/config/options/placement.ts';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {StepFunction} from '../../src/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/sim/explore.ts';
