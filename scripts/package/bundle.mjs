@@ -43,27 +43,11 @@ async function bundle(entry, options) {
   });
 }
 
-/** The list of types names all drivers, but only a program with `drivers/load.js` can load one. */
-const withoutDrivers = {
-  name: 'without-drivers',
-  setup({onResolve}) {
-    onResolve({filter: /^\.\//}, ({kind, importer}) => {
-      const isDriver = kind === 'dynamic-import' && importer.endsWith('/drivers/types.js');
-      return isDriver ? {external: true} : undefined;
-    });
-  },
-};
-
 /** Writes the programs of `dist` to `target`. What a command seldom needs is a file of its own. */
 export async function bundlePrograms({dist, target}) {
   for (const program of programsIn(dist)) {
     const outdir = join(target, dirname(program));
-    const entry = join(dist, program);
-    const whole = {outdir, splitting: true, chunkNames: 'part-[hash]'};
-    const lean = {...whole, plugins: [withoutDrivers, keepPlaces(dirname(entry))]};
-    const {metafile} = await bundle(entry, {...lean, write: false, metafile: true});
-    const loads = Object.keys(metafile.inputs).some((path) => path.endsWith('/drivers/load.js'));
-    await bundle(entry, loads ? whole : lean);
+    await bundle(join(dist, program), {outdir, splitting: true, chunkNames: 'part-[hash]'});
   }
 }
 

@@ -122,7 +122,7 @@ describe('docs/architecture.md', () => {
     expectPart({page: path, after, before: '```'}, pictureOf(engineFolders()));
   });
 
-  test.each(['engine', 'cli', 'daemon'])('names each folder of %s', (module) => {
+  test.each(['engine', 'cli', 'config', 'daemon'])('names each folder of %s', (module) => {
     const folders = sources
       .map((file) => file.path.split('/'))
       .filter((parts) => parts[1] === module && parts.length > 3)
