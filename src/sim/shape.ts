@@ -223,7 +223,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
 function uniform<Config>(config: {
   readonly [Key in keyof Config]: Config[Key] | (undefined extends Config[Key] ? undefined : never);
 }): Config {
-  return config as Config;
+  return config;
 }
 
 function timingOf(shape: ClusterShape): Timing {
