@@ -283,11 +283,6 @@ export interface ReadyContext extends DriverContext {
    * What that node holds, such as an address or a reservation, is then no obstacle.
    */
   readonly isElsewhere: boolean;
-  /**
-   * True if an earlier part of the start may provide what the resource needs: another resource, or
-   * a command such as `pre_start`. A device or a file that is missing now may then be normal.
-   */
-  readonly standsOnOthers: boolean;
   /** Set if a planned move waits for the answer. What was read earlier does not count then. */
   readonly isForMove?: true;
 }

@@ -21,7 +21,6 @@ const context = {
   signal: new AbortController().signal,
   log: () => undefined,
   isElsewhere: true,
-  standsOnOthers: false,
 };
 
 /** `NODE.ACTION` has further commands, and `NODE.code` what `monitor` answers. */

@@ -22,7 +22,7 @@ beforeEach(async () => {
 afterEach(() => folder.remove());
 
 function ask(resource: ResourceConfig, more: object = {}): Promise<Readiness> {
-  const context = {...contextFor(resource), isElsewhere: true, standsOnOthers: false, ...more};
+  const context = {...contextFor(resource), isElsewhere: true, ...more};
   return driverFor(resource).ready(resource, context);
 }
 
@@ -63,7 +63,7 @@ describe('the action ready', () => {
     const script = `${folder.path}/bin/app`;
     const app = appResource({start: [script, 'start'], readyCommand: [script, 'ready']});
     const service = serviceOf([fsResource({mountPoint: folder.path}), app]);
-    expect((await ask(app, {service, standsOnOthers: true})).word).toBe('n/a');
+    expect((await ask(app, {service})).word).toBe('n/a');
   });
 });
 

@@ -22,7 +22,7 @@ async function keeping(text: string, copy = true): Promise<ResourceConfig> {
 
 async function ready(text: string): Promise<Readiness> {
   const app = await keeping(text);
-  return driverFor(app).ready(app, {...contextFor(app), isElsewhere: true, standsOnOthers: false});
+  return driverFor(app).ready(app, {...contextFor(app), isElsewhere: true});
 }
 
 describe('a script that keeps copies', () => {

@@ -141,7 +141,7 @@ export function contextFor(
 
 /** The question of a passive node. */
 export function asking(context: DriverContext): ReadyContext {
-  return {...context, isElsewhere: true, standsOnOthers: false};
+  return {...context, isElsewhere: true};
 }
 
 /** The service has been up on that node for a minute. */

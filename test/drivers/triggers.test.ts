@@ -49,7 +49,7 @@ test('commands around a resource leave its driver what else it can do', async ()
   const command = ['/bin/true'];
   const triggers: Trigger[] = [{action: 'start', moment: 'pre', command}];
   const one = fsResource({device, mountPoint: folder.path, triggers});
-  const context = {...contextFor(one), isElsewhere: false, standsOnOthers: false};
+  const context = {...contextFor(one), isElsewhere: false};
   expect((await driverFor(one).ready(one, context)).detail).toEqual(naming(device, 'pre_start'));
   const plain = fsResource();
   const lost = Object.keys(driverFor(plain)).filter((key) => !(key in driverFor(one)));

@@ -24,10 +24,6 @@ export class VirtualClock {
     return this.#nowMs;
   }
 
-  get pendingCount(): number {
-    return this.#heap.length;
-  }
-
   /**
    * Runs `run` once at `dueMs`, or now if that time has passed. Returns a function that cancels the
    * timer.

@@ -31,10 +31,6 @@ export interface Sight {
 
 export const demoService = 'web';
 
-export function otherNode(node: DemoNodeName): DemoNodeName {
-  return node === 'node1' ? 'node2' : 'node1';
-}
-
 /**
  * Returns the state of the service on this node, as the node's own daemon reports it. Null if the
  * daemon does not answer.

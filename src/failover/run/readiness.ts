@@ -1,8 +1,6 @@
 /** Asks the resources of a service whether they could start on this node. It changes nothing. */
 
-import type {Trigger} from '../../config/declare/base.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import {familyOf} from '../../base/common/families.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Check, Readiness} from '../../base/common/readiness.ts';
 import {hideSecretWords} from '../../base/common/secret-names.ts';
@@ -36,36 +34,18 @@ export function checkResources(ports: Ports, question: ReadyQuestion): Work<Chec
   );
 }
 
-/**
- * True if the resource may depend on something that an earlier part of the start provides: another
- * resource, or the effect of a command such as `pre_start`. While the service is stopped, that
- * thing is missing, so a check of the resource could report a false obstacle.
- */
-function mayStandOnOthers(
-  {resources, triggers = []}: ServiceConfig,
-  resource: ResourceConfig,
-): boolean {
-  const isBefore = ({action, moment}: Trigger): boolean =>
-    action === 'start' && moment !== 'post' && moment !== 'blocking_post';
-  if ([...triggers, ...resource.triggers].some(isBefore)) return true;
-  const before = resources.slice(0, resources.indexOf(resource));
-  return before.some(({type, disabled}) => !disabled && familyOf(type) !== 'ip');
-}
-
 function* askOne(
   {runtime, driverFor}: Ports,
   resource: ResourceConfig,
   {service, isElsewhere, isForMove, roles}: ReadyQuestion,
 ): Work<Check> {
   const {rid, optional, probeMs: deadlineMs} = resource;
-  const standsOnOthers = mayStandOnOthers(service, resource);
   const context = {
     service,
     epoch: 0,
     deadlineMs,
     log: () => undefined,
     isElsewhere,
-    standsOnOthers,
     ...(isForMove && {isForMove}),
     ...(roles && {roles}),
   };

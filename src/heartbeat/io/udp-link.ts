@@ -30,19 +30,6 @@ export interface UdpLinkOptions {
   readonly watchMs?: number;
 }
 
-export interface UdpLinkStats {
-  readonly sentCount: number;
-  readonly sendErrorCount: number;
-  readonly receivedCount: number;
-  /** How many of the received packets came through the multicast group. */
-  readonly groupCount: number;
-  /**
-   * On a multicast link, the peers also send a unicast copy of each heartbeat. This says why this
-   * node can not receive those copies. Null if it can, or if the link uses no copies.
-   */
-  readonly copyFault: string | null;
-}
-
 const watchMsDefault = 1_000;
 /**
  * How often the node joins its multicast group again, ms. If no router asks for the members of the
@@ -71,15 +58,8 @@ export class UdpLink {
   /** For each destination, the error code of the last send. Null if the send succeeded. */
   readonly #sendErrors: (string | null)[];
   readonly #listenFaults: (string | null)[];
-  readonly #copyFaults: (string | null)[];
   #watchFault: string | null;
   #fault: string | null = null;
-  #sentCount = 0;
-  #sendErrorCount = 0;
-  #receivedCount = 0;
-  #groupCount = 0;
-  #groupMs = performance.now();
-  #copyMs = -Infinity;
   #closed = false;
 
   constructor(options: UdpLinkOptions) {
@@ -103,11 +83,8 @@ export class UdpLink {
     this.#listenFaults = end.listen.map(() => null);
     this.#listeners = end.listen.map((endpoint, index) => this.#openListener(endpoint, index));
     const copyPorts = link.kind === 'multicast' ? this.#copyPorts() : [];
-    this.#copyFaults = copyPorts.map(() => null);
     this.#senders =
-      link.kind === 'unicast'
-        ? this.#listeners
-        : copyPorts.map((port, index) => this.#openSender(port, index));
+      link.kind === 'unicast' ? this.#listeners : copyPorts.map((port) => this.#openSender(port));
     this.#rejoinTimer = setInterval(() => this.#rejoin(), rejoinMs);
     this.#tellFault();
   }
@@ -115,27 +92,6 @@ export class UdpLink {
   /** The fault of the link on this node, or null. */
   get fault(): string | null {
     return this.#fault;
-  }
-
-  get stats(): UdpLinkStats {
-    return {
-      sentCount: this.#sentCount,
-      sendErrorCount: this.#sendErrorCount,
-      receivedCount: this.#receivedCount,
-      groupCount: this.#groupCount,
-      copyFault: this.#copyFaults.find((fault) => fault !== null) ?? null,
-    };
-  }
-
-  /**
-   * True if the network seems not to forward multicast packets. Peers send each heartbeat both by
-   * multicast and by unicast. So multicast is broken if, within the last dead time, unicast copies
-   * have arrived but no multicast packet has.
-   */
-  isGroupSilent(): boolean {
-    const nowMs = performance.now();
-    const {deadMs} = this.#options.link;
-    return nowMs - this.#copyMs < deadMs && nowMs - this.#groupMs >= deadMs;
   }
 
   /**
@@ -146,10 +102,7 @@ export class UdpLink {
     // process uses the port, send from a receiving socket instead.
     const sockets = [...this.#senders, ...this.#listeners];
     const sender = sockets.find((socket) => socket.isOpen);
-    if (sender === undefined) {
-      this.#sendErrorCount += 1;
-      return;
-    }
+    if (sender === undefined) return;
     this.#end.sendTo.forEach((endpoint, index) => {
       sender.send(bytes, this.#scoped(endpoint), (errorCode) => this.#sent(index, errorCode));
     });
@@ -189,7 +142,7 @@ export class UdpLink {
       group: isGroup ? endpoint.address : null,
       multicast: isGroup ? link : null,
       via: () => this.#via(),
-      onPacket: (bytes, from) => this.#receive(bytes, from, isGroup ? 'group' : 'own'),
+      onPacket: (bytes, from) => this.#receive(bytes, from),
       onFault: (fault) => {
         this.#listenFaults[index] = fault;
         this.#tellFault();
@@ -197,7 +150,7 @@ export class UdpLink {
     });
   }
 
-  #openSender(port: number, index: number): UdpSocket {
+  #openSender(port: number): UdpSocket {
     return new UdpSocket({
       bindTo: () => this.#scoped({address: this.#watch.state.address ?? this.#anyAddress(), port}),
       family: this.#family,
@@ -205,11 +158,9 @@ export class UdpLink {
       group: null,
       multicast: this.#options.link,
       via: () => this.#via(),
-      onPacket: (bytes, from) => this.#receive(bytes, from, 'copy'),
-      onFault: (fault) => {
-        this.#copyFaults[index] = fault;
-        this.#tellFault();
-      },
+      onPacket: (bytes, from) => this.#receive(bytes, from),
+      // The link works without the copies, so a fault of this socket is none of the link.
+      onFault: () => undefined,
     });
   }
 
@@ -227,20 +178,11 @@ export class UdpLink {
     return [...new Set(this.#end.listen.map((endpoint) => endpoint.port))];
   }
 
-  #receive(bytes: Uint8Array, from: string, by: 'group' | 'own' | 'copy'): void {
-    if (this.#closed) return;
-    this.#receivedCount += 1;
-    if (by === 'group') {
-      this.#groupCount += 1;
-      this.#groupMs = performance.now();
-    }
-    if (by === 'copy') this.#copyMs = performance.now();
-    this.#options.onPacket(bytes, from);
+  #receive(bytes: Uint8Array, from: string): void {
+    if (!this.#closed) this.#options.onPacket(bytes, from);
   }
 
   #sent(index: number, errorCode: string | null): void {
-    if (errorCode === null) this.#sentCount += 1;
-    else this.#sendErrorCount += 1;
     if (this.#sendErrors[index] === errorCode) return;
     this.#sendErrors[index] = errorCode;
     this.#tellFault();

@@ -75,8 +75,6 @@ export const orderBody = z
   })
   .meta({id: 'Order'});
 
-export type OrderBody = z.infer<typeof orderBody>;
-
 export const order = z.strictObject({
   scope: z.enum(['services', 'nodes', 'cluster']),
   /** The name of the service or node. Null if the command concerns the cluster. */

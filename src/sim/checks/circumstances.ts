@@ -21,8 +21,6 @@ export interface Sight {
   readonly reason: string | null;
   /** True if a frame of that very machine had arrived within the dead time. */
   readonly isHeard: boolean;
-  /** The value of `Ledger.turn` at which the newest frame that had arrived was made. */
-  readonly heardTurn: number;
   /** True if one of the two machines is a clone, or that machine has had a clone. */
   readonly isCloned: boolean;
   /** True if it was heard after it was confirmed dead, or is seen to renew a lease in etcd. */
@@ -227,10 +225,8 @@ export class Circumstances implements Observer {
     const renews =
       world.daemon(other.node)?.paused === false &&
       nowMs - known.leasedMs < (mine.config.arbiter?.renewMs ?? 0);
-    const {turn: heardTurn} = ledger.heardMade(own.node, other.node);
     return {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
-      heardTurn,
       isCloned,
       contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,

@@ -107,7 +107,7 @@ export async function carryOut(order: DriveOrder): Promise<readonly Answer[]> {
       continue;
     }
     if (action === 'ready') {
-      const asked = {...context, isElsewhere: true, standsOnOthers: false};
+      const asked = {...context, isElsewhere: true};
       answers.push({...(await driver.ready(resource, asked)), lines});
       continue;
     }

@@ -126,7 +126,7 @@ export class FolderRig {
 
   async ready(node: string): Promise<Readiness> {
     const {driver, resource, context} = await this.#handOver(node);
-    return driver.ready(resource, {...context, isElsewhere: true, standsOnOthers: false});
+    return driver.ready(resource, {...context, isElsewhere: true});
   }
 
   /** The daemons compare their files, and tell each other where the service ran last. */

@@ -57,16 +57,15 @@ describe('a start that a resource refuses', () => {
 });
 
 describe('a check of readiness', () => {
-  const telling: Driver['ready'] = async (_, {standsOnOthers}) =>
-    standsOnOthers ? {word: 'n/a', detail: ''} : {word: 'not-ready', detail: 'no carrier'};
+  const telling: Driver['ready'] = async () => ({word: 'not-ready', detail: 'no carrier'});
 
   async function words(one: ServiceConfig, ready = telling): Promise<readonly string[]> {
     const checks = await refusing('', ready).runner.ready({service: one, isElsewhere: true});
     return checks.map(({about, word}) => `${about} ${word}`);
   }
 
-  it('asks each resource, and tells it whether an earlier one may provide for it', async () => {
-    expect(await words(service)).toEqual(['fs#0 not-ready', 'app#1 n/a']);
+  it('asks each resource', async () => {
+    expect(await words(service)).toEqual(['fs#0 not-ready', 'app#1 not-ready']);
   });
 
   it('asks only those that are named', async () => {
@@ -74,14 +73,6 @@ describe('a check of readiness', () => {
     expect(await refusing('', telling).runner.ready(question)).toEqual([
       {about: 'fs#0', word: 'not-ready', detail: 'no carrier'},
     ]);
-  });
-
-  it('allows for what a command makes before the start', async () => {
-    const login = {action: 'start', moment: 'blocking_pre', command: ['/bin/true']} as const;
-    expect(await words(serviceOf([{...first, triggers: [login]}]))).toEqual(['fs#0 n/a']);
-    expect(await words({...serviceOf([first]), triggers: [login]})).toEqual(['fs#0 n/a']);
-    const after = {...first, triggers: [{...login, moment: 'post' as const}]};
-    expect(await words(serviceOf([after]))).toEqual(['fs#0 not-ready']);
   });
 
   it('hides passwords in what it tells the other nodes', async () => {

@@ -64,9 +64,7 @@ createInterface({input: process.stdin}).on('line', (line) => {
   if (verb === 'plug') addInterface();
   if (verb === 'send') links[0]!.send(new TextEncoder().encode(rest.join(' ')));
   if (verb === 'learn') links[0]!.learnPeer(names[1]!, addresses[1]!);
-  if (verb === 'silent') say({silent: links.map((link) => link.isGroupSilent())});
   if (verb === 'groups') say({joined: readFileSync('/proc/net/igmp', 'latin1').match(/0947C0EF/g)});
-  if (verb === 'stats') say(links[1]!.stats);
 });
 process.stdin.on('end', () => process.exit(0));
 say({ready: true});

@@ -1,5 +1,4 @@
-import {spawn} from 'node:child_process';
-import type {ChildProcess} from 'node:child_process';
+import {spawn, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {createInterface} from 'node:readline';
 import {fileURLToPath} from 'node:url';
@@ -61,18 +60,12 @@ describe.runIf(process.getuid?.() === 0)('a multicast link in a network of its o
       event['fault'] === text && event['node'] === node;
   const got = (text: string) => (event: object) => 'text' in event && event.text === text;
 
-  test('goes on by unicast copies where multicast dies, and says that it died', async () => {
+  test('goes on by unicast copies where multicast dies', async () => {
     agent = await new Agent().start();
     agent.tell('send by the group alone', 'learn');
     await agent.until('a copy arrives', got('by copy'), 'send by copy');
     expect(agent.events.filter(got('by the group alone'))).toEqual([]);
     expect(agent.events.find(got('by copy'))).toMatchObject({node: 'node2', from: '10.77.0.1'});
-    await agent.until(
-      'the group is called silent',
-      (event) => JSON.stringify(event['silent']) === '[false,true]',
-      'send more\nsilent',
-    );
-    await agent.until('copies are counted apart', (event) => event['groupCount'] === 0, 'stats');
   });
 
   test('tells a cut cable, a missing address and a missing interface, and comes back', async () => {
