@@ -4,6 +4,7 @@
  * etcd 3.4 to 3.6 are recognized.
  */
 
+import {parseJson} from '../base/common/fields.ts';
 import type {ArbiterFault} from './arbiter.ts';
 import {field, numberIn, textIn} from './etcd-wire.ts';
 
@@ -127,12 +128,8 @@ function refused(fault: ArbiterFault, detail: string, cause: Refusal['cause'] = 
 function parsed(text: string): unknown {
   const last = text.trim().split('\n').at(-1)!;
   for (const candidate of [text, last]) {
-    try {
-      const value: unknown = JSON.parse(candidate);
-      if (typeof value === 'object' && value !== null) return value;
-    } catch {
-      // The text is not JSON. The caller reports this.
-    }
+    const value = parseJson(candidate);
+    if (typeof value === 'object' && value !== null) return value;
   }
   return null;
 }

@@ -4,6 +4,7 @@
  * whole response is invalid.
  */
 
+import {parseJson} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry, NodeEntry} from './arbiter.ts';
 
@@ -324,13 +325,8 @@ function broken(detail: string): WireResult & {readonly ok: false} {
 }
 
 export function parsed(text: string): Json | null {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? (value as Json) : null;
-  } catch {
-    // The text is not JSON, so it was not written by ha.
-    return null;
-  }
+  const value = parseJson(text);
+  return typeof value === 'object' && value !== null ? (value as Json) : null;
 }
 
 export function field(value: unknown, name: string): unknown {

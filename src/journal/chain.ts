@@ -5,6 +5,7 @@
  * of the last checksum that was stored elsewhere.
  */
 
+import {parseJson} from '../base/common/fields.ts';
 import type {JournalEntry, JournalRecord} from './types.ts';
 
 /** Returns the checksum of a text as 16 hexadecimal digits. */
@@ -98,12 +99,8 @@ export function isEnded(line: string): boolean {
 /** Parses a line. Null if it is not a record. Its checksum is not verified here. */
 export function parseLine(line: string): JournalRecord | null {
   if (!isEnded(line)) return null;
-  try {
-    const value: unknown = JSON.parse(line);
-    return isRecord(value) ? value : null;
-  } catch {
-    return null; // The line is not JSON. The caller reports its number.
-  }
+  const value = parseJson(line);
+  return isRecord(value) ? value : null;
 }
 
 function isRecord(value: unknown): value is JournalRecord {

@@ -8,6 +8,7 @@ import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import type {DurableEffect} from '../engine/executor.ts';
 import {frozenFacts, traceServices} from '../engine/service/lost-facts.ts';
 import type {DurableFacts, NodeFacts, ServiceFacts} from '../state/saved-state.ts';
+import {noNodeFacts} from '../state/saved-state.ts';
 import type {RecordEntry} from '../state/types.ts';
 import {nextIncarnation} from '../heartbeat/next-life.ts';
 import type {ServiceName} from '../base/common/ids.ts';
@@ -19,14 +20,6 @@ export type {DurableEffect};
 
 const imagesMax = 128;
 const imageEveryMs = 1_000;
-
-const noNodeFacts: NodeFacts = {
-  frozen: null,
-  drained: null,
-  clusterFrozen: null,
-  fences: [],
-  peers: [],
-};
 
 interface Image extends DurableFacts {
   readonly atMs: number;

@@ -228,3 +228,11 @@ export interface StandingOrder extends LiftedOrder {
 }
 
 export type OrderRow = StandingOrder | LiftedOrder;
+
+export const noNodeFacts: NodeFacts = {
+  frozen: null,
+  drained: null,
+  clusterFrozen: null,
+  fences: [],
+  peers: [],
+};

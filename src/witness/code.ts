@@ -6,7 +6,8 @@
 
 import {createHash} from 'node:crypto';
 import {err, ok, type Result} from '../base/common/result.ts';
-import {isAddress, nameFault, type PemPair} from './record.ts';
+import type {Certified} from '../base/host/certificates.ts';
+import {isAddress, nameFault} from './record.ts';
 
 export interface Grant {
   readonly name: string;
@@ -14,7 +15,7 @@ export interface Grant {
   readonly password: string;
   /** The witness's CA certificate, as PEM. */
   readonly authority: string;
-  readonly identity: PemPair;
+  readonly identity: Certified;
 }
 
 const head = 'witness1';

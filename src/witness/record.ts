@@ -5,15 +5,10 @@
  */
 
 import {isIPv6} from 'node:net';
+import {anyText, count, fits, list, object, only, parseJson} from '../base/common/fields.ts';
 import {isName} from '../base/common/ids.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
-import {anyText, count, fits, list, object, only} from '../base/common/fields.ts';
-
-/** A certificate and its private key, as PEM. */
-export interface PemPair {
-  readonly cert: string;
-  readonly key: string;
-}
+import type {Certified} from '../base/host/certificates.ts';
 
 export interface Member {
   /**
@@ -34,7 +29,7 @@ export interface WitnessRecord {
   readonly address: string;
   /** The password of etcd's `root` user. */
   readonly password: string;
-  readonly authority: PemPair;
+  readonly authority: Certified;
   readonly clusters: readonly Member[];
   /**
    * The revocation list, newest last. It holds the common names (`pass`) of all certificates that
@@ -81,10 +76,8 @@ function isRecordedAddress(text: string): boolean {
 export const recordText = (record: WitnessRecord): string => `${JSON.stringify(record, null, 1)}\n`;
 
 export function readRecord(text: string): Result<WitnessRecord, string> {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
+  const value = parseJson(text);
+  if (value === undefined) {
     return err('not valid JSON: the file is damaged, or is not a witness.json');
   }
   return isRecord(value) ? ok(value) : err('not a valid witness.json: fields are missing or wrong');

@@ -3,9 +3,10 @@
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 import {createServer} from 'node:https';
 import {expect, onTestFinished, test} from 'vitest';
+import type {Certified} from '../../src/base/host/certificates.ts';
 import {codeOf} from '../../src/witness/code.ts';
 import {clusterIdentity, newAuthority, portIdentity} from '../../src/witness/io/certificates.ts';
-import {witnessPort, type PemPair} from '../../src/witness/record.ts';
+import {witnessPort} from '../../src/witness/record.ts';
 import {healthy} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
 
@@ -32,7 +33,7 @@ test('a code of a witness that does not answer changes nothing', async () => {
 });
 
 /** It admits everybody who has a certificate of its authority. */
-async function answeringWitness(address: string): Promise<PemPair> {
+async function answeringWitness(address: string): Promise<Certified> {
   const authority = newAuthority(Date.now());
   const {cert, key} = portIdentity(authority, address, Date.now());
   const options = {ca: authority.cert, cert, key, requestCert: true, rejectUnauthorized: true};

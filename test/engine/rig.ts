@@ -15,7 +15,7 @@ import type {
   NodeFacts,
   ServiceFacts,
 } from '../../src/engine/index.ts';
-import type {FenceFact} from '../../src/state/saved-state.ts';
+import {noNodeFacts, type FenceFact} from '../../src/state/saved-state.ts';
 import type {PlanOutcome, ProbeOutcome} from '../../src/failover/types.ts';
 import type {GuardReport} from '../../src/guard/types.ts';
 import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
@@ -37,13 +37,6 @@ export const node2 = nodeName('node2');
 export const web = serviceName('web');
 export const link = linkId('hb#1');
 export const disk = diskId('hb#2');
-const noNodeFacts: NodeFacts = {
-  frozen: null,
-  drained: null,
-  clusterFrozen: null,
-  fences: [],
-  peers: [],
-};
 const place = {file: 'cluster.conf', line: 1};
 
 export function serviceConfig(change: Partial<ServiceConfig> = {}): ServiceConfig {

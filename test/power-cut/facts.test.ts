@@ -4,9 +4,8 @@ import {mkdtempSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
-import {noNodeFacts} from '../../src/daemon/saved-state/facts-format.ts';
 import {FactsStore, readFacts} from '../../src/daemon/saved-state/facts-store.ts';
-import type {ServiceFacts} from '../../src/state/saved-state.ts';
+import {noNodeFacts, type ServiceFacts} from '../../src/state/saved-state.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import {afterCut, cutsOf} from './cuts.ts';
 

@@ -6,6 +6,7 @@
 import {readFile} from 'node:fs/promises';
 import type {Agent as PlainAgent, ClientRequest} from 'node:http';
 import type {Agent as TlsAgent} from 'node:https';
+import {messageOf} from '../../base/common/result.ts';
 import type {ArbiterFiles} from '../../config/types.ts';
 import {readForeignSecret, type Secret} from '../../base/host/secret-file.ts';
 import type {ArbiterFault} from '../arbiter.ts';
@@ -168,7 +169,7 @@ function unusable(detail: string): HttpOutcome & {readonly ok: false} {
 
 function faultOf(error: unknown): HttpOutcome & {readonly ok: false} {
   const code = textIn(error, 'code') ?? '';
-  const text = error instanceof Error ? error.message : String(error);
+  const text = messageOf(error);
   const fault = tlsPattern.test(code) ? 'tls' : 'unreachable';
   const remedy =
     code === 'CERT_HAS_EXPIRED' ? '. If it is a witness, type there: ha witness renew' : '';

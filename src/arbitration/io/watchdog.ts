@@ -5,6 +5,7 @@
  * can not be cancelled, so it keeps one thread of the Node.js thread pool busy.
  */
 
+import {messageOf} from '../../base/common/result.ts';
 import {ask} from '../../base/host/query.ts';
 import type {WatchdogDevice} from '../../base/os/parts/watchdog.ts';
 import {system} from '../../base/os/system.ts';
@@ -76,7 +77,7 @@ export class Watchdog {
   arm(order: WatchdogOrder): void {
     this.#opening = this.#open(order).then(
       (report) => this.#ports.report(report),
-      (error: unknown) => this.#ports.report({state: 'failed', detail: detailOf(error)}),
+      (error: unknown) => this.#ports.report({state: 'failed', detail: messageOf(error)}),
     );
   }
 
@@ -102,7 +103,8 @@ export class Watchdog {
       () => this.#ports.report({state: 'released'}),
       (error: unknown) => {
         device.abandon();
-        const detail = `disarming failed, so the watchdog will reset this node: ${detailOf(error)}`;
+        const why = messageOf(error);
+        const detail = `disarming failed, so the watchdog will reset this node: ${why}`;
         this.#ports.report({state: 'failed', detail});
       },
     );
@@ -173,7 +175,7 @@ export class Watchdog {
     device.abandon();
     this.#ports.report({
       state: 'failed',
-      detail: `feeding the watchdog failed: ${detailOf(error)}`,
+      detail: `feeding the watchdog failed: ${messageOf(error)}`,
     });
   }
 }
@@ -219,7 +221,3 @@ function releaseLate(device: WatchdogDevice): void {
 }
 
 function ignore(): void {}
-
-function detailOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

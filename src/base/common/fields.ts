@@ -231,3 +231,12 @@ export function show(value: unknown): string {
 function isText(value: unknown, charsMax: number): boolean {
   return typeof value === 'string' && value.length <= charsMax && !/\p{Cc}/u.test(value);
 }
+
+/** The value of a JSON text. Undefined if the text is not JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -86,7 +86,7 @@ function bitsOf(mask: number): number | null {
  * Reads the four numbers of an IPv4 address. A number with a leading zero is refused, because some
  * parsers would read it as octal.
  */
-function ipv4Bytes(text: string): readonly number[] | null {
+export function ipv4Bytes(text: string): readonly number[] | null {
   const parts = text.split('.');
   if (parts.length !== 4 || !parts.every((part) => /^(?:0|[1-9]\d{0,2})$/.test(part))) return null;
   const bytes = parts.map(Number);

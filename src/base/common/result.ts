@@ -24,3 +24,7 @@ export const err = <Failure>(error: Failure): {readonly ok: false; readonly erro
   ok: false,
   error,
 });
+
+/** The text of something that was thrown. */
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);

@@ -4,6 +4,8 @@
  * runs synchronously, by its own clock.
  */
 
+import {messageOf} from './result.ts';
+
 /** The clock and the timers of the process in which work runs. */
 export interface Timers {
   /** The monotonic clock. */
@@ -150,7 +152,7 @@ export function* caught<Value>(
 }
 
 export function whyOf(place: string, error: unknown): string {
-  return `${place} failed: ${error instanceof Error ? error.message : String(error)}`;
+  return `${place} failed: ${messageOf(error)}`;
 }
 
 /** Waits for a promise. The simulator can not run work that does this. */

@@ -6,6 +6,7 @@
 
 import {readdir, readFile} from 'node:fs/promises';
 import {join} from 'node:path';
+import {parseJson} from '../common/fields.ts';
 import {servicesMax} from '../common/limits.ts';
 
 export interface ActionFacts {
@@ -82,14 +83,10 @@ function linesOf(name: string, text: string): readonly ActionLine[] {
  * file is then the id.
  */
 function asLine(name: string, line: string): ActionLine | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    if (typeof value !== 'object' || value === null) return null;
-    const id = 'id' in value && typeof value.id === 'string' ? value.id : name;
-    return {...value, id};
-  } catch {
-    return null;
-  }
+  const value = parseJson(line);
+  if (typeof value !== 'object' || value === null) return null;
+  const id = 'id' in value && typeof value.id === 'string' ? value.id : name;
+  return {...value, id};
 }
 
 /**

@@ -4,9 +4,9 @@
  */
 
 import {rm} from 'node:fs/promises';
+import {textOf} from '../os/linux/file-text.ts';
 import {BootFolder} from './boot-folder.ts';
 import {replaceWhole} from './durable-file.ts';
-import {textOf} from './text-of.ts';
 
 export interface Called {
   readonly folder: string;

@@ -6,6 +6,7 @@
 import {createHash} from 'node:crypto';
 import {readFileSync, statSync, writeFileSync} from 'node:fs';
 import {basename, dirname, resolve} from 'node:path';
+import {readOr} from '../os/linux/file-text.ts';
 import {pidsInGroup} from './process-set.ts';
 import type {Tracking} from '../os/parts/cgroups.ts';
 import {system} from '../os/system.ts';
@@ -34,7 +35,7 @@ export function baseRecord({run}: NodePlaces): string {
 export function findBase(places: NodePlaces): string | null {
   const namespace = system.cgroups?.namespace() ?? '';
   const prefix = `ha-${digest([places.node, resolve(places.run), namespace])}`;
-  const recorded = textOr('', () => {
+  const recorded = readOr(() => {
     const base = readFileSync(baseRecord(places), 'utf8').trim();
     return basename(base).startsWith(prefix) && pidsInGroup(base).length > 0 ? base : '';
   });
@@ -42,7 +43,7 @@ export function findBase(places: NodePlaces): string | null {
   const tracking = findTracking();
   if (tracking.way === 'marks') return null;
   // Two mount namespaces can have different directories under the same path.
-  const folder = textOr('', () => {
+  const folder = readOr(() => {
     const {dev, ino} = statSync(places.state ?? places.run, {bigint: true});
     return `${dev}:${ino}`;
   });
@@ -62,12 +63,4 @@ export function leaveServices(places: NodePlaces): void {
 
 function digest(parts: readonly string[]): string {
   return createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 10);
-}
-
-function textOr(fallback: string, read: () => string): string {
-  try {
-    return read();
-  } catch {
-    return fallback;
-  }
 }

@@ -4,6 +4,7 @@
  */
 
 import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';
+import {parseJson} from '../common/fields.ts';
 import {err, ok, type Result} from '../common/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
 import {isSame} from './process-facts.ts';
@@ -119,11 +120,7 @@ async function readLeader(file: string): Promise<Leader | null> {
 }
 
 function parse(text: string): Leader | null {
-  try {
-    const {pid, started, exe} = JSON.parse(text) as Partial<Leader>;
-    const isWhole = Number.isInteger(pid) && Number.isInteger(started) && typeof exe === 'string';
-    return isWhole ? {pid: pid!, started: started!, exe} : null;
-  } catch {
-    return null;
-  }
+  const {pid, started, exe} = (parseJson(text) ?? {}) as Partial<Leader>;
+  const isWhole = Number.isInteger(pid) && Number.isInteger(started) && typeof exe === 'string';
+  return isWhole ? {pid: pid!, started: started!, exe} : null;
 }

@@ -3,6 +3,7 @@
  */
 
 import {spawn} from 'node:child_process';
+import {messageOf} from '../common/result.ts';
 import type {Reset} from '../os/parts/machine.ts';
 import {system} from '../os/system.ts';
 import {fixedPath} from './fixed-path.ts';
@@ -24,7 +25,7 @@ export async function resetMachine(reset = system.machine.reset): Promise<string
     try {
       await way();
     } catch (error) {
-      faults.push(error instanceof Error ? error.message : String(error));
+      faults.push(messageOf(error));
     }
   }
   return faults.join('; ');

@@ -1,5 +1,6 @@
 /** The text of `ha apply` and `ha config diff`. */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {ApplyReport, FileChange, NodeOutcome} from '../../operator/control/apply-types.ts';
 import {printable} from '../../operator/status/text.ts';
 
@@ -21,9 +22,8 @@ export function fileLines({path, change, from, modes, lines}: FileChange): reado
 export function previewText({result, files, services, notCarried, warnings}: ApplyReport): string {
   const reasons = Map.groupBy(notCarried, ({why}) => why);
   const left = [...reasons].map(([why, all]) => {
-    const paths = all.slice(0, namesMax).map(({path}) => path);
-    const more = all.length > namesMax ? ` and ${all.length - namesMax} more` : '';
-    return `not carried: ${paths.join(', ')}${more} (${why})`;
+    const paths = all.map(({path}) => path);
+    return `not carried: ${someOf(paths, namesMax)} (${why})`;
   });
   return toText([
     ...files.flatMap(fileLines),

@@ -4,6 +4,7 @@
  * is told to reload.
  */
 
+import {messageOf} from '../../base/common/result.ts';
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors, newFindings} from '../../config/edit/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -110,7 +111,7 @@ export async function replaced(
     await replaceFile(opened.path, text, mode & 0o777);
     return null;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

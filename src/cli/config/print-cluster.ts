@@ -4,6 +4,7 @@
  * files.
  */
 
+import {isObject} from '../../base/common/fields.ts';
 import type {TrackConfig} from '../../config/options/track.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import type {ClusterConfig, FenceConfig, QuorumConfig, ServiceConfig} from '../../config/types.ts';
@@ -189,16 +190,12 @@ function lines(section: object, node: string): readonly string[] {
     if (value instanceof Map) {
       const each = [...(value as ReadonlyMap<string, unknown>)];
       return each.flatMap(([name, item]) =>
-        isGroup(item) ? lines(item, `@${name}`) : lines({[key]: item}, `@${name}`),
+        isObject(item) ? lines(item, `@${name}`) : lines({[key]: item}, `@${name}`),
       );
     }
-    if (isGroup(value)) return lines(value, node);
+    if (isObject(value)) return lines(value, node);
     return [`${wordOf(key)}${node} = ${valueText(key, value)}`];
   });
-}
-
-function isGroup(value: unknown): value is object {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
+import {messageOf} from '../../base/common/result.ts';
 import type {Expectation} from './expect.ts';
 import {demoNodes} from './layout.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
@@ -79,7 +80,7 @@ async function act(world: World, step: Step): Promise<string | null> {
     await step.act(world);
     return null;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -6,6 +6,7 @@
 
 import {readFile} from 'node:fs/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import {parseJson} from '../../base/common/fields.ts';
 import {printable} from '../../operator/status/text.ts';
 import {disksOfComstar} from './adopt-comstar.ts';
 import {disksOfCtl} from './adopt-ctl.ts';
@@ -114,13 +115,7 @@ const anyAddress = /^(?:0\.0\.0\.0|\[?::0?\]?)$/;
  * Returns the disks that the file exports over iSCSI. Null if the text is not a saveconfig.json.
  */
 export function disksOfLio(text: string): readonly ServedDisk[] | null {
-  let saved: Partial<Saved>;
-  try {
-    saved = JSON.parse(text) as Partial<Saved>;
-  } catch {
-    return null; // The text is not JSON, so it is not a saveconfig.json.
-  }
-  const {storage_objects: objects, targets} = saved;
+  const {storage_objects: objects, targets} = (parseJson(text) ?? {}) as Partial<Saved>;
   if (!Array.isArray(objects) || !Array.isArray(targets)) return null;
   const all = targets as Saved['targets'];
   return all

@@ -8,6 +8,7 @@ import {formatAge, formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {serviceName} from '../../base/common/ids.ts';
 import type {LagTrace} from '../../base/common/lag-trace.ts';
+import {messageOf} from '../../base/common/result.ts';
 import {lagPlot, lagSvg} from '../../operator/status/lag-plot.ts';
 import {bad, dim, good, type Line, type Piece} from '../../operator/status/lines.ts';
 import {table} from '../../operator/status/table.ts';
@@ -76,7 +77,7 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
     await replaceFile(svg, lagSvg(traces, nowMs), 0o644);
     return null;
   } catch (error) {
-    return `${svg}: ${error instanceof Error ? error.message : String(error)}`;
+    return `${svg}: ${messageOf(error)}`;
   }
 }
 

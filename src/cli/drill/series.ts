@@ -8,6 +8,7 @@ import {writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {isDeepStrictEqual} from 'node:util';
+import {messageOf} from '../../base/common/result.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {formatDuration} from '../../base/common/duration.ts';
@@ -274,7 +275,7 @@ async function saveReport({world, flags}: Invocation, report: DrillReport): Prom
     await writeFile(`${base}.txt`, text);
     await writeFile(`${base}.html`, reportHtml(report));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     world.stderr.write(`ha: the report was not saved: ${printable(why)}\n`);
     return exitCodes.failed;
   }

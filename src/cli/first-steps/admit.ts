@@ -5,6 +5,7 @@
 
 import {readFile, stat} from 'node:fs/promises';
 import {resolve} from 'node:path';
+import {messageOf} from '../../base/common/result.ts';
 import {addNode} from '../../config/edit/nodes.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/files/carried.ts';
@@ -180,7 +181,7 @@ async function moreFor(
       return {name, mode, base64, ...(kind === 'file' ? {} : {type: kind})};
     });
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

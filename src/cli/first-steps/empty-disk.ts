@@ -8,6 +8,7 @@
 import {constants} from 'node:fs';
 import {open, readdir, realpath} from 'node:fs/promises';
 import {join} from 'node:path';
+import {messageOf} from '../../base/common/result.ts';
 
 /**
  * A disk counts as empty if this many bytes at its start are zero. All common disk formats write
@@ -34,7 +35,7 @@ export async function whyNotEmpty(path: string): Promise<string | null> {
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : '';
     if (code === 'EBUSY') return 'the disk is in use';
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   } finally {
     await disk?.close();
   }

@@ -6,11 +6,11 @@
 
 import {isUtf8} from 'node:buffer';
 import {readFile, stat} from 'node:fs/promises';
+import {messageOf, type Result} from '../../base/common/result.ts';
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors} from '../../config/edit/service-values.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {Result} from '../../base/common/result.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import {findingLines} from '../config/config-lines.ts';
@@ -50,7 +50,7 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
     }
     await replaceFile(path, Buffer.from(edited.value, encoding), mode);
   } catch (error) {
-    return complain(error instanceof Error ? error.message : String(error));
+    return complain(messageOf(error));
   }
   world.stdout.write(change.done);
   return reload(line);

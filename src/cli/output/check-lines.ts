@@ -3,6 +3,7 @@
  * --all it also shows every timing rule.
  */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {Inequality, RuleStatus} from '../../config/times/inequalities.ts';
 import type {AbsentRule} from '../../config/times/rules.ts';
 import type {ServiceGrade, Timeline} from '../../config/times/timeline.ts';
@@ -95,9 +96,8 @@ export function guardLines(
   const shown = options.all ? alike : alike.slice(0, servicesShownMax);
   const lines = shown.flatMap(([text, group]) => {
     const names = group.map(({service}) => service);
-    const listed = options.all ? names : names.slice(0, servicesShownMax);
-    const rest = listed.length < names.length ? ` and ${names.length - listed.length} more` : '';
-    return labelled('guard', 'plain', `${listed.join(', ')}${rest}: ${text}`);
+    const listed = someOf(names, options.all ? Infinity : servicesShownMax);
+    return labelled('guard', 'plain', `${listed}: ${text}`);
   });
   const more = shown.length < alike.length ? [[dim('other services: ha check --all')]] : [];
   return lines.length === 0 ? [] : [blank, ...lines, ...more];

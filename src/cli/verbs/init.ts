@@ -7,6 +7,7 @@ import {randomBytes} from 'node:crypto';
 import {existsSync} from 'node:fs';
 import {mkdir, readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
+import {messageOf} from '../../base/common/result.ts';
 import {silent} from '../../config/findings/findings.ts';
 import {initialClusterConf, type InitialChoice} from '../../config/edit/initial.ts';
 import {createFile} from '../../config/io/create-file.ts';
@@ -47,7 +48,7 @@ export async function init(invocation: Invocation): Promise<number> {
 /** Returns the error message and the exit code for a file system error. */
 export function initFailure(conf: string, error: unknown): {text: string; exit: number} {
   const code = error instanceof Error && 'code' in error ? error.code : null;
-  const why = printable(error instanceof Error ? error.message : String(error));
+  const why = printable(messageOf(error));
   if (code !== 'EACCES' && code !== 'EPERM') return {text: `ha: ${why}\n`, exit: exitCodes.failed};
   const hint = 'Run this command as root, or choose a writable directory with --conf.';
   const text = `ha: can not write to ${printable(conf)}: ${why}\n${hint}\n`;

@@ -4,6 +4,7 @@
  */
 
 import {hostname} from 'node:os';
+import {messageOf} from '../../base/common/result.ts';
 import {run} from '../../base/host/run.ts';
 import {Channel} from '../../operator/join/io/channel.ts';
 import {welcome, type Joined} from '../../operator/join/io/sessions.ts';
@@ -68,7 +69,7 @@ async function withCode(invocation: Invocation, port: number): Promise<number> {
     world.stderr.write(`ha: ${ends[end]}. For a new code, type: ha invite.\n`);
     return exitCodes.failed;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     const isPort = error instanceof Error && 'syscall' in error && error.syscall === 'listen';
     const hint = isPort ? 'Choose another port: add --port N to "ha invite" and "ha join".\n' : '';
     world.stderr.write(`ha: ${printable(why)}\n${hint}`);

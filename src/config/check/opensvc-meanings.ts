@@ -6,7 +6,7 @@
 
 import type {ConfigFiles} from '../config-files.ts';
 import {silent, type Report} from '../findings/findings.ts';
-import {readIni, unquote, type IniEntry, type IniSection} from '../read/ini.ts';
+import {readIni, unquote, type IniDocument, type IniEntry, type IniSection} from '../read/ini.ts';
 import {defaultKeyFate} from '../section/known-keys.ts';
 import {canonicalKey, familyOfSection} from '../language/aliases.ts';
 import type {Finding} from '../findings/place.ts';
@@ -14,12 +14,7 @@ import {serviceFileName} from '../service/service-names.ts';
 import type {ServiceConfig} from '../types.ts';
 import {collectFindings} from '../findings/collect.ts';
 
-interface Written {
-  readonly file: string;
-  readonly sections: readonly IniSection[];
-}
-
-interface Reading extends Written {
+interface Reading extends IniDocument {
   readonly service: ServiceConfig;
   readonly report: Report;
 }
@@ -53,7 +48,7 @@ const wordsOf = (entry?: IniEntry): readonly string[] =>
 
 /** The first entry with one of the keys, for any node: in the section, else in [DEFAULT]. */
 function entryOf(
-  {sections}: Written,
+  {sections}: IniDocument,
   section: IniSection | null,
   ...keys: readonly string[]
 ): IniEntry | undefined {
@@ -63,7 +58,7 @@ function entryOf(
 
 /** False if no such entry is written, or only for some nodes, as `key@NODE`. */
 function isSetEverywhere(
-  written: Written,
+  written: IniDocument,
   section: IniSection,
   isMeant: (entry: IniEntry) => boolean,
 ): boolean {
@@ -83,7 +78,7 @@ const oldReferences = /\{(?:svcname|svcpath|svcmgr|namespace|fqdn|cluster(?:drp)
 const ownKeys = ['placement', 'priority', 'prkey', 'soft_affinity', 'soft_anti_affinity'];
 
 /** True if the file has something that only OpenSVC and its users write. */
-function showsOpensvc({file, sections}: Written): boolean {
+function showsOpensvc({file, sections}: IniDocument): boolean {
   const isOfHead = (key: string): boolean =>
     headKeys.test(key) || (defaultKeyFate(key) === 'unused' && !ownKeys.includes(key));
   const isOld = (section: IniSection, {key, raw}: IniEntry): boolean =>
@@ -159,7 +154,7 @@ const namesNetwork = ({key, raw}: IniEntry): boolean =>
  * The containers that had their engine's default network in OpenSVC and have none here: those of
  * podman, and those of docker up to OpenSVC 1.8. One that gets an address by `[ip#N]` is left out.
  */
-export function containersWithoutNetwork(written: Written): readonly IniSection[] {
+export function containersWithoutNetwork(written: IniDocument): readonly IniSection[] {
   const {file, sections} = written;
   const addressed = sections
     .filter(({name}) => familyOfSection(name) === 'ip')
@@ -202,7 +197,7 @@ function reportNetworks(reading: Reading): void {
  * the value of `standby@drpnodes` that says what OpenSVC did.
  */
 export function alwaysOnAtDisasterSite(
-  written: Written,
+  written: IniDocument,
 ): readonly {readonly section: IniSection; readonly entry: IniEntry; readonly value: string}[] {
   const site = ['drpnode', 'drpnodes'].flatMap((key) => wordsOf(entryOf(written, null, key)));
   return written.sections.flatMap((section) => {

@@ -3,11 +3,11 @@
  * service needs.
  */
 
+import {someOf} from '../../base/common/plural.ts';
 import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
 import type {Report} from '../findings/findings.ts';
-import {inequalityCodes} from '../times/inequalities.ts';
-import type {Inequality} from '../times/inequalities.ts';
+import {inequalityCodes, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
@@ -49,7 +49,7 @@ function checkFences({config}: ClusterDraft, report: Report): void {
   if (first === undefined) return;
   const without = config.nodes.filter((node) => !config.fences.some((one) => one.node === node));
   if (without.length === 0) return;
-  const found = `${listNames(without)} can not be fenced`;
+  const found = `${someOf(without)} can not be fenced`;
   const message = `not every node has a section [fence#NODE], so ${found}`;
   report('HA_CONF_FENCE_PARTIAL', first.place, message);
 }
@@ -64,7 +64,7 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
     if (without.length === 0) continue;
     const message =
-      `${listNames(without)} can not be fenced: if such a node fails as a standby, ` +
+      `${someOf(without)} can not be fenced: if such a node fails as a standby, ` +
       `the commits of ${name} wait until it is back, or until ha confirm-dead`;
     report('HA_CONF_FENCE_STANDBY', primary.place, message);
   }
@@ -77,7 +77,7 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
  */
 function checkProofs({config}: ClusterDraft, report: Report): void {
   const named = (services: readonly ServiceConfig[]): string =>
-    listNames(services.map(({name}) => name));
+    someOf(services.map(({name}) => name));
   const ofClass = (serviceClass: ServiceClass): readonly ServiceConfig[] =>
     config.services.filter(
       (one) => one.serviceClass === serviceClass && !isMovedByOrder(one) && !isUncapped(one),
@@ -116,10 +116,4 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
  */
 function isMovedByOrder(service: ServiceConfig): boolean {
   return service.drpnodes.length > 0 && mainNodes(service).length === 1;
-}
-
-/** Lists up to three names, then the number of the others. */
-function listNames(names: readonly string[]): string {
-  if (names.length <= 3) return names.join(', ');
-  return `${names.slice(0, 3).join(', ')} and ${names.length - 3} more`;
 }

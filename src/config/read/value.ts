@@ -1,5 +1,6 @@
 /** Validates one value according to its key's type. Every invalid value is reported. */
 
+import {ipv4Bytes} from '../../base/common/ip-address.ts';
 import {ipText, ipv6GroupText, targetText} from './address-values.ts';
 import {durationMsMax, formatDuration, parseDuration} from '../../base/common/duration.ts';
 import {isName} from '../../base/common/ids.ts';
@@ -21,7 +22,7 @@ import {didYouMean, nearest} from './nearest.ts';
 import {wordsMax} from '../findings/limits.ts';
 import {conditionsMax, parseRequires} from './requires.ts';
 import {parseSize} from './size.ts';
-import {splitWords, type WordsFailure} from './words.ts';
+import {plainWords, splitWords, type WordsFailure} from './words.ts';
 
 export type CheckedValue =
   number | boolean | string | readonly string[] | Verb | Schedule | readonly Condition[];
@@ -96,7 +97,7 @@ export function readBoolean(text: string): boolean | null {
  * as octal.
  */
 export function isAddress(text: string): boolean {
-  return addressBytes(text) !== null;
+  return ipv4Bytes(text) !== null;
 }
 
 /**
@@ -104,16 +105,9 @@ export function isAddress(text: string): boolean {
  * protocols.
  */
 export function isGroup(text: string): boolean {
-  const bytes = addressBytes(text);
+  const bytes = ipv4Bytes(text);
   if (bytes === null || bytes[0]! < 224 || bytes[0]! > 239) return false;
   return bytes[0] !== 224 || bytes[1] !== 0 || bytes[2] !== 0;
-}
-
-function addressBytes(text: string): readonly number[] | null {
-  const parts = text.split('.');
-  if (parts.length !== 4 || !parts.every((part) => /^(?:0|[1-9]\d{0,2})$/.test(part))) return null;
-  const bytes = parts.map(Number);
-  return bytes.every((byte) => byte <= 255) ? bytes : null;
 }
 
 function bad(entry: IniEntry, expected: string, report: Report, hint?: string): null {
@@ -280,7 +274,7 @@ function checkNames(
   isUsable: (name: string) => boolean,
   report: Report,
 ): readonly string[] | null {
-  const names = entry.raw.split(/\s+/).filter((name) => name !== '');
+  const names = plainWords(entry.raw);
   if (names.length === 0) return bad(entry, 'names separated by blanks', report);
   const usable = names.filter((name) => isUsable(name));
   for (const name of names) {
@@ -298,7 +292,7 @@ function checkAddresses(entry: IniEntry, report: Report): readonly string[] | nu
 }
 
 function checkPaths(entry: IniEntry, report: Report): readonly string[] | null {
-  const words = entry.raw.split(/\s+/).filter((word) => word !== '');
+  const words = plainWords(entry.raw);
   if (words.length === 0) return bad(entry, 'paths separated by blanks', report);
   const odd = words.find((word) => !isPath(word));
   if (odd === undefined) return words;

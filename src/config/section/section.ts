@@ -122,7 +122,7 @@ export function readSection<Keys extends KeyTable>(
   };
 }
 
-function placeOf({file, line}: Place): Place {
+export function placeOf({file, line}: Place): Place {
   return {file, line};
 }
 

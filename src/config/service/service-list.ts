@@ -8,7 +8,6 @@ import {servicesMax} from '../../base/common/limits.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
-import type {LauncherFolder} from '../declare/launcher-folder.ts';
 import {launchersMax} from '../findings/limits.ts';
 import {didYouMean} from '../read/nearest.ts';
 import {readServices, type ServiceLine} from '../read/openha-lines.ts';
@@ -16,6 +15,7 @@ import {isRegistered, registeredService} from './openha-registered.ts';
 import {openhaService} from './openha-services.ts';
 import type {Place} from '../findings/place.ts';
 import {placeServices, type WrittenPlacement} from './relations.ts';
+import type {ServiceSource} from './service-file.ts';
 import {serviceFileName, serviceOfFile} from './service-names.ts';
 import type {TrackDefaults} from '../options/track.ts';
 import type {ServiceConfig} from '../types.ts';
@@ -106,18 +106,10 @@ function reportOverrides(options: ServiceListOptions, openha: readonly string[])
   }
 }
 
-interface Source {
-  readonly name: string;
-  readonly file: string;
-  readonly text: string;
-  readonly folder: LauncherFolder | null;
-  readonly folderPath: string;
-}
-
-function serviceSources(options: ServiceListOptions): readonly Source[] {
+function serviceSources(options: ServiceListOptions): readonly ServiceSource[] {
   const {files, report} = options;
   const folders = launcherNames(files);
-  const sources: Source[] = [];
+  const sources: ServiceSource[] = [];
   const texts = [...files.texts].sort(([left], [right]) => compareNames(left, right));
   for (const [file, text] of texts) {
     const name = serviceOfFile(file);

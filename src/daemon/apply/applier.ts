@@ -1,5 +1,6 @@
 /** The door to `ha apply` and the generations for the rest of the daemon. */
 
+import {messageOf} from '../../base/common/result.ts';
 import type {ApplyRequest, Edits} from '../../operator/control/apply-types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import type {EngineView} from '../../state/view.ts';
@@ -14,7 +15,7 @@ import {lastApplied, newId, viewOf} from '../files/history.ts';
 import type {Order} from './lead.ts';
 import {Member} from './member.ts';
 import {OwnFiles} from '../files/own-files.ts';
-import {messageOf, type ApplyPorts} from '../files/ports.ts';
+import {type ApplyPorts} from '../files/ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
 import {Survey} from '../files/survey.ts';
 import {loadForCommand} from '../process/optional-code.ts';

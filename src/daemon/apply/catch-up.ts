@@ -4,8 +4,9 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
+import {someOf} from '../../base/common/plural.ts';
 import {filesOf, headOf, isLater, newId, withGeneration, type History} from '../files/history.ts';
-import {changesBetween, pathsOf, somePaths} from '../files/marks.ts';
+import {changesBetween, pathsOf} from '../files/marks.ts';
 import type {Member} from './member.ts';
 import {ownState, type Heard, type NodeFiles} from '../files/node-state.ts';
 import type {Loaded, OwnFiles} from '../files/own-files.ts';
@@ -58,7 +59,7 @@ export function withLoaded(history: History, {files, by, atMs}: Loaded, node: st
     author: by,
     node,
     at: new Date(atMs).toISOString(),
-    what: history.generations.length === 0 ? 'the files as found' : `reloaded ${somePaths(paths)}`,
+    what: history.generations.length === 0 ? 'the files as found' : `reloaded ${someOf(paths)}`,
     spared: [...files.spared.keys()],
   });
 }

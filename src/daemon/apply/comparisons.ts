@@ -1,5 +1,6 @@
 /** Answers `ha config diff`. */
 
+import {messageOf} from '../../base/common/result.ts';
 import type {Comparison} from '../../operator/control/apply-types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Parts} from './catch-up.ts';
@@ -7,7 +8,6 @@ import {fileChanges} from './file-changes.ts';
 import {filesOf, headOf, type Generation, type History} from '../files/history.ts';
 import {changesBetween, sumsIn, type Marks} from '../files/marks.ts';
 import type {Heard} from '../files/node-state.ts';
-import {messageOf} from '../files/ports.ts';
 import {fetchContents} from './source.ts';
 
 const nameOf = (one: Generation | null): string =>

@@ -6,6 +6,7 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
+import {someOf} from '../../base/common/plural.ts';
 import type {
   ApplyReport,
   ApplyRequest,
@@ -27,7 +28,7 @@ import {
   type History,
   type Overwrite,
 } from '../files/history.ts';
-import {changesBetween, keyFile, pathsOf, somePaths, sumsIn, withChanges} from '../files/marks.ts';
+import {changesBetween, keyFile, pathsOf, sumsIn, withChanges} from '../files/marks.ts';
 import {withFolders, type Change} from '../files/marks.ts';
 import type {Accepted, Claim, StageRefusal} from './member.ts';
 import type {NodeFiles} from '../files/node-state.ts';
@@ -219,7 +220,7 @@ function withWish({parts, claim, order, wish}: Lead, base: Base): Offer {
     author: claim.author,
     node: claim.node,
     at: new Date(parts.ports.wallMs()).toISOString(),
-    what: order.what ?? wish.what ?? `applied ${somePaths(paths) || 'the same files'}`,
+    what: order.what ?? wish.what ?? `applied ${someOf(paths) || 'the same files'}`,
     spared: [...wish.files.spared.keys()],
     overwrites,
     ...(wish.key === undefined ? {} : {key: wish.key}),
@@ -252,7 +253,7 @@ async function withReplaced({parts, claim}: Lead, base: Base, refusals: Refusals
         author: claim.author,
         node,
         at: new Date(ports.wallMs()).toISOString(),
-        what: `${somePaths(pathsOf(lost))} on ${node}, before --force`,
+        what: `${someOf(pathsOf(lost))} on ${node}, before --force`,
         spared: headOf(base.history)?.spared ?? [],
       },
     );

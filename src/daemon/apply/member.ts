@@ -6,11 +6,12 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
+import {someOf} from '../../base/common/plural.ts';
+import {err, messageOf, ok, type Result} from '../../base/common/result.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {err, ok, type Result} from '../../base/common/result.ts';
 import type {End} from '../sync/ports.ts';
 import {readMarks} from '../files/carried.ts';
 import type {Checked} from './check-staged.ts';
@@ -26,7 +27,6 @@ import {writeNext} from '../files/history-file.ts';
 import {
   keyFile,
   pathsOf,
-  somePaths,
   sumsIn,
   changesBetween,
   foldersAbove,
@@ -39,7 +39,7 @@ import {
 } from '../files/marks.ts';
 import {fetchContents, type Offer} from './source.ts';
 import type {OwnFiles} from '../files/own-files.ts';
-import {isOff, messageOf, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
+import {isOff, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
 import {finishStage, installStaged, stageChanges, stageMoves, stageOf} from '../files/stage.ts';
 import {loadForCommand} from '../process/optional-code.ts';
 import {lazy} from '../../base/common/lazy.ts';
@@ -172,7 +172,7 @@ export class Member {
     const {history, changes, held, digest} = staged;
     const edited = await this.#editedSince(changes, held);
     if (edited.length > 0) {
-      return refusal('HA_APPLY_CHANGED', `${somePaths(edited)}: changed here a moment ago`);
+      return refusal('HA_APPLY_CHANGED', `${someOf(edited)}: changed here a moment ago`);
     }
     this.#staged = null;
     try {
@@ -276,7 +276,7 @@ export class Member {
 function changedHere(conflicts: readonly Change[]): Refusal {
   const lines = (isLink: boolean, what: string, hint: string): readonly string[] => {
     const paths = pathsOf(conflicts.filter(([, mark]) => (mark === linkMark) === isLink));
-    return paths.length === 0 ? [] : [`${somePaths(paths)}: ${what}`, hint];
+    return paths.length === 0 ? [] : [`${someOf(paths)}: ${what}`, hint];
   };
   return refusal(
     'HA_APPLY_CHANGED',

@@ -1,14 +1,14 @@
 /** Carries out one step of a change on one node, which may be this one. */
 
+import {err, messageOf, ok, type Result} from '../../base/common/result.ts';
 import type {ApplyStep, ServiceChange} from '../../operator/control/apply-types.ts';
 import {unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {err, ok, type Result} from '../../base/common/result.ts';
 import type {Parts} from './catch-up.ts';
 import {inForceMs, type Claim, type StageRefusal} from './member.ts';
 import {ownState, type NodeFiles} from '../files/node-state.ts';
-import {messageOf, refusal, type Refusal} from '../files/ports.ts';
+import {refusal, type Refusal} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
 import {askPeer} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';

@@ -9,6 +9,7 @@
 import {readFile, stat, unlink, utimes} from 'node:fs/promises';
 import {join} from 'node:path';
 import {setImmediate} from 'node:timers/promises';
+import {parseJson} from '../../base/common/fields.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {parseKeyFile, renderKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
@@ -71,12 +72,7 @@ export function parseAccepted(text: string): Result<AcceptedFiles, string> {
 }
 
 function objectIn(line: string): Record<string, unknown> | null {
-  try {
-    return JSON.parse(line) as Record<string, unknown> | null;
-  } catch {
-    // The file is incomplete or was written by another program. The caller reports this.
-    return null;
-  }
+  return (parseJson(line) ?? null) as Record<string, unknown> | null;
 }
 
 /** Converts what `loadConfig` read into the stored form. */

@@ -78,12 +78,6 @@ export const isMark = (mark: unknown): mark is Mark =>
 export const isChange = (value: unknown): value is Change =>
   Array.isArray(value) && isPlainPath(value[0]) && (value[1] === null || isMark(value[1]));
 
-/** Names some paths in one line, such as `web.conf, db.conf and 3 more`. */
-export function somePaths(paths: readonly string[]): string {
-  const more = paths.length - 3;
-  return `${paths.slice(0, 3).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
-}
-
 /** Returns the paths of the changes, without the folders that hold other changed paths. */
 export function pathsOf(changes: readonly Change[]): readonly string[] {
   const folders = new Set(changes.flatMap(([path]) => foldersAbove(path)));

@@ -1,10 +1,11 @@
 /** What the nodes tell each other about their files, and what they conclude from it. */
 
+import {someOf} from '../../base/common/plural.ts';
 import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {filesOf, headOf, lastApplied, type Generation} from './history.ts';
-import {changesBetween, digestOf, pathsOf, somePaths, sumOf, type Marks} from './marks.ts';
+import {changesBetween, digestOf, pathsOf, sumOf, type Marks} from './marks.ts';
 import type {OwnFiles} from './own-files.ts';
 import {isOff, type ApplyPorts} from './ports.ts';
 
@@ -86,7 +87,7 @@ export function findingsOf(known: Known): readonly Finding[] {
   const differing = filesFinding(known, answers);
   const scripts = answers.flatMap(({node, scripts: theirs}) => {
     const paths = [...known.files.scripts].filter(([at, sum]) => (theirs.get(at) ?? sum) !== sum);
-    const names = somePaths(paths.map(([path]) => path).sort());
+    const names = someOf(paths.map(([path]) => path).sort());
     return paths.length === 0 ? [] : [`between ${known.ports.node} and ${node}: ${names}`];
   });
   const text = `scripts that ha apply does not carry differ ${scripts.join('; ')}`;
@@ -121,7 +122,7 @@ function filesFinding(
   ];
   const lines = all.flatMap(({node, marks}) => {
     const paths = pathsOf(changesBetween(expected, marks));
-    return paths.length === 0 ? [] : [`${somePaths(paths)} on ${node}`];
+    return paths.length === 0 ? [] : [`${someOf(paths)} on ${node}`];
   });
   if (lines.length === 0) return null;
   const from = head === null ? `those on ${ports.node}` : `generation ${head.number}`;

@@ -1,11 +1,12 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
+import {messageOf} from '../../base/common/result.ts';
 import {mapBounded} from '../../config/io/bounded.ts';
 import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.ts';
 import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './history.ts';
 import {readHistory, useNext, writeNext} from './history-file.ts';
 import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
-import {messageOf, type ApplyPorts} from './ports.ts';
+import {type ApplyPorts} from './ports.ts';
 import {contentOf, itemAt, parallelMax, type Item, type Tree} from './tree.ts';
 import {isConfigFile} from '../../config/service/service-names.ts';
 

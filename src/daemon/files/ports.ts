@@ -66,6 +66,3 @@ export const refusal = (code: ApplyCode, ...lines: readonly string[]): Refusal =
   exit: exits[code],
   lines,
 });
-
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);

@@ -3,6 +3,7 @@
  * differences. A node whose state has changed asks the others at once, and they ask back.
  */
 
+import {messageOf} from '../../base/common/result.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -11,7 +12,7 @@ import {isChange} from './marks.ts';
 import {answerState, findingsOf, ownState, printOf} from './node-state.ts';
 import type {Finding, Heard, NodeFiles, StateAnswer} from './node-state.ts';
 import type {OwnFiles} from './own-files.ts';
-import {isOff, messageOf, type ApplyPorts} from './ports.ts';
+import {isOff, type ApplyPorts} from './ports.ts';
 import {askPeer} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 

@@ -4,14 +4,14 @@
  * the snapshot are in a separate log, see `facts-log.ts`.
  */
 
+import {parseJson} from '../../base/common/fields.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
-import {err, ok} from '../../base/common/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {nodeName, resourceId, serviceName, diskId} from '../../base/common/ids.ts';
 import {resourcesMax} from '../../config/findings/limits.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {Result} from '../../base/common/result.ts';
 import type {OwnLink} from '../../config/cluster/own-link.ts';
 import {readOrders} from './saved-orders.ts';
 import {
@@ -63,14 +63,6 @@ export interface BothClocks {
   readonly wallMs: number;
 }
 
-export const noNodeFacts: NodeFacts = {
-  frozen: null,
-  drained: null,
-  clusterFrozen: null,
-  fences: [],
-  peers: [],
-};
-
 const format = 'understudy-facts';
 const version = 2;
 /** The format version that has no change log. Its whole file was rewritten at each change. */
@@ -103,12 +95,8 @@ export function formatFacts(
 
 /** Parses the text of `facts.json`. Returns an error message if it is invalid. */
 export function parseFacts(text: string, clocks: BothClocks): Result<FactsSnapshot, string> {
-  let file: unknown;
-  try {
-    file = JSON.parse(text);
-  } catch {
-    return err(`its content is not valid JSON (${text.length} characters)`);
-  }
+  const file = parseJson(text);
+  if (file === undefined) return err(`its content is not valid JSON (${text.length} characters)`);
   if (!isObject(file) || file['format'] !== format)
     return err(`its key "format" is missing or is not ${format}`);
   const isOld = file['version'] === versionWithoutLog;

@@ -10,14 +10,13 @@
  * not yet acted on the change. A complete line with a wrong checksum means that the log is corrupt.
  */
 
+import {isObject, parseJson} from '../../base/common/fields.ts';
 import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {readNodeFacts, readServices} from './facts-format.ts';
-import type {BothClocks, StoredFacts} from './facts-format.ts';
+import {readNodeFacts, readServices, type BothClocks, type StoredFacts} from './facts-format.ts';
 import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';
-import {isObject} from '../../base/common/fields.ts';
 
 /** The changes of one write. `nodeFacts` is null if the facts of the node itself did not change. */
 export interface FactsChange {
@@ -101,12 +100,6 @@ function readLine(line: string, before: string, clocks: BothClocks): Result<Read
 }
 
 function parseObject(text: string): Record<string, unknown> | null {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : null;
-  } catch {
-    // The line is not valid JSON although its checksum is correct. So this program did not write
-    // it.
-    return null;
-  }
+  const value = parseJson(text);
+  return isObject(value) ? value : null;
 }

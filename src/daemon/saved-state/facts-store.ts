@@ -10,19 +10,16 @@
  */
 
 import {constants} from 'node:fs';
-import {copyFile, readFile, unlink} from 'node:fs/promises';
-import type {FileHandle} from 'node:fs/promises';
+import {copyFile, readFile, unlink, type FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
+import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
-import {err, ok} from '../../base/common/result.ts';
 import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {HaError, Result} from '../../base/common/result.ts';
 import {openNew, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import {formatFacts, parseFacts} from './facts-format.ts';
 import type {BothClocks, FactsSnapshot, StoredFacts} from './facts-format.ts';
-import {applyLog, formatChange} from './facts-log.ts';
-import type {FactsChange} from './facts-log.ts';
+import {applyLog, formatChange, type FactsChange} from './facts-log.ts';
 import {changeOfOrders} from './saved-orders.ts';
 
 export const factsFileName = 'facts.json';
@@ -140,8 +137,7 @@ async function copyAside(path: string, wallMs: number): Promise<string> {
     await copyFile(path, aside, constants.COPYFILE_EXCL);
     return `copied to ${aside}`;
   } catch (cause) {
-    const found = cause instanceof Error ? cause.message : String(cause);
-    return `a backup copy could not be made: ${found}`;
+    return `a backup copy could not be made: ${messageOf(cause)}`;
   }
 }
 

@@ -5,33 +5,28 @@
  */
 
 import {join} from 'node:path';
+import {noNodeFacts, type ServiceFacts} from '../../state/saved-state.ts';
 import {finishInstalls} from '../files/install.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import {ActionRecords} from '../../base/host/action-records.ts';
-import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {RecordEntry} from '../../state/types.ts';
 import {frozenFacts, traceServices} from '../../engine/service/lost-facts.ts';
-import {openJournal} from '../../journal/io/journal-file.ts';
-import type {JournalFile} from '../../journal/io/journal-file.ts';
+import {openJournal, type JournalFile} from '../../journal/io/journal-file.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {nodeName} from '../../base/common/ids.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {servicesMax} from '../../base/common/limits.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {HaError, Result} from '../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
 import {finishStage, stageOf} from '../files/stage.ts';
 import {claimDirectory} from './directories.ts';
-import {noNodeFacts} from '../saved-state/facts-format.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
 import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts';
-import {lockState, pidFilePath} from './instance-lock.ts';
-import type {InstanceLock} from './instance-lock.ts';
+import {lockState, pidFilePath, type InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {readConf, refusedUnread, isRefusal} from '../files/read-conf.ts';
 import {failure, type StartFailure} from '../process/start-failure.ts';

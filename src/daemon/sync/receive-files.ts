@@ -4,6 +4,7 @@
  * not affected.
  */
 
+import {err, messageOf, ok, type Result} from '../../base/common/result.ts';
 import {
   changedMsOf,
   definingFile,
@@ -22,7 +23,6 @@ import type {SavedMap} from '../../base/host/saved-map.ts';
 import {commandLine} from '../../base/common/shell-word.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {err, ok, type Result} from '../../base/common/result.ts';
 import {filesRid} from '../../base/common/sync-verbs.ts';
 import {errorsFirst, findingLine} from '../log/findings-text.ts';
 import {bundleEntries} from './entries.ts';
@@ -181,8 +181,7 @@ async function install(
   try {
     installed = await installBundle(ports.directory, bundle);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    return {exit: exitCodes.failed, text: `the new files can not be written: ${why}`};
+    return {exit: exitCodes.failed, text: `the new files can not be written: ${messageOf(error)}`};
   }
   const reloaded = await ports.reload(`sync of ${from}`);
   if (reloaded.exit !== exitCodes.done) {

@@ -4,6 +4,7 @@
  */
 
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
+import type {Untimed} from '../kit/outcome.ts';
 import {judgePromotion, type Promotion} from './zfs/rules/judge-promotion.ts';
 import type {PlaceJob} from './place.ts';
 
@@ -32,3 +33,8 @@ export function judgeStart({context, host}: PlaceJob, facts: Facts): Promotion {
     allowed: facts.autoTakeover && isProved && gone.length > 0 && !facts.wasOriginal,
   });
 }
+
+export const unsent = (why: string): Untimed => ({
+  kind: 'done',
+  detail: `the last changes were not sent: ${why}`,
+});

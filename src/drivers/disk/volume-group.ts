@@ -1,5 +1,6 @@
 /** Parses what LVM and the device-mapper report about a volume group. It runs no command itself. */
 
+import {parseJson} from '../../base/common/fields.ts';
 import type {MappedDevice} from '../../base/os/linux/block-devices.ts';
 
 export interface VolumeGroup {
@@ -66,12 +67,8 @@ type Fields = Readonly<Record<string, unknown>>;
  * Empty if the text is not an LVM report.
  */
 export function rowsOf(text: string, kind: 'vg' | 'lv'): readonly Fields[] {
-  try {
-    const report = (JSON.parse(text) as {report?: unknown} | null)?.report;
-    return Array.isArray(report) ? report.flatMap((part) => listIn(part, kind)) : [];
-  } catch {
-    return [];
-  }
+  const report = (parseJson(text) as {report?: unknown} | null | undefined)?.report;
+  return Array.isArray(report) ? report.flatMap((part) => listIn(part, kind)) : [];
 }
 
 function listIn(part: unknown, kind: string): readonly Fields[] {

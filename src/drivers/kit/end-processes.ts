@@ -3,6 +3,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {ProcessSet} from '../../base/common/kill-target.ts';
+import {someOf} from '../../base/common/plural.ts';
 import type {ProcessFacts} from '../../base/os/parts/processes.ts';
 import {findProcesses, firstOf, signalOwn} from '../../base/host/find-processes.ts';
 import {printable} from '../../base/host/output.ts';
@@ -82,9 +83,8 @@ function ended(told: readonly ProcessFacts[], isKilled: boolean): Untimed {
 
 /** `process 812 (java), 815 (sleep)`. Arguments are left out, because they may be secret. */
 export function processesText(processes: readonly ProcessFacts[]): string {
-  const named = processes
-    .slice(0, namedMax)
-    .map(({pid, name}) => (name === '' ? `${pid}` : `${pid} (${printable(name, 20)})`));
-  const more = processes.length - named.length;
-  return `process ${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const named = processes.map(({pid, name}) =>
+    name === '' ? `${pid}` : `${pid} (${printable(name, 20)})`,
+  );
+  return `process ${someOf(named, namedMax)}`;
 }

@@ -13,7 +13,7 @@ import {factoryOf, loadDrivers} from '../load.ts';
 import type {SystemdResource} from '../app/systemd/type.ts';
 import {traitsOf} from '../traits.ts';
 
-interface Order {
+export interface Order {
   readonly resource: ResourceConfig;
   readonly context: DriverContext;
 }

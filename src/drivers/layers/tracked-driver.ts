@@ -5,7 +5,7 @@
 
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
+import type {Driver, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {
   joinKillTargets,
   noKillTarget,
@@ -28,16 +28,11 @@ import {
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
 import {Strays} from '../kit/strays.ts';
-import {HandedUnits} from './handed-units.ts';
+import {HandedUnits, type Order} from './handed-units.ts';
 import {answer} from '../kit/verdict.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {begun} from '../kit/context.ts';
 import {traitsOf} from '../traits.ts';
-
-interface Order {
-  readonly resource: ResourceConfig;
-  readonly context: DriverContext;
-}
 
 function ofInstance({resource, context}: Order): Order {
   return {resource: instanceOf(context.service, resource) ?? resource, context};

@@ -7,6 +7,7 @@
 import {mkdir} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {setTimeout as pause} from 'node:timers/promises';
+import {textOf} from '../../base/os/linux/file-text.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ProbeOutcome} from '../../failover/types.ts';
 import {isVolume, type StorageIds} from '../../base/common/disk-source.ts';
@@ -14,7 +15,6 @@ import type {DriverHost} from '../kit/call.ts';
 import {rowsOf} from '../disk/volume-group.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
-import {textOf} from '../../base/host/text-of.ts';
 import {refused, timed} from '../kit/outcome.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {actOf, runQuery, type Act} from '../kit/act.ts';

@@ -12,13 +12,13 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
+import type {Answer, Asked, Command} from '../../state/types.ts';
 import {openOrder} from '../service/orders.ts';
 import {abortSide} from '../service/plans.ts';
 import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import {unmetStop} from '../service/stop-conditions.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Answer, Command} from '../../state/types.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/machine.ts';
@@ -26,11 +26,6 @@ import type {Permit} from '../../ownership/permit.ts';
 import {hasRoles, instanceOf, primaryRid} from '../../base/common/roles.ts';
 
 export type PartCommand = Extract<Command, {readonly verb: 'start' | 'stop' | 'restart'}>;
-
-interface Asked {
-  readonly id: number;
-  readonly actor: string;
-}
 
 /**
  * The result of a command that applies only to selected resources of a service. `taken`: the

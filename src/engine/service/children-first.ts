@@ -73,7 +73,7 @@ export function orderDelayMs({config: {services}}: Engine, {config}: ServiceRunt
   return line.length === 1 ? waitMs : waitMs + 2 * startsMs(line.slice(1));
 }
 
-interface Look {
+export interface Look {
   readonly leaseLost: boolean;
   readonly reading: Reading;
 }

@@ -9,7 +9,7 @@ import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
 import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm/types.ts';
 import type {Cause, ServiceState} from '../../base/common/words.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../../state/emit.ts';
 import {beginStop} from './children-first.ts';
 import {noteRetry} from './failed-start.ts';
@@ -18,12 +18,10 @@ import {abortPlan, startPlan} from './plans.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import type {Refusal} from '../../ownership/refusal.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
 import {issuePermit, type Permit} from '../../ownership/permit.ts';
-import {no} from '../../ownership/refusal.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
@@ -148,7 +146,7 @@ function enter(
   else if (to !== 'STOP_FAILED') service.fallback = null;
   if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
-  if (isResting(to) && from !== 'UNKNOWN') forgetHeld(service);
+  if (isDown(to) && from !== 'UNKNOWN') forgetHeld(service);
   // The service is up, so an order to start it is fulfilled.
   if (to === 'STARTED') service.ordered.end();
   if (to === 'STARTED' && from === 'STARTING') {
@@ -179,10 +177,6 @@ function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState):
   }
 }
 
-function isResting(state: ServiceState): boolean {
-  return state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
-}
-
 /**
  * Clears the list of resources that an operator has stopped, because the next start of the service
  * starts them again. Standby resources stay in the list, because they are not started with the
@@ -202,7 +196,7 @@ function rememberOutcome(
   service.failed = to === 'START_FAILED' ? 'start' : to === 'STOP_FAILED' ? 'stop' : null;
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
-  const rests = isResting(to);
+  const rests = isDown(to);
   // If the service runs here, forget that another node had newer data (`ahead`) or ran the service
   // (`holder`).
   //

@@ -14,9 +14,8 @@ import {countOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
-import type {Engine} from '../../state/state.ts';
+import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
-import {writable} from '../../state/state.ts';
 
 /** The time between two checks of an obstacle, ms. */
 const lookMs = 5_000;
@@ -139,7 +138,7 @@ function timesText(count: number): string {
   return count === 1 ? 'once' : `${count} times`;
 }
 
-function wait(service: ServiceRuntime, why: Cause | null, untilMs: number | null): void {
+export function wait(service: ServiceRuntime, why: Cause | null, untilMs: number | null): void {
   service.waiting = why;
   service.waitUntilMs = untilMs;
 }

@@ -1,9 +1,10 @@
 /** Creates the status data of the engine (view.ts). */
 
+import {isUpState, placementSummary} from '../placement/relations.ts';
 import {standingViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
+import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
 import {fenceView} from '../proof/fencing.ts';
 import {
@@ -16,11 +17,9 @@ import {
 } from '../proof/guard.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {keepRisk} from '../proof/watchdog.ts';
-import {placementSummary} from '../placement/relations.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, heardAgeMs} from '../../state/state.ts';
-import type {Engine, MediumRuntime} from '../../state/state.ts';
+import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
@@ -224,7 +223,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     const readiness = readinessView(engine, service, {node, inFull});
     return {...instance, ...readiness, ...roleView(engine, service, instance)};
   });
-  const running = instances.find((instance) => isRunning(instance.state));
+  const running = instances.find((instance) => isUpState(instance.state));
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);
   return {
@@ -257,12 +256,8 @@ function cloneView(engine: Engine, service: ServiceRuntime): Partial<ServiceView
   return {flex: {...flex, up, starting, unknown}, owner: null, avail: up > 0 ? some : none};
 }
 
-function isRunning(state: ServiceState): boolean {
-  return state === 'STARTED' || state === 'FROZEN_START';
-}
-
 function availOf(instances: readonly InstanceView[]): ServiceView['avail'] {
-  const running = instances.filter((instance) => isRunning(instance.state)).length;
+  const running = instances.filter((instance) => isUpState(instance.state)).length;
   if (running > 1 || instances.some((instance) => instance.state === 'STOP_FAILED')) return 'warn';
   if (running === 1) return 'up';
   return instances.every((instance) => instance.state === 'UNKNOWN') ? 'n/a' : 'down';

@@ -5,9 +5,9 @@
  */
 
 import {isAcross} from '../../config/times/sites.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
+import type {ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
-import {awaitChildren} from '../service/children-first.ts';
+import {awaitChildren, type Look} from '../service/children-first.ts';
 import {followParents, resumeChild} from '../service/follow-parents.ts';
 import {resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../../state/emit.ts';
@@ -22,6 +22,7 @@ import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
 import {abortPlan, requestProbe} from '../service/plans.ts';
+import {tendRetry, wait} from '../service/retry.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {claimElected} from '../resources/elected.ts';
@@ -32,11 +33,9 @@ import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
 import {tendSuspension} from '../resources/suspension.ts';
 import {willSuspend} from '../proof/guard.ts';
-import {tendRetry} from '../service/retry.ts';
 import type {Rights} from '../../ownership/rights.ts';
-import {claimOf, markDirty} from '../../state/state.ts';
+import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {keepStandby} from '../resources/standby.ts';
-import type {Engine} from '../../state/state.ts';
 import {isAlive, isShut} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
@@ -187,11 +186,6 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   sendEvent(engine, service, {type: 'freeze', cause: why});
 }
 
-interface Look {
-  readonly leaseLost: boolean;
-  readonly reading: Reading;
-}
-
 /** A service that the guard will suspend needs no time for a stop, and uses its whole lease. */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Look): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
@@ -248,11 +242,6 @@ function expireHandOver(engine: Engine, service: ServiceRuntime): void {
   if (isRefused && !failed) withdrawHandOver(engine, service);
   else endHandOver(engine, service);
   markDirty(engine, service);
-}
-
-function wait(service: ServiceRuntime, why: Cause, untilMs: number | null): void {
-  service.waiting = why;
-  service.waitUntilMs = untilMs;
 }
 
 /**

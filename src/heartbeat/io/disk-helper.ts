@@ -9,6 +9,7 @@
  */
 
 import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'node:fs';
+import {messageOf} from '../../base/common/result.ts';
 import {system} from '../../base/os/system.ts';
 import type {DiskAction, DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
@@ -98,7 +99,7 @@ function attempt(id: number, action: DiskAction, work: (open: OpenDevice) => voi
   } catch (error) {
     if (device !== null) closeQuietly(device.fd);
     device = null;
-    report({type: 'failed', id, action, text: textOf(error)});
+    report({type: 'failed', id, action, text: messageOf(error)});
   }
 }
 
@@ -225,10 +226,6 @@ function closeQuietly(fd: number): void {
   } catch {
     // The device is closed after an error. A second error gives no new information.
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function alignDown(value: number, unit: number): number {

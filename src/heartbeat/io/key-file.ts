@@ -9,10 +9,10 @@
 import {randomBytes} from 'node:crypto';
 import {constants} from 'node:fs';
 import {open, type FileHandle} from 'node:fs/promises';
+import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 
 /** One version of the cluster key. */
 export interface ClusterKey {
@@ -77,7 +77,7 @@ export async function readKeyFile(path: string): Promise<Result<readonly Cluster
   try {
     return await readOpenFile(handle, path);
   } catch (error) {
-    return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${text(error)}`);
+    return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${messageOf(error)}`);
   } finally {
     await handle.close();
   }
@@ -161,13 +161,9 @@ function openFailure(path: string, error: unknown): Result<never> {
   if (code === 'ELOOP' || code === 'EMLINK') {
     return failure('HA_KEY_KIND', `${path} is a symbolic link, but must be a regular file`);
   }
-  return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${text(error)}`);
+  return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${messageOf(error)}`);
 }
 
 function failure(code: KeyErrorCode, message: string): Result<never> {
   return err({code, message, hint: keyErrors[code]} satisfies HaError);
-}
-
-function text(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -8,6 +8,7 @@
 import {constants} from 'node:fs';
 import {mkdir, open, unlink, type FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
+import {syncDirectory} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {linkRecord, chainOrigin, parseLine, type ChainPoint} from '../chain.ts';
@@ -270,16 +271,6 @@ export class JournalFile {
     this.#parts.push({path, name, firstSeq: this.#point.seq + 1});
     this.#nameDoubtful = true;
     return handle;
-  }
-}
-
-/** Syncs the directory, so that a new file still exists after a power failure. */
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 

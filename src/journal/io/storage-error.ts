@@ -4,7 +4,7 @@
  * them.
  */
 
-import type {HaError} from '../../base/common/result.ts';
+import {messageOf, type HaError} from '../../base/common/result.ts';
 
 const hints: Readonly<Record<string, readonly [code: string, hint: string]>> = {
   ENOSPC: ['HA_STORAGE_FULL', 'Free some space; then the daemon continues automatically.'],
@@ -22,6 +22,5 @@ const hints: Readonly<Record<string, readonly [code: string, hint: string]>> = {
 export function storageError(doing: string, path: string, cause: unknown): HaError {
   const errno = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown';
   const [code, hint] = hints[errno] ?? ['HA_STORAGE_IO', 'Check the state directory.'];
-  const detail = cause instanceof Error ? cause.message : String(cause);
-  return {code, message: `can not ${doing} ${path}: ${detail}`, hint};
+  return {code, message: `can not ${doing} ${path}: ${messageOf(cause)}`, hint};
 }

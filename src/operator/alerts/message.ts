@@ -1,6 +1,7 @@
 /** Builds the text of an alert: the fault, its evidence, recent events, and commands to run. */
 
 import {formatAge} from '../../base/common/duration.ts';
+import {someOf} from '../../base/common/plural.ts';
 import {printable} from '../status/text.ts';
 import type {Cause} from './causes.ts';
 import type {What} from './due.ts';
@@ -46,14 +47,13 @@ export function textOf(message: Message): string {
   const lasted = formatAge(Math.max(0, (goneMs ?? nowMs) - sinceMs));
   const span = goneMs === undefined ? `${lasted} so far` : `for ${lasted}, and gone for now`;
   const isOver = what === 'clear';
-  const rest = others.length > namesMax ? ` and ${others.length - namesMax} more` : '';
-  const shown = others.slice(0, namesMax).join(', ');
+  const shown = someOf(others, namesMax);
   const blocks = [
     [`${cause.sentence}.`],
     isOver ? [] : cause.proof,
     others.length === 0
       ? []
-      : [`${what === 'event' ? 'Also moved:' : 'The same fault affects'} ${shown}${rest}.`],
+      : [`${what === 'event' ? 'Also moved:' : 'The same fault affects'} ${shown}.`],
     [
       isOver
         ? `The fault is over. It lasted ${lasted}.`

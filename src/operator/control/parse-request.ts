@@ -1,5 +1,6 @@
 /** Parses and validates requests. Each line becomes a valid request or an error message. */
 
+import {parseJson} from '../../base/common/fields.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {
   cases,
@@ -24,10 +25,8 @@ const request = {
 };
 
 export function parseRequest(line: string): Result<Request> {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
+  const value = parseJson(line);
+  if (value === undefined) {
     return err(
       invalid(`expected one JSON object per line, found ${JSON.stringify(line.slice(0, 40))}`),
     );

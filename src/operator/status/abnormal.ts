@@ -1,11 +1,10 @@
 /** The problems as `ha status` prints them: similar ones merged, and with notes on planned work. */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import {failbackItems} from './failback.ts';
-import {bySeverity, itemLines, withoutRepeats} from './item.ts';
-import type {Item} from './item.ts';
-import {blank} from './lines.ts';
-import type {Line} from './lines.ts';
+import {bySeverity, itemLines, withoutRepeats, type Item} from './item.ts';
+import {blank, type Line} from './lines.ts';
 import {problemOf, problemsOf, type Problem} from './problems.ts';
 
 /** If there are more than this many items of one kind, they are merged into a single item. */
@@ -62,13 +61,11 @@ function gather(items: readonly Shown[]): Shown[] {
 function gathered(items: readonly Shown[]): Shown {
   const [first, ...others] = items as [Shown, ...Shown[]];
   const names = [...new Set(others.map((item) => item.subject))];
-  const shown = names.slice(0, 8).join(', ');
-  const rest = names.length > 8 ? ` and ${names.length - 8} more` : '';
   return {
     ...first,
     ids: [...new Set(items.flatMap(({ids}) => ids))],
     title: `${items.length} times: ${first.title}`,
     ageMs: null,
-    sentences: [`The same applies to ${shown}${rest}.`],
+    sentences: [`The same applies to ${someOf(names, 8)}.`],
   };
 }

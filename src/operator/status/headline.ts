@@ -4,6 +4,7 @@
  * Scripts rely on these words. docs/status.md explains each level.
  */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -219,13 +220,4 @@ function degraded(view: DaemonView, problems: readonly Problem[]): string | null
   const files = view.alarms.find(({code}) => ['FILES_DIFFER', 'SCRIPTS_DIFFER'].includes(code));
   if (files !== undefined) return `${files.code}: ${files.text}; ${counts(view)}`;
   return null;
-}
-
-/** A line shows at most this many names. */
-const namesShownMax = 3;
-
-function someOf(names: readonly string[]): string {
-  const shown = names.slice(0, namesShownMax).join(', ');
-  const rest = names.length - namesShownMax;
-  return rest > 0 ? `${shown} and ${rest} more` : shown;
 }

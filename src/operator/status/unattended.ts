@@ -1,5 +1,6 @@
 /** Says what the guard has done, and will do, on a node whose daemon does not answer. */
 
+import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {GuardView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -12,6 +13,7 @@ interface Note {
 }
 
 const namesMax = 8;
+const listed = (names: readonly string[]): string => someOf(names, namesMax);
 
 /** `view` is the last status that the daemon has saved. `notes` are in the order of time. */
 export function unattendedSentences(
@@ -50,9 +52,4 @@ function threats({nodes}: DaemonView, held: readonly ServiceView[]): readonly st
     (isAlone ? ' It waits only while all other nodes are known to be off.' : '');
   const removes = `The guard removes the addresses of ${addresses} before another node adds them.`;
   return [...(leased === '' ? [] : [ends]), ...(addresses === '' ? [] : [removes])];
-}
-
-function listed(names: readonly string[]): string {
-  const rest = names.length > namesMax ? ` and ${names.length - namesMax} more` : '';
-  return `${names.slice(0, namesMax).join(', ')}${rest}`;
 }

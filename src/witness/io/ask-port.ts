@@ -6,6 +6,7 @@ import {get} from 'node:https';
 import {text} from 'node:stream/consumers';
 import {checkServerIdentity, type TLSSocket} from 'node:tls';
 import {parsed, textIn} from '../../arbitration/etcd-wire.ts';
+import {messageOf} from '../../base/common/result.ts';
 import {manager, witnessPort, type WitnessRecord} from '../record.ts';
 import {clusterIdentity} from './certificates.ts';
 import type {PortFacts} from './survey.ts';
@@ -46,7 +47,7 @@ export async function askPort(
       version: textIn(parsed(await text(response)), 'version'),
     };
   } catch (error) {
-    const fault = error instanceof Error ? error.message : String(error);
+    const fault = messageOf(error);
     return {fault, isOld: false, certificateUntilMs: null, version: null};
   }
 }

@@ -3,8 +3,7 @@
  * port, and a client certificate for each cluster.
  */
 
-import {issue, newKey, selfSigned} from '../../base/host/certificates.ts';
-import type {PemPair} from '../record.ts';
+import {issue, newKey, selfSigned, type Certified} from '../../base/host/certificates.ts';
 
 /** Certificates are backdated by one day, in case a node's clock is behind. */
 const dayMs = 86_400_000;
@@ -16,7 +15,7 @@ const portDays = 397;
  */
 const authorityUntilMs = Date.UTC(2049, 11, 31);
 
-export function newAuthority(nowMs: number): PemPair {
+export function newAuthority(nowMs: number): Certified {
   const validMs = [nowMs - dayMs, authorityUntilMs] as const;
   return selfSigned({name: 'understudy witness', validMs}, newKey());
 }
@@ -25,7 +24,7 @@ export function newAuthority(nowMs: number): PemPair {
  * Issues the witness's server certificate. `address` is the name or address to which the clusters
  * connect.
  */
-export function portIdentity(authority: PemPair, address: string, nowMs: number): PemPair {
+export function portIdentity(authority: Certified, address: string, nowMs: number): Certified {
   const validMs = [nowMs - dayMs, nowMs + portDays * dayMs] as const;
   return issue(authority, {name: 'witness', validMs}, [address]);
 }
@@ -34,6 +33,6 @@ export function portIdentity(authority: PemPair, address: string, nowMs: number)
  * Issues the client certificate that all nodes of one cluster share. `pass` is its common name.
  * Adding that name to `WitnessRecord.ended` revokes the certificate.
  */
-export function clusterIdentity(authority: PemPair, pass: string, nowMs: number): PemPair {
+export function clusterIdentity(authority: Certified, pass: string, nowMs: number): Certified {
   return issue(authority, {name: pass, validMs: [nowMs - dayMs, authorityUntilMs]}, 'client');
 }

@@ -13,6 +13,7 @@ import {
   type Asked,
   type Request,
 } from '../../arbitration/io/etcd-session.ts';
+import {messageOf} from '../../base/common/result.ts';
 import {manager, prefixOf, type Member, type WitnessRecord} from '../record.ts';
 import {entriesIn, share, usedRatio} from '../share.ts';
 
@@ -88,7 +89,7 @@ export class WitnessStore {
       }
       return null;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   }
 
@@ -153,7 +154,7 @@ export class WitnessStore {
         await this.#must('/v3/maintenance/alarm', {...alarm, action: 'DEACTIVATE'});
       }
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
     const way = '"ha witness" shows which cluster fills it';
     return (await this.isFull()) ? `the witness is still full: ${way}` : null;

@@ -10,7 +10,7 @@ import {readConf} from '../../../src/daemon/files/read-conf.ts';
 import {readInChild, type ReaderOptions} from '../../../src/daemon/files/reader.ts';
 import {readSource} from '../../../src/daemon/files/reading.ts';
 import type {DaemonOptions} from '../../../src/daemon/process/options.ts';
-import {noNodeFacts} from '../../../src/daemon/saved-state/facts-format.ts';
+import {noNodeFacts} from '../../../src/state/saved-state.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 import {Site} from '../harness.ts';

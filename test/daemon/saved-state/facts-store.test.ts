@@ -2,17 +2,13 @@ import {mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync} from 'nod
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import {
-  formatFacts,
-  noNodeFacts,
-  parseFacts,
-} from '../../../src/daemon/saved-state/facts-format.ts';
+import {formatFacts, parseFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import {FactsStore, readFacts} from '../../../src/daemon/saved-state/facts-store.ts';
 import {nextIncarnation} from '../../../src/heartbeat/next-life.ts';
 import {sha256Text} from '../../../src/journal/io/journal-directory.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';
-import type {FreezeInfo, ServiceFacts} from '../../../src/state/saved-state.ts';
+import {noNodeFacts, type FreezeInfo, type ServiceFacts} from '../../../src/state/saved-state.ts';
 import {canMount, smallDisk} from '../small-disk.ts';
 import {naming} from '../../naming.ts';
 

@@ -1,8 +1,8 @@
 /** The rows of test/conformance/watchdog-rows.ts, asked of the kernel that runs here. */
 
 import {stat} from 'node:fs/promises';
+import {textOf} from '../../../src/base/os/linux/file-text.ts';
 import {kernelOf} from '../../../src/base/os/linux/watchdog-device.ts';
-import {textOf} from '../../../src/base/host/text-of.ts';
 import {watchdogFolder} from '../../../src/base/os/linux/watchdog-facts.ts';
 import {watchdogRows} from '../../conformance/watchdog-rows.ts';
 

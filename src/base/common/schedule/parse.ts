@@ -10,6 +10,7 @@
  */
 
 import {parseDuration} from '../duration.ts';
+import {parseJson} from '../fields.ts';
 import {limits} from '../limit-table.ts';
 import {err, ok, type Result} from '../result.ts';
 import {isCron, parseCron} from './cron.ts';
@@ -57,13 +58,9 @@ function entryTexts(text: string): Result<readonly string[], ScheduleFault> {
   if (text === '' || text.toLowerCase() === 'none') return ok([]);
   if (!text.startsWith('[')) return ok([text]);
   const fault = `expected a list such as ["@10", "! 12:00-14:00"], found ${shown(text)}`;
-  try {
-    const list: unknown = JSON.parse(text);
-    const isTexts = Array.isArray(list) && list.every((one) => typeof one === 'string');
-    return isTexts ? ok((list as readonly string[]).map((one) => one.trim())) : err(fault);
-  } catch {
-    return err(fault);
-  }
+  const list = parseJson(text);
+  const isTexts = Array.isArray(list) && list.every((one) => typeof one === 'string');
+  return isTexts ? ok((list as readonly string[]).map((one) => one.trim())) : err(fault);
 }
 
 function parseEntry(text: string): Result<ScheduleEntry, ScheduleFault> {

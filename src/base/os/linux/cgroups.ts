@@ -3,7 +3,7 @@
 import {accessSync, constants, readFileSync, readlinkSync} from 'node:fs';
 import {join, resolve} from 'node:path';
 import type {OwnCgroups, Tracking} from '../parts/cgroups.ts';
-import {readOr} from './file-text.ts';
+import {readOr, unescaped} from './file-text.ts';
 
 /** Hierarchies of cgroup v1 in which a new group limits nothing, the best first. */
 const hierarchies = ['name=systemd', 'freezer', 'pids', 'cpuacct'];
@@ -59,10 +59,4 @@ export function ownGroups(
       .filter(({names, root}) => names.includes(name) && `${path}/`.startsWith(join(root, '/')))
       .map(({root, point}) => ({way, group: resolve(join(point, path.slice(root.length)))}));
   });
-}
-
-function unescaped(field: string): string {
-  return field.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCodePoint(Number.parseInt(octal, 8)),
-  );
 }

@@ -1,8 +1,9 @@
 /** What /sys says about block devices. */
 
 import {readFileSync} from 'node:fs';
-import {readdir, readFile, realpath} from 'node:fs/promises';
+import {readFile, realpath} from 'node:fs/promises';
 import type {DiskSize} from '../parts/storage.ts';
+import {namesIn} from './file-text.ts';
 
 const sectorBytes = 512;
 
@@ -78,11 +79,7 @@ export async function loopsOver(file: string): Promise<readonly Loop[]> {
 }
 
 async function blockNames(): Promise<readonly string[]> {
-  try {
-    return (await readdir('/sys/block')).filter((name) => /^loop\d+$/.test(name));
-  } catch {
-    return []; // There is no /sys, so this is not Linux, and there are no loop devices.
-  }
+  return (await namesIn('/sys/block')).filter((name) => /^loop\d+$/.test(name));
 }
 
 /**

@@ -4,9 +4,10 @@
  * write to it. /sys has a folder for the file system as long as it is used.
  */
 
-import {access, readdir, readlink} from 'node:fs/promises';
+import {access, readlink} from 'node:fs/promises';
 import {basename} from 'node:path';
 import {textOf} from './disk-facts.ts';
+import {namesIn} from './file-text.ts';
 
 const folder = '/sys/fs/btrfs';
 
@@ -57,10 +58,6 @@ export async function devicesBeside(numbers: readonly string[]): Promise<readonl
     if (devices.some((one) => numbers.includes(one))) return devices;
   }
   return [];
-}
-
-function namesIn(path: string): Promise<readonly string[]> {
-  return readdir(path).catch((): string[] => []);
 }
 
 /** It exists while the module is loaded. */

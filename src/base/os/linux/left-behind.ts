@@ -4,7 +4,8 @@
  * a disk may hang for longer, and write to the disk later.
  */
 
-import {readdir, readFile} from 'node:fs/promises';
+import {readFile} from 'node:fs/promises';
+import {namesIn} from './file-text.ts';
 
 /** The exit code that docker or podman reports for a container whose exit it did not observe. */
 export const unseenEnd = '-1';
@@ -40,13 +41,5 @@ async function groupsOf(thread: string): Promise<string> {
     return await readFile(`${thread}/cgroup`, 'utf8');
   } catch {
     return ''; // The process has ended meanwhile.
-  }
-}
-
-async function namesIn(path: string): Promise<readonly string[]> {
-  try {
-    return await readdir(path);
-  } catch {
-    return []; // The process has ended meanwhile, or there is no /proc.
   }
 }

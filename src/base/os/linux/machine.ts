@@ -3,7 +3,7 @@
 import {readFileSync, readlinkSync, writeFileSync} from 'node:fs';
 import {readFile, stat} from 'node:fs/promises';
 import {createServer} from 'node:net';
-import {err, ok, type Result} from '../../common/result.ts';
+import {err, messageOf, ok, type Result} from '../../common/result.ts';
 import type {Lock, Machine} from '../parts/machine.ts';
 import {socketOwner} from './socket-owner.ts';
 import {autoboot, openTimer} from './reset-timer.ts';
@@ -28,7 +28,7 @@ async function bootId(): Promise<Result<string>> {
   try {
     return ok((await readFile(bootIdPath, 'utf8')).trim());
   } catch (cause) {
-    const message = `${bootIdPath}: ${cause instanceof Error ? cause.message : String(cause)}`;
+    const message = `${bootIdPath}: ${messageOf(cause)}`;
     return err({code: 'HA_BOOT_ID', message, hint: 'Mount /proc.'});
   }
 }

@@ -1,7 +1,8 @@
 /** Reads the mount tables of Linux: /proc/PID/mountinfo, see proc(5). */
 
-import {readdir, readFile, readlink} from 'node:fs/promises';
+import {readFile, readlink} from 'node:fs/promises';
 import type {Mount} from '../parts/storage.ts';
+import {namesIn, unescaped} from './file-text.ts';
 
 /** The mounts in the order of the mount table. A mount that covers another one comes after it. */
 export function parseMountInfo(text: string): readonly Mount[] {
@@ -30,13 +31,6 @@ function mountOf(line: string): Mount | null {
 function splitOnce(text: string, separator: string): readonly [string, string?] {
   const at = text.indexOf(separator);
   return at < 0 ? [text] : [text.slice(0, at), text.slice(at + separator.length)];
-}
-
-/** Decodes blanks, tabs, line ends and backslashes, which are written as `\040` and so on. */
-function unescaped(text: string): string {
-  return text.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCharCode(Number.parseInt(octal, 8)),
-  );
 }
 
 /** The mount table of a process. A process in a container has its own table. */
@@ -72,11 +66,7 @@ export async function keptElsewhere(isMeant: (mount: Mount) => boolean): Promise
 }
 
 async function processes(): Promise<readonly string[]> {
-  try {
-    return (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  } catch {
-    return []; // There is no /proc, so no process can be checked.
-  }
+  return (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
 }
 
 /**

@@ -3,6 +3,7 @@
  * rejected. Skipping the entry could make an address look absent while this node still has it.
  */
 
+import {isObject, parseJson} from '../../common/fields.ts';
 import {parseAddress} from '../../common/ip-address.ts';
 import type {Interface, InterfaceAddress} from '../parts/network.ts';
 
@@ -13,13 +14,7 @@ type Fields = Readonly<Record<string, unknown>>;
  * has an unexpected form.
  */
 export function parseIpJson(text: string): readonly Interface[] | null {
-  let links: unknown;
-  try {
-    links = JSON.parse(text);
-  } catch {
-    return null;
-  }
-  const told = toldIn(links);
+  const told = toldIn(parseJson(text));
   const found = told?.map(interfaceOf);
   // An empty list is wrong, because there is always a loopback interface.
   return found === undefined || found.length === 0 || !isWhole(found) ? null : found;
@@ -30,16 +25,12 @@ export function parseIpJson(text: string): readonly Interface[] | null {
  * prints `{}` in place of each entry that it leaves out. Null if `list` is not a list of objects.
  */
 function toldIn(list: unknown): readonly Fields[] | null {
-  if (!Array.isArray(list) || !list.every(isFields)) return null;
+  if (!Array.isArray(list) || !list.every(isObject)) return null;
   return list.filter((one) => Object.keys(one).length > 0);
 }
 
 function isWhole<Part>(parts: readonly (Part | null)[]): parts is readonly Part[] {
   return !parts.includes(null);
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function interfaceOf(link: Fields): Interface | null {

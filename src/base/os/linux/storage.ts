@@ -1,12 +1,13 @@
 /** Disks and mounts of Linux. */
 
-import {readdir, readFile, readlink} from 'node:fs/promises';
+import {readFile, readlink} from 'node:fs/promises';
 import {constants} from 'node:fs';
 import {endianness} from 'node:os';
 import {hostIdOf, type HostId} from '../../common/host-id.ts';
 import {targetPrograms} from '../../common/target-programs.ts';
 import {isWithin, type Storage, type Holder} from '../parts/storage.ts';
 import {blockDevice, textOf} from './disk-facts.ts';
+import {namesIn} from './file-text.ts';
 import {mountsOf} from './mounts.ts';
 
 /**
@@ -69,14 +70,6 @@ async function nameOf(pid: number): Promise<string> {
     return (await readFile(`/proc/${pid}/comm`, 'utf8')).trim();
   } catch {
     return 'ended';
-  }
-}
-
-async function namesIn(path: string): Promise<readonly string[]> {
-  try {
-    return await readdir(path);
-  } catch {
-    return []; // The process has ended meanwhile.
   }
 }
 

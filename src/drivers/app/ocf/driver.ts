@@ -5,6 +5,7 @@
  */
 
 import {mkdir} from 'node:fs/promises';
+import {keyOf} from '../../kit/resource-groups.ts';
 import type {OcfResource} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isSecretName} from '../../../base/common/secret-names.ts';
@@ -221,10 +222,6 @@ class OcfAgents implements AgentPorts {
   #root(): string {
     return this.host.ocfRoot ?? system.ocfRoot;
   }
-}
-
-function keyOf({resource, context}: Act<OcfResource>): string {
-  return `${context.service.name}/${resource.rid}`;
 }
 
 /** The interval of a recurring monitor action. It is never 0, which would mean a one-time probe. */

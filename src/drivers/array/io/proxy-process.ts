@@ -4,10 +4,10 @@
  * requests are read only after all these steps.
  */
 
+import {err, messageOf, ok, type Result} from '../../../base/common/result.ts';
 import type {ProxyConfig} from '../config/proxy/proxy-file.ts';
 import {becomeUser, groupsOf, numberOf} from '../../../base/host/become-user.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
-import {err, ok, type Result} from '../../../base/common/result.ts';
 import {shellWord} from '../../../base/common/shell-word.ts';
 import {LogFile} from './log-file.ts';
 import {datesFault, identityOf} from '../../../base/host/tls-identity.ts';
@@ -118,6 +118,6 @@ async function open(
     return ok({server, port, access, error});
   } catch (error) {
     await server?.close();
-    return err(error instanceof Error ? error.message : String(error));
+    return err(messageOf(error));
   }
 }

@@ -4,6 +4,7 @@
  * stderr. It matches OpenSVC's response byte for byte, because some clients compare it as text.
  */
 
+import {parseJson} from '../../../base/common/fields.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 
 export interface ProxyRequest {
@@ -71,12 +72,7 @@ function asciiJson(text: string): string {
 }
 
 export function readReply(text: string): ProxyReply | null {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return null;
-  }
+  const value = parseJson(text);
   if (typeof value !== 'object' || value === null) return null;
   const {ret, out, err: said} = value as Readonly<Record<string, unknown>>;
   const isWhole = Number.isInteger(ret) && typeof out === 'string' && typeof said === 'string';

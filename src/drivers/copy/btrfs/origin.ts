@@ -9,6 +9,7 @@
  * kept as `former`.
  */
 
+import {judgeStart, unfinishedText, unsent} from '../judge-start.ts';
 import type {SubvolumeOriginResource} from './type.ts';
 import {isWhole} from '../zfs/rules/judge-promotion.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
@@ -18,7 +19,6 @@ import {originKillTarget} from '../../kit/calls-kill-target.ts';
 import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../../kit/last-run.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
-import {judgeStart, unfinishedText} from '../judge-start.ts';
 import {callAt} from '../place.ts';
 import {renameCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {copyTo, keepHere, takeSnapshot} from './driver.ts';
@@ -230,8 +230,3 @@ async function handOver(job: BtrfsJob): Promise<Untimed> {
   await keepHere(job);
   return {kind: 'done', detail};
 }
-
-const unsent = (why: string): Untimed => ({
-  kind: 'done',
-  detail: `the last changes were not sent: ${why}`,
-});

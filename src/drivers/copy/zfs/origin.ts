@@ -8,6 +8,7 @@
  * writes, so it is only used if an operator forces the start or the configuration allows the loss.
  */
 
+import {judgeStart, unfinishedText, unsent} from '../judge-start.ts';
 import type {ZfsOriginResource} from './type.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {finalProperty, markOf, markProperty, runProperty} from './rules/copy-names.ts';
@@ -27,7 +28,6 @@ import {untilFree} from '../../kit/until-free.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {openDatasets} from '../../disk/zpool/open-datasets.ts';
-import {judgeStart, unfinishedText} from '../judge-start.ts';
 import {lookAt, order, quietly} from './ask.ts';
 import {copyTo} from './copy-to.ts';
 import {copyNameOf, ownOf, type CopyJob} from './job.ts';
@@ -315,11 +315,6 @@ async function handOver(job: CopyJob): Promise<Untimed> {
   context.log(warning);
   return {kind: 'done', detail: `${detail}; ${warning}`};
 }
-
-const unsent = (why: string): Untimed => ({
-  kind: 'done',
-  detail: `the last changes were not sent: ${why}`,
-});
 
 /**
  * Sends the last changes to `node`, and marks the copy there as complete by storing the epoch in a

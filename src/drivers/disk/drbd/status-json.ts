@@ -4,6 +4,7 @@
  * it counts as "has quorum".
  */
 
+import {parseJson} from '../../../base/common/fields.ts';
 import {
   peersOrCut,
   type DrbdCopy,
@@ -16,15 +17,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Reads the state of one resource. Null if the text is not a JSON list with this resource. */
 export function parseStatusJson(text: string, name: string): DrbdReading | null {
-  let list: unknown;
-  try {
-    list = JSON.parse(text);
-  } catch {
-    // Versions of drbd-utils before 9.12 print invalid JSON for some states. Return null, so that
-    // the caller falls back to the text format.
-    return null;
-  }
-  const resource = fieldsIn(list).find((one) => one['name'] === name);
+  // Versions of drbd-utils before 9.12 print invalid JSON for some states. The caller then falls
+  // back to the text format.
+  const resource = fieldsIn(parseJson(text)).find((one) => one['name'] === name);
   if (resource === undefined) return null;
   return {
     role: wordOf(resource['role']),

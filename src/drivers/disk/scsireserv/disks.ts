@@ -5,13 +5,13 @@
  * as one.
  */
 
-import {readdir, realpath} from 'node:fs/promises';
+import {realpath} from 'node:fs/promises';
 import {basename, dirname, join} from 'node:path';
 import type {DiskSource} from '../../../base/common/disk-source.ts';
 import {compareNames, type ResourceId} from '../../../base/common/ids.ts';
+import {namesIn, textOf} from '../../../base/os/linux/file-text.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {parseTagged, taggedCommand} from '../../../base/host/pool-label.ts';
-import {textOf} from '../../../base/host/text-of.ts';
 import {parsePhysicals, physicalsCommand} from '../volume-group.ts';
 import {membersCommand, parseMembers} from '../md/text.ts';
 import {poolDisksCommand, parsePoolDisks} from '../zpool/pool-disks.ts';
@@ -143,10 +143,6 @@ async function wholeDisks(name: string, tree: HostTree, layer = 0): Promise<read
 
 async function isMultipath(name: string, tree: HostTree): Promise<boolean> {
   return (await textOf(join(tree.sys, name, 'dm/uuid')))?.startsWith('mpath-') === true;
-}
-
-function namesIn(folder: string): Promise<readonly string[]> {
-  return readdir(folder).catch((): string[] => []);
 }
 
 /** The World Wide Name (WWN) of the disk, or else its name on this node. */

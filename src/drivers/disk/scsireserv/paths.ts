@@ -7,7 +7,7 @@ import {readdir, realpath} from 'node:fs/promises';
 import {basename, join} from 'node:path';
 import {compareNames} from '../../../base/common/ids.ts';
 import {blockFolder} from '../../../base/os/linux/block-devices.ts';
-import {textOf} from '../../../base/host/text-of.ts';
+import {textOf} from '../../../base/os/linux/file-text.ts';
 import type {ToolName} from './text.ts';
 import type {Lun} from './tool.ts';
 

@@ -6,6 +6,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
+import {asDaemon} from '../../../base/common/run-as.ts';
 import type {SimpleAppResource} from '../../app/simple/type.ts';
 import type {CarpResource} from './type.ts';
 import type {IpResource} from '../address/type.ts';
@@ -45,14 +46,6 @@ const deadRatio = 2;
  */
 const endMs = 2_000;
 const scripts = fileURLToPath(new URL('../../../../conf/ucarp/', import.meta.url));
-const asDaemon: SimpleAppResource['runAs'] = {
-  user: null,
-  group: null,
-  cwd: null,
-  umask: null,
-  environment: new Map(),
-  limits: new Map(),
-};
 
 export function createUcarp(host: DriverHost): CarpWays {
   const ucarp = new Ucarp(host);

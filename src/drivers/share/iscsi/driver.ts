@@ -10,6 +10,7 @@
 
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {messageOf} from '../../../base/common/result.ts';
 import type {IscsiShare, LunIdentity} from './type.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {Places} from '../../../base/common/places.ts';
@@ -89,7 +90,7 @@ async function look(act: Act<IscsiShare>): Promise<Found | string> {
     const seen = await server.look(lookOf(act), resource);
     return {server, seen, there: seen.targets.find(({iqn}) => iqn === resource.iqn) ?? null};
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 
@@ -256,7 +257,7 @@ async function ask(
       await sleep(againMs);
     }
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

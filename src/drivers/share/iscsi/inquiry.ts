@@ -5,6 +5,7 @@
  */
 
 import {createConnection, type Socket} from 'node:net';
+import {messageOf} from '../../../base/common/result.ts';
 import type {LunIdentity} from './type.ts';
 
 export interface LunAddress {
@@ -59,7 +60,7 @@ export async function inquire(
     // ECONNRESET means that the target closed the connection without reading all that we sent.
     // Report it like any other closed connection.
     if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return closedText;
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   } finally {
     clearTimeout(timer);
     socket.destroy();

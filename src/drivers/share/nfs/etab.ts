@@ -2,6 +2,7 @@
  * Parses the list of exports that exportfs(8) keeps. It has one line for each folder and client.
  */
 
+import {unescaped} from '../../../base/os/linux/file-text.ts';
 import type {NfsShare} from './type.ts';
 import {isSameClient} from './nfs-client.ts';
 
@@ -22,12 +23,6 @@ export function parseEtab(text: string): readonly Export[] {
     if (path === undefined || client === undefined) return [];
     return [{path: unescaped(path), client: unescaped(client), options: options.split(',')}];
   });
-}
-
-function unescaped(text: string): string {
-  return text.replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCharCode(Number.parseInt(octal, 8)),
-  );
 }
 
 export interface ShareVerdict {

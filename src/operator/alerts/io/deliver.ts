@@ -1,5 +1,6 @@
 /** Sends one alert by email, webhook or command, within a time limit. Never rejects. */
 
+import {messageOf} from '../../../base/common/result.ts';
 import type {AlertConfig, CommandWay} from '../../../config/options/alert.ts';
 import {quotedOutput} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
@@ -41,7 +42,7 @@ async function send(alert: AlertConfig, message: Message, sequence: number): Pro
       }
     }
   } catch (error) {
-    return {ok: false, text: error instanceof Error ? error.message : String(error)};
+    return {ok: false, text: messageOf(error)};
   }
 }
 

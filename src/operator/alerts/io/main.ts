@@ -5,6 +5,7 @@
  */
 
 import {createInterface} from 'node:readline';
+import {messageOf} from '../../../base/common/result.ts';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import {controlSocketPath} from '../../control/paths.ts';
 import {DaemonSocket} from './daemon-socket.ts';
@@ -46,7 +47,7 @@ for (;;) {
   try {
     await watch.look();
   } catch (error) {
-    say(`alerts: ${error instanceof Error ? error.message : String(error)}`);
+    say(`alerts: ${messageOf(error)}`);
   }
   await new Promise((resolve) => {
     setTimeout(resolve, lookMs);

@@ -4,10 +4,9 @@
  */
 
 import {connect} from 'node:net';
-import type {Result} from '../../../base/common/result.ts';
+import {messageOf, type Result} from '../../../base/common/result.ts';
 import {LineSplitter} from '../line-splitter.ts';
-import {lineBytesMax} from '../types.ts';
-import type {ReplyLine, Request} from '../types.ts';
+import {lineBytesMax, type ReplyLine, type Request} from '../types.ts';
 import {unpackAnswer} from './packed-answer.ts';
 
 type End = Extract<ReplyLine, {readonly kind: 'end'}>;
@@ -112,7 +111,7 @@ function endOf({exit, text, data, parts: count}: End, parts: readonly string[]):
     const whole = unpackAnswer(parts) as End;
     return {exit: whole.exit, text: whole.text, data: whole.data};
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     return {exit: 1, text: `the daemon's response can not be decompressed: ${why}`, data: null};
   }
 }

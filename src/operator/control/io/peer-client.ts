@@ -8,14 +8,13 @@
  */
 
 import {performance} from 'node:perf_hooks';
+import {parseJson} from '../../../base/common/fields.ts';
 import {apart, attempt, settled} from '../../../base/host/faults.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {LineSplitter} from '../line-splitter.ts';
-import {lineBytesMax} from '../types.ts';
-import type {ReplyLine, Request} from '../types.ts';
-import {findPath, largePing, padding, smallPing} from './peer-path.ts';
-import type {Path, PeerAddress} from './peer-path.ts';
+import {lineBytesMax, type ReplyLine, type Request} from '../types.ts';
+import {findPath, largePing, padding, smallPing, type Path, type PeerAddress} from './peer-path.ts';
 import type {PeerIdentity} from './peer-tls.ts';
 import type {Reply} from './session.ts';
 
@@ -413,12 +412,7 @@ function endPing(connection: Connection): void {
 }
 
 function readLine(text: string): ReplyLine | null {
-  try {
-    const line = JSON.parse(text) as ReplyLine;
-    return typeof line === 'object' && line !== null && typeof line.id === 'number' ? line : null;
-  } catch {
-    // The peer is authenticated, but this line is padding or not valid JSON. It matches no request,
-    // so it is ignored.
-    return null;
-  }
+  // Padding, or whatever else is no reply, matches no request and is ignored.
+  const line = parseJson(text) as ReplyLine | undefined;
+  return typeof line === 'object' && line !== null && typeof line.id === 'number' ? line : null;
 }

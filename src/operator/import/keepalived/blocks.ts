@@ -4,6 +4,7 @@
  */
 
 import type {Place} from '../../../config/findings/place.ts';
+import {placeOf} from '../../../config/section/section.ts';
 import type {SourceLine} from './lines.ts';
 
 export interface Statement extends Place {
@@ -58,10 +59,6 @@ export function blocksOf(lines: readonly SourceLine[]): Blocks {
     return found;
   };
   return {statements: read(0, null), faults};
-}
-
-function placeOf({file, line}: Place): Place {
-  return {file, line};
 }
 
 const escapes: Readonly<Record<string, string>> = {n: ' ', r: ' ', t: ' ', v: ' ', f: ' '};

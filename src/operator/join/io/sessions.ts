@@ -3,6 +3,7 @@
  * node. If the join fails, the field `why` of the result has the reason.
  */
 
+import {messageOf} from '../../../base/common/result.ts';
 import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
 import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
@@ -71,7 +72,7 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   try {
     await admission.commit();
   } catch (error) {
-    return refuse(error instanceof Error ? error.message : String(error));
+    return refuse(messageOf(error));
   }
   channel.send({kind: 'go'});
   const done = await channel.next(answerMs);
@@ -104,7 +105,7 @@ export async function accept(
   if (host?.kind !== 'files') return {why: whyEnded(host, 'the other node')};
   if (host.protocol !== joinProtocol) return {why: otherVersion(guest.self(), host)};
   const failed = (error: unknown): {readonly why: string} => {
-    const why = (error instanceof Error ? error.message : String(error)).slice(0, 300);
+    const why = messageOf(error).slice(0, 300);
     channel.send({kind: 'refused', why});
     return {why};
   };

@@ -2,6 +2,7 @@
 
 import type {ComponentChildren, JSX} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
+import {someOf} from '../../../base/common/plural.ts';
 import {reasons} from '../../../base/common/reasons.ts';
 import {readinessTexts} from '../../status/checks.ts';
 import {holdText, stateText} from '../../status/guard.ts';
@@ -47,15 +48,14 @@ export function NodeText({
 }): JSX.Element {
   const {state = 'UNKNOWN', since = null, addresses = {}} = status.nodes[name] ?? {};
   const owned = Object.entries(status.services).filter(([, one]) => runsOn(one, name));
-  const named = owned.slice(0, namesMax).map(([service]) => service);
-  const rest = owned.length > namesMax ? ` and ${owned.length - namesMax} more` : '';
+  const named = owned.map(([service]) => service);
   const guard = name === status.node ? status.guard : null;
   const held = Object.values(status.services).filter(({instances}) => instances[name]?.hold);
   return (
     <section>
       <State word={state} />
       {since !== null && <p>Since {new Date(since).toLocaleString()}</p>}
-      <p>{named.length === 0 ? 'Runs no service.' : `Runs ${named.join(', ')}${rest}.`}</p>
+      <p>{named.length === 0 ? 'Runs no service.' : `Runs ${someOf(named, namesMax)}.`}</p>
       {guard && <p>Guard: {stateText(guard, held.length)}.</p>}
       {Object.entries(addresses).map(([link, address]) => (
         <p key={link}>

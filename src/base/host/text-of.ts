@@ -1,1 +1,0 @@
-export {textOf} from '../os/linux/file-text.ts';
