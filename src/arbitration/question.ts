@@ -5,8 +5,7 @@
  */
 
 import {serviceClassNames} from '../base/common/proof.ts';
-import {err, ok} from '../base/common/result.ts';
-import type {Result} from '../base/common/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 
 import type {
   DiskEvidence,

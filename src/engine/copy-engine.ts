@@ -4,8 +4,7 @@
  */
 
 import {createActor} from 'xstate';
-import {serviceMachine} from '../fsm/service-machine.ts';
-import type {ServiceActor} from '../fsm/service-machine.ts';
+import {serviceMachine, type ServiceActor} from '../fsm/service-machine.ts';
 import type {ServiceIntent} from '../fsm/types.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

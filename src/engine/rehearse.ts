@@ -20,8 +20,7 @@ import {onPlanResult} from './turn/plan-results.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {isUpState} from './placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {markDirty} from '../state/state.ts';
-import type {Engine} from '../state/state.ts';
+import {markDirty, type Engine} from '../state/state.ts';
 import type {Answer, Command, Effect} from '../state/types.ts';
 import {activeStates, type ServiceState} from '../base/common/words.ts';
 

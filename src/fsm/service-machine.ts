@@ -8,8 +8,7 @@
  * object. The engine uses this to see whether something has changed.
  */
 
-import {assign, emit, setup} from 'xstate';
-import type {ActorRefFrom, SnapshotFrom} from 'xstate';
+import {assign, emit, setup, type ActorRefFrom, type SnapshotFrom} from 'xstate';
 import type {ServiceState} from '../base/common/words.ts';
 import type {PermitScope, Proposal, Rule, ServiceEvent, ServiceIntent} from './types.ts';
 

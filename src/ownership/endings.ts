@@ -4,12 +4,11 @@
  * all three when a later life shows itself, and says when one could exist unseen.
  */
 
-import type {Engine} from '../state/state.ts';
+import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceClass} from '../config/types.ts';
 import {hasQuorum, hearsayOf, isCountedOut, quorumRightMs} from './quorum.ts';
-import {heardAgeMs, markAllDirty, writable} from '../state/state.ts';
 import {
   isBoundByLease,
   isLeasedByMajority,
@@ -17,7 +16,6 @@ import {
   promiseMs,
 } from '../config/times/inequalities.ts';
 import {isHeld, leaseLives} from './arbiter-right.ts';
-import {isOff} from '../state/peer.ts';
 import {mayAttestP3} from './rights.ts';
 import {remember} from './epoch.ts';
 import {slotDoubt} from './slot-trust.ts';

@@ -3,14 +3,12 @@
  * These fields are read-only everywhere else, so this file has every way in which they change.
  */
 
-import type {Engine} from '../state/state.ts';
+import {claimOf, markAllDirty, writable, type Engine} from '../state/state.ts';
 import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {assert} from '../base/common/assert.ts';
-import {claimOf, markAllDirty, writable} from '../state/state.ts';
-import {isAlive} from '../state/peer.ts';
 import {isDown} from '../state/claims.ts';
 import {stateOf} from '../fsm/service-machine.ts';
 

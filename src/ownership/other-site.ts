@@ -8,8 +8,7 @@
  * also needs no proof if the silent disaster node last reported the service as down.
  */
 
-import {proofNeeded, proofRank} from '../judge/types.ts';
-import type {Verdict} from '../judge/types.ts';
+import {proofNeeded, proofRank, type Verdict} from '../judge/types.ts';
 import {isAcross, isDisasterNode} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isDown} from '../state/claims.ts';

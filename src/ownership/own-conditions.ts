@@ -2,12 +2,11 @@
 
 import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../state/state.ts';
-import type {Refusal} from './refusal.ts';
+import {no, ours, type Refusal} from './refusal.ts';
 import {Rights} from './rights.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {cause} from '../state/emit.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
-import {no, ours} from './refusal.ts';
 
 export const removed = no(
   'service-removed',

@@ -6,7 +6,7 @@
 import type {Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {Reading} from './evidence.ts';
+import {noteJudged, type Reading} from './evidence.ts';
 import {isDown} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type Judged, type PeerRuntime, isTooOld} from '../state/peer.ts';
@@ -16,7 +16,6 @@ import {isDownByWord, tooWeakAcross} from './other-site.ts';
 import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
 import {isHeldThere, renewsLease, wantMark} from './arbiter-right.ts';
 import {spentMs} from '../state/fences.ts';
-import {noteJudged} from './evidence.ts';
 import {awaitedLook} from './fresh-probe.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';

@@ -1,9 +1,8 @@
 /** Finds another node that also runs a service, and decides which of the two keeps it. */
 
-import type {Engine} from '../state/state.ts';
+import {claimOf, type Engine} from '../state/state.ts';
 import type {PeerClaim, PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf} from '../state/state.ts';
 import {hasLooked, patienceMs} from './fresh-probe.ts';
 
 interface Rival {

@@ -6,10 +6,9 @@
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
-import type {Engine} from '../state/state.ts';
+import {markAllDirty, type Engine} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {markAllDirty} from '../state/state.ts';
 import {remember} from './epoch.ts';
 
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {

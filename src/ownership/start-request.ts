@@ -5,8 +5,8 @@
  */
 
 import type {Engine} from '../state/state.ts';
-import type {Over, Refusal} from './refusal.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {no, ours, stalled, type Over, type Refusal} from './refusal.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
 import {Reading} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -15,8 +15,6 @@ import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
-import {isAlive} from '../state/peer.ts';
-import {no, ours, stalled} from './refusal.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';
 import {mayHaveRun, takenOver, unrenewed} from './resume.ts';

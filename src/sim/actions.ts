@@ -7,8 +7,7 @@
 import type {ArbiterMode} from './arbiter.ts';
 import type {BmcMode} from './bmc.ts';
 import type {PathMode} from './disk.ts';
-import {formatEdit} from './files.ts';
-import type {Edit} from './files.ts';
+import {formatEdit, type Edit} from './files.ts';
 import type {GuardFault} from './guard/guards.ts';
 import type {Version} from './other-version.ts';
 import type {ProbeMode, ScriptMode} from './resource.ts';

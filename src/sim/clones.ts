@@ -6,8 +6,7 @@
 import type {LinkId, NodeName} from '../base/common/ids.ts';
 import {SharedDisk} from './disk.ts';
 import type {Sender} from './network.ts';
-import {SimNode} from './node.ts';
-import type {NodePorts} from './node.ts';
+import {SimNode, type NodePorts} from './node.ts';
 import type {Observer} from './observer.ts';
 import {combine} from './observers.ts';
 

@@ -5,8 +5,7 @@
  */
 
 import {WriteAheadExecutor} from '../engine/executor.ts';
-import {createEngine, engineName, onHost, nextDueMs} from '../engine/index.ts';
-import type {Engine} from '../engine/index.ts';
+import {createEngine, engineName, nextDueMs, onHost, type Engine} from '../engine/index.ts';
 import type {Command, Effect, Input} from '../state/types.ts';
 import {isPlacedByLoad} from '../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';

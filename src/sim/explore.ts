@@ -1,10 +1,8 @@
 /** Runs simulations, and shrinks a failed one to the actions that cause the failure. */
 
 import type {StepFunction} from './daemon-ports.ts';
-import {createChecks, isSameDefect} from './checks/index.ts';
-import type {Checks, Violation} from './checks/index.ts';
-import {Runaway} from './pace.ts';
-import type {PaceLimits} from './pace.ts';
+import {createChecks, isSameDefect, type Checks, type Violation} from './checks/index.ts';
+import {Runaway, type PaceLimits} from './pace.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {World} from './world.ts';
 

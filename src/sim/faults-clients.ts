@@ -4,8 +4,7 @@
  */
 
 import {Chance} from '../base/common/chance.ts';
-import {during, someTime} from './faults.ts';
-import type {Draw, FaultKind} from './faults.ts';
+import {during, someTime, type Draw, type FaultKind} from './faults.ts';
 import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';
 

@@ -4,8 +4,7 @@
  */
 
 import type {Chance} from '../base/common/chance.ts';
-import {during, serviceOf, someTime} from './faults.ts';
-import type {Draw, FaultKind} from './faults.ts';
+import {during, serviceOf, someTime, type Draw, type FaultKind} from './faults.ts';
 import {skewKinds} from './skew.ts';
 import type {TimedAction} from './schedule.ts';
 import type {ClusterShape} from './shape.ts';

@@ -4,8 +4,7 @@
  */
 
 import type {Chance} from '../base/common/chance.ts';
-import {forgeryKinds} from './actions.ts';
-import type {Action} from './actions.ts';
+import {forgeryKinds, type Action} from './actions.ts';
 import type {TimedAction} from './schedule.ts';
 import type {ClusterShape, ServiceShape} from './shape.ts';
 

@@ -9,8 +9,7 @@ import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import {nodeLoad} from '../base/common/node-load.ts';
 import {primaryRid} from '../base/common/roles.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
-import {Resource} from './resource.ts';
-import type {Behaviour} from './resource.ts';
+import {Resource, type Behaviour} from './resource.ts';
 import {StateDirectory} from './storage.ts';
 import {SimWatchdog, type WatchdogKind} from './watchdog.ts';
 

@@ -1,8 +1,7 @@
 /** Actions on the links, the disks and the arbiter. */
 
 import type {ClusterConfig} from '../config/types.ts';
-import {nodeName} from '../base/common/ids.ts';
-import type {NodeName} from '../base/common/ids.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import type {Action} from './actions.ts';
 import type {SimEtcd} from './arbiter.ts';
 import type {SharedDisk} from './disk.ts';

@@ -7,8 +7,7 @@
 
 import type {ClusterConfig} from '../config/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import {createChecks} from './checks/index.ts';
-import type {Violation} from './checks/index.ts';
+import {createChecks, type Violation} from './checks/index.ts';
 import {guarded} from './explore.ts';
 import {formatAction} from './actions.ts';
 import type {TimedAction} from './schedule.ts';

@@ -5,8 +5,7 @@
  */
 
 import {parseDuration} from '../base/common/duration.ts';
-import {err, ok} from '../base/common/result.ts';
-import type {Result} from '../base/common/result.ts';
+import {err, ok, type Result} from '../base/common/result.ts';
 import {createChecks} from './checks/index.ts';
 import {guarded} from './explore.ts';
 import {parseAction} from './parse-action.ts';

@@ -3,8 +3,7 @@
  * always gives the same run.
  */
 
-import type {Action} from './actions.ts';
-import {formatAction} from './actions.ts';
+import {formatAction, type Action} from './actions.ts';
 import {formatShape} from './shape-text.ts';
 import type {ClusterShape} from './shape.ts';
 

@@ -7,8 +7,7 @@ import {formatDuration, parseDuration} from '../base/common/duration.ts';
 import {plansParallelMax} from '../base/common/limits.ts';
 import {placementPolicies} from '../config/options/placement.ts';
 import {serviceClasses} from '../config/types.ts';
-import {defaultService, defaultShape} from './shape.ts';
-import type {ClusterShape, ServiceShape} from './shape.ts';
+import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {resourceLists} from './shape-resources.ts';
 import {watchdogKinds} from './watchdog.ts';
 

@@ -23,8 +23,7 @@ import type {
   Timing,
 } from '../config/types.ts';
 import {digestText} from '../base/common/hash.ts';
-import {diskId, linkId, nodeName, serviceName} from '../base/common/ids.ts';
-import type {NodeName} from '../base/common/ids.ts';
+import {diskId, linkId, nodeName, serviceName, type NodeName} from '../base/common/ids.ts';
 import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
 import {clusterKeys, clusterSettings} from '../config/options/cluster-keys.ts';

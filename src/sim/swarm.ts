@@ -11,14 +11,12 @@ import {drawClientFaults, withClientNetworks} from './faults-clients.ts';
 import {withGuardTroubles} from './faults-guard.ts';
 import {drawRare} from './faults-rare.ts';
 import {drawRollbacks, drawStartFaults, withShortPauses} from './faults-starts.ts';
-import {etcdFaultKinds, faultKinds, fenceFaultKinds} from './faults.ts';
-import type {Draw, FaultKind} from './faults.ts';
+import {etcdFaultKinds, faultKinds, fenceFaultKinds, type Draw, type FaultKind} from './faults.ts';
 import {withRelatives} from './relatives.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {withFailback} from './shape-failback.ts';
 import {drawResources} from './shape-resources.ts';
-import {defaultService, defaultShape} from './shape.ts';
-import type {ClusterShape, ServiceShape} from './shape.ts';
+import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 
 /** Ten simulated minutes: eight with faults, and two without. */
 const quietFromMs = 480_000;

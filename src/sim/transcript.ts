@@ -4,8 +4,7 @@
 
 import type {Effect, RecordEntry} from '../state/types.ts';
 import type {GuardNews} from '../guard/types.ts';
-import {nodeName} from '../base/common/ids.ts';
-import type {NodeName} from '../base/common/ids.ts';
+import {nodeName, type NodeName} from '../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';
 
 /** Returns the line for an effect of a turn, or null to leave the effect out. */

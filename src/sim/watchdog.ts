@@ -5,8 +5,7 @@
  * other only raises an alarm instead of resetting the machine.
  */
 
-import {gradeWatchdog} from '../arbitration/watchdog.ts';
-import type {WatchdogReport} from '../arbitration/watchdog.ts';
+import {gradeWatchdog, type WatchdogReport} from '../arbitration/watchdog.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
 
 export const watchdogKinds = ['magic-close', 'any-close', 'alarm'] as const;

@@ -7,13 +7,11 @@
 import {Chance} from '../base/common/chance.ts';
 import type {Action} from './actions.ts';
 import {withGuardTroubles} from './faults-guard.ts';
-import {chores, notePresence, troubles} from './workday-events.ts';
-import type {Day, Event} from './workday-events.ts';
+import {chores, notePresence, troubles, type Day, type Event} from './workday-events.ts';
 import {withRelatives} from './relatives.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {withFailback} from './shape-failback.ts';
-import {defaultService, defaultShape} from './shape.ts';
-import type {ClusterShape, ServiceShape} from './shape.ts';
+import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {calmOf, nodesOf, quietMs} from './swarm.ts';
 
 /** By this time the services run. */

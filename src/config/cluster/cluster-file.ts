@@ -1,7 +1,6 @@
 /** Reads cluster.conf, and groups its sections by their purpose. */
 
-import type {Report} from '../findings/findings.ts';
-import {quote} from '../findings/findings.ts';
+import {quote, type Report} from '../findings/findings.ts';
 import {readIni, type IniSection} from '../read/ini.ts';
 import {withHeartbeatNames} from '../language/aliases.ts';
 import {leftSections} from '../language/generations.ts';

@@ -1,7 +1,6 @@
 /** `[alert#N]` of cluster.conf: who gets an alert about which faults, and how it is sent. */
 
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {nodeName, serviceName} from '../../base/common/ids.ts';
+import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';

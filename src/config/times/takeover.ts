@@ -4,8 +4,7 @@
  */
 
 import {serviceName, type NodeName} from '../../base/common/ids.ts';
-import {proofNeeded as needs, proofRank} from '../../base/common/proof.ts';
-import type {ProofClass} from '../../base/common/proof.ts';
+import {proofNeeded as needs, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {markEveryMs, watchedWaitMs} from './inequalities.ts';
 import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';

@@ -6,13 +6,10 @@
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {isUnguarded} from './guard-hold.ts';
 import type {Inequality} from './inequalities.ts';
-import {absentRules, inequalities} from './rules.ts';
-import type {AbsentRule} from './rules.ts';
-import {gradeOf, takeoverOf} from './takeover.ts';
-import type {Grade, Takeover} from './takeover.ts';
-import {serviceClasses} from '../types.ts';
+import {absentRules, inequalities, type AbsentRule} from './rules.ts';
+import {gradeOf, takeoverOf, type Grade, type Takeover} from './takeover.ts';
+import {serviceClasses, type ClusterConfig, type ServiceConfig} from '../types.ts';
 import {mainNodes} from './sites.ts';
-import type {ClusterConfig, ServiceConfig} from '../types.ts';
 
 /** The safety grade and the predicted takeover of one service, considering only its own nodes. */
 export interface ServiceGrade extends Takeover {

@@ -3,11 +3,9 @@
  * is logged. The complete record is the journal in the state directory.
  */
 
-import {pino} from 'pino';
-import type {DestinationStream, Logger} from 'pino';
+import {pino, type DestinationStream, type Logger} from 'pino';
 import {toText, wantsColour} from '../../operator/status/lines.ts';
-import {logLine} from '../../operator/status/log-line.ts';
-import type {LogLevel, LogRecord} from '../../operator/status/log-line.ts';
+import {logLine, type LogLevel, type LogRecord} from '../../operator/status/log-line.ts';
 
 /** The levels, from the fewest to the most messages. */
 export const logLevels = ['error', 'warn', 'info', 'debug'] as const satisfies readonly LogLevel[];

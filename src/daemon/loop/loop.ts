@@ -13,8 +13,7 @@
 import type {Effect, Input} from '../../state/types.ts';
 import {BoundedQueue} from '../../base/common/bounded-queue.ts';
 import {inCore} from '../process/core-fault.ts';
-import {LagMeter} from './lag.ts';
-import type {LoopLag} from './lag.ts';
+import {LagMeter, type LoopLag} from './lag.ts';
 
 /**
  * The capacity of the input queue. Action results and commands always fit, because their number is

@@ -3,8 +3,7 @@
 import {performance} from 'node:perf_hooks';
 import type {ArbiterAnswer, ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {EtcdArbiter} from '../../arbitration/io/etcd.ts';
-import {createSeal} from '../../arbitration/io/seal.ts';
-import type {SealKey} from '../../arbitration/io/seal.ts';
+import {createSeal, type SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import type {Input} from '../../state/types.ts';

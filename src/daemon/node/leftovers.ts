@@ -10,8 +10,7 @@ import type {FoundAction} from '../../base/host/action-lines.ts';
 import type {ActionRecords} from '../../base/host/action-records.ts';
 import {endLeftover, type EndingPorts, type LeftoverEnd} from '../../base/host/end-leftover.ts';
 import {settled} from '../../base/host/faults.ts';
-import {serviceName} from '../../base/common/ids.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import {serviceName, type ServiceName} from '../../base/common/ids.ts';
 import type {Prepared} from '../start/prepare.ts';
 
 export interface LeftoversOptions {

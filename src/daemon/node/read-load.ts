@@ -1,8 +1,7 @@
 /** Reads the load of this node from its kernel. This never waits for a disk. */
 
 import {freemem, loadavg, totalmem} from 'node:os';
-import {nodeLoad} from '../../base/common/node-load.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
+import {nodeLoad, type NodeLoad} from '../../base/common/node-load.ts';
 import {system} from '../../base/os/system.ts';
 
 export function readLoad(): NodeLoad {

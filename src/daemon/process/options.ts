@@ -3,8 +3,7 @@
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
 import {isName} from '../../base/common/ids.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {logLevels} from '../log/log.ts';
 import type {LogLevel} from '../../operator/status/log-line.ts';
 import {habitsOf} from '../../base/os/habits.ts';

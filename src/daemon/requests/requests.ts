@@ -7,10 +7,8 @@
 import {isApplyOp, type ApplyRequest} from '../../operator/control/apply-types.ts';
 import type {PatchRequest} from '../../operator/control/parse-patch.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import {answering} from '../../operator/control/io/session.ts';
-import type {Exchange} from '../../operator/control/io/session.ts';
-import type {Request} from '../../operator/control/types.ts';
-import {protocolVersion} from '../../operator/control/types.ts';
+import {answering, type Exchange} from '../../operator/control/io/session.ts';
+import {protocolVersion, type Request} from '../../operator/control/types.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {concerns} from '../../drivers/service/hinted-resources.ts';
 import {unreachable} from '../../base/common/assert.ts';

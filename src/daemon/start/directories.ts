@@ -7,8 +7,7 @@ import {chmod, mkdir, readdir, stat} from 'node:fs/promises';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
-import {err, ok} from '../../base/common/result.ts';
-import type {HaError, Result} from '../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 
 /** Entries that the daemon creates. Any one of them shows that a daemon has used the directory. */
 const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];

@@ -2,8 +2,7 @@
 
 import {readFile, rename, unlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
-import {err, ok} from '../../base/common/result.ts';
-import type {Result} from '../../base/common/result.ts';
+import {err, ok, type Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import type {Lock as InstanceLock} from '../../base/os/parts/machine.ts';
 import {system} from '../../base/os/system.ts';

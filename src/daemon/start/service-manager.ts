@@ -4,8 +4,7 @@ import {performance} from 'node:perf_hooks';
 import {hangTime} from '../../config/times/hang-time.ts';
 import {feedsPerTimeout} from '../../config/times/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {openNotify} from '../../base/host/notify-socket.ts';
-import type {Notify} from '../../base/host/notify-socket.ts';
+import {openNotify, type Notify} from '../../base/host/notify-socket.ts';
 
 export interface ServiceManager {
   ready(status: string): void;

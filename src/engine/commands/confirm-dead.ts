@@ -6,12 +6,11 @@
 import type {Asked, Command} from '../../state/types.ts';
 import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {confirm, lastLife, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {isAlive} from '../../state/peer.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';

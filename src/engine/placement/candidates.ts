@@ -7,8 +7,7 @@
 import {isDisasterNode} from '../../config/times/sites.ts';
 import {isShut, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {withReady} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/epoch.ts';

@@ -18,8 +18,7 @@ import {cause} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {placementOrder} from './placement.ts';
-import {claimOf, markDirty} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
 

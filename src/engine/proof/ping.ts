@@ -1,8 +1,7 @@
 /** Stores the replies of the ping targets, and describes them for the status. */
 
 import type {PingConfig} from '../../config/types.ts';
-import type {Engine} from '../../state/state.ts';
-import {markAllDirty} from '../../state/state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {Input} from '../../state/types.ts';
 import type {PingView} from '../../state/view.ts';
 import {answering, pingReachable, replyAgeMs} from '../../state/ping.ts';

@@ -17,8 +17,7 @@ import type {WatchdogRuntime} from '../../state/own-rights.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {Rights} from '../../ownership/rights.ts';
-import {markAllDirty} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isCountedOut} from '../../ownership/quorum.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
 

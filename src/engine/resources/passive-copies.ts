@@ -13,8 +13,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {beginSide, endSide} from './resource-plans.ts';
-import {claimOf, heardAgeMs} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import {strayPrimary} from './stray-primary.ts';
 
 /**

@@ -7,8 +7,7 @@
 
 import type {MonitorAction} from '../../config/types.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import {resourceId} from '../../base/common/ids.ts';
-import type {ResourceId} from '../../base/common/ids.ts';
+import {resourceId, type ResourceId} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
@@ -17,8 +16,7 @@ import {sendEvent, askPermit} from '../service/machine.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import {withdrawStart} from '../service/orders.ts';
 import {startPlan} from '../service/plans.ts';
-import {dateOf} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {dateOf, type Engine} from '../../state/state.ts';
 import {endNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -9,12 +9,10 @@ import {isUpState, stateOn} from '../placement/relations.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
-import type {Refusal} from '../../ownership/refusal.ts';
-import {markDirty} from '../../state/state.ts';
-import {no} from '../../ownership/refusal.ts';
+import {no, type Refusal} from '../../ownership/refusal.ts';
 
 export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;

@@ -15,8 +15,7 @@ import {sendEvent} from './machine.ts';
 import {isOnItsWay, orderBudgetMs, runnerOf} from './orders.ts';
 import {companionsOf} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty} from '../../state/state.ts';
-import type {Engine, GroupMove} from '../../state/state.ts';
+import {markDirty, type Engine, type GroupMove} from '../../state/state.ts';
 
 /**
  * Moves a service to the node `to`, together with the services that must run on the same node.

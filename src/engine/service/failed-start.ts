@@ -14,10 +14,9 @@ import type {FailedStop, ServiceRuntime, RetryRuntime} from '../../state/service
 import {afterFailure, afterRestart} from './retry-pace.ts';
 import {isUntilCleared, type Pace} from '../../state/facts.ts';
 import {isOff} from '../../state/peer.ts';
-import type {Engine} from '../../state/state.ts';
+import {writable, type Engine} from '../../state/state.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {handedBy} from '../../ownership/epoch.ts';
-import {writable} from '../../state/state.ts';
 
 /**
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,

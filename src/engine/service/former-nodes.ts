@@ -9,8 +9,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {ranHere} from './machine.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {activeStates} from '../../base/common/words.ts';
 
 /**

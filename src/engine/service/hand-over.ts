@@ -21,8 +21,7 @@ import {
   unfitFor,
 } from '../placement/relations.ts';
 import {answer} from '../../state/emit.ts';
-import {claimOf} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {clientsFirst} from '../placement/with-clients.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

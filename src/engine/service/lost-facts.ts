@@ -6,8 +6,7 @@
  */
 
 import type {FreezeInfo, ServiceFacts} from '../../state/saved-state.ts';
-import {serviceName} from '../../base/common/ids.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
+import {serviceName, type ServiceName} from '../../base/common/ids.ts';
 import type {JournalRecord} from '../../journal/types.ts';
 
 /** What the journal recorded about a service's last state change. */

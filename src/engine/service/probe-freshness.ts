@@ -15,8 +15,7 @@ import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import {requestProbe} from './plans.ts';
-import {markDirty} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 
 /** How many ms to wait before repeating a probe that gave no clear result. */
 const againMs = 5_000;

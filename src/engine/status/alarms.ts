@@ -10,20 +10,17 @@ import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
-import type {Cause} from '../../base/common/words.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
+import {isAlive, isTooOld, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
-import {isTooOld, isAlive} from '../../state/peer.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
-import {claimOf} from '../../state/state.ts';
-import {activeStates, type ServiceState} from '../../base/common/words.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);

@@ -11,8 +11,7 @@
 import type {Frame} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {dateOf} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {dateOf, type Engine} from '../../state/state.ts';
 import type {NodeFacts, PeerFacts} from '../../state/saved-state.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {isConfigNews} from '../change/change.ts';

@@ -14,8 +14,7 @@ import {claimEnded} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty} from '../../state/state.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {noteEnded} from '../service/failed-start.ts';
 
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {

@@ -8,8 +8,7 @@
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
-import type {Engine} from '../../state/state.ts';
-import {markAllDirty} from '../../state/state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 import {remember} from '../../ownership/epoch.ts';
 
 /**

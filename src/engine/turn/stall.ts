@@ -9,9 +9,8 @@
 import {leasesOf} from '../../config/times/inequalities.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {Rights} from '../../ownership/rights.ts';
-import {markAllDirty} from '../../state/state.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
-import type {Engine} from '../../state/state.ts';
 
 /** Returns true if this turn or its input is so late that the daemon must have been blocked. */
 export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolean {

@@ -14,13 +14,10 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {fenceMsMax} from '../../config/times/fence-time.ts';
 import {forecastClients} from './clients.ts';
-import {forecastContender} from './contender.ts';
-import type {ContenderForecast} from './contender.ts';
+import {forecastContender, type ContenderForecast} from './contender.ts';
 import {ownerFires} from './fencing.ts';
-import {faultSpecs} from './faults.ts';
-import type {FaultSpec} from './faults.ts';
-import {forecastOwner} from './owner.ts';
-import type {OwnerForecast} from './owner.ts';
+import {faultSpecs, type FaultSpec} from './faults.ts';
+import {forecastOwner, type OwnerForecast} from './owner.ts';
 import type {FaultForecast, Ground, Outcome, ServiceForecast, Span} from './types.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 

@@ -3,9 +3,8 @@
  * --json` prints the raw JSON records instead.
  */
 
-import type {Line, Piece, Tone} from './lines.ts';
+import {dim, type Line, type Piece, type Tone} from './lines.ts';
 import {formatWait} from './model.ts';
-import {dim} from './lines.ts';
 import {stateTones} from './matrix.ts';
 
 /** Maximum number of service names in one line. */

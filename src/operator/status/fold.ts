@@ -1,7 +1,6 @@
 /** Wraps lines for a screen that does not wrap by itself, such as that of `ha monitor`. */
 
-import {textOf} from './lines.ts';
-import type {Line, Piece} from './lines.ts';
+import {textOf, type Line, type Piece} from './lines.ts';
 
 /** Additional indent of continuation lines. */
 const hang = 2;

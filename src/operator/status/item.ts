@@ -4,8 +4,7 @@ import type {ProblemCode, Severity} from '../../base/common/problem-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {conditionOf} from './condition.ts';
 import type {Level} from '../../base/common/levels.ts';
-import type {Line, Tone} from './lines.ts';
-import {dim, pageWidth, paragraph, strong} from './lines.ts';
+import {dim, pageWidth, paragraph, strong, type Line, type Tone} from './lines.ts';
 import {wrap} from './text.ts';
 
 /** As its finder tells it. `problemOf` adds what the table of codes says. */

@@ -11,8 +11,7 @@ import {conditionOf} from './condition.ts';
 import {nextTryAt} from './failed-start.ts';
 import {headline} from './headline.ts';
 import {withoutRepeats} from './item.ts';
-import {instantBefore, isRunning} from './model.ts';
-import type {Stale} from './model.ts';
+import {instantBefore, isRunning, type Stale} from './model.ts';
 import {treeJson} from './tree-model.ts';
 import {measuredTakeover} from './unguarded.ts';
 

@@ -6,8 +6,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Direction, MediumPeerView, MediumView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import type {Line, Piece, Tone} from './lines.ts';
-import {bad, blank, dim, strong, warn} from './lines.ts';
+import {bad, blank, dim, strong, warn, type Line, type Piece, type Tone} from './lines.ts';
 import {formatSpan} from './model.ts';
 import {table} from './table.ts';
 

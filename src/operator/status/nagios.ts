@@ -5,10 +5,8 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import {headline, headlineText} from './headline.ts';
-import type {Level} from './headline.ts';
-import {countLinks, isPresent, runningNodes} from './model.ts';
-import type {Stale} from './model.ts';
+import {headline, headlineText, type Level} from './headline.ts';
+import {countLinks, isPresent, runningNodes, type Stale} from './model.ts';
 import {printable} from './text.ts';
 
 export interface CheckResult {

@@ -8,15 +8,12 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {abnormalLines} from './abnormal.ts';
 import {arbiterText} from './arbiter.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import type {Line, Tone} from './lines.ts';
+import {blank, faded, paragraph, type Line, type Tone} from './lines.ts';
 import {guardText} from './guard.ts';
-import {headline, headlineText} from './headline.ts';
-import type {Level} from './headline.ts';
-import {blank, faded, paragraph} from './lines.ts';
+import {headline, headlineText, type Level} from './headline.ts';
 import {linkTable} from './links.ts';
 import {matrix} from './matrix.ts';
-import {aged} from './model.ts';
-import type {Stale} from './model.ts';
+import {aged, type Stale} from './model.ts';
 import {watchdogText} from './watchdog.ts';
 
 const levelTones: Readonly<Record<Level, Tone>> = {

@@ -3,8 +3,7 @@
  * used, because loading one would take longer than the whole status command.
  */
 
-import {pageWidth, textOf} from './lines.ts';
-import type {Line, Piece} from './lines.ts';
+import {pageWidth, textOf, type Line, type Piece} from './lines.ts';
 import {clipMiddle, displayWidth, padTo, printable} from './text.ts';
 
 export interface TableOptions {

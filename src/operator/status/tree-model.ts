@@ -7,8 +7,7 @@
 import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
 import type {LocalInstanceView, MediumView, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import {mergeStates, overallState} from './merge.ts';
-import type {TreeState} from './merge.ts';
+import {mergeStates, overallState, type TreeState} from './merge.ts';
 import {isRunning, peerWorks} from './model.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {primaryRid} from '../../base/common/roles.ts';

@@ -3,8 +3,7 @@
  * knowledge of its peers before and after it receives a forged packet.
  */
 
-import {view} from '../../engine/index.ts';
-import type {Engine} from '../../engine/index.ts';
+import {view, type Engine} from '../../engine/index.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Observer} from '../observer.ts';
 import type {Report} from './rule.ts';

@@ -9,8 +9,7 @@
  *   (P4).
  */
 
-import {proofNeeded, proofRank} from '../../judge/types.ts';
-import type {ProofClass} from '../../judge/types.ts';
+import {proofNeeded, proofRank, type ProofClass} from '../../judge/types.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Command, Effect, RecordEntry} from '../../state/types.ts';
 import type {ActionPlan} from '../../failover/types.ts';

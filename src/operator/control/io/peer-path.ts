@@ -4,13 +4,10 @@
  * either, because its packets are small. So a path is tested with large packets in both directions.
  */
 
-import {connect} from 'node:tls';
-import type {TLSSocket} from 'node:tls';
+import {connect, type TLSSocket} from 'node:tls';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {protocolVersion} from '../types.ts';
-import type {Request} from '../types.ts';
-import {derivePeerKey, formatIdentity, tlsOptions} from './peer-tls.ts';
-import type {PeerIdentity} from './peer-tls.ts';
+import {protocolVersion, type Request} from '../types.ts';
+import {derivePeerKey, formatIdentity, tlsOptions, type PeerIdentity} from './peer-tls.ts';
 
 export interface PeerAddress {
   readonly host: string;

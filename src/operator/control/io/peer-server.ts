@@ -5,17 +5,13 @@
  */
 
 import type {Socket} from 'node:net';
-import {createServer} from 'node:tls';
-import type {TLSSocket} from 'node:tls';
+import {createServer, type TLSSocket} from 'node:tls';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {err, ok} from '../../../base/common/result.ts';
-import type {Result} from '../../../base/common/result.ts';
+import {err, ok, type Result} from '../../../base/common/result.ts';
 import {isLargePing, padding} from './peer-path.ts';
-import {derivePeerKey, parseIdentity, tlsOptions} from './peer-tls.ts';
-import type {PeerIdentity} from './peer-tls.ts';
-import {Session} from './session.ts';
-import type {RequestHandler, SessionLimits} from './session.ts';
+import {derivePeerKey, parseIdentity, tlsOptions, type PeerIdentity} from './peer-tls.ts';
+import {Session, type RequestHandler, type SessionLimits} from './session.ts';
 import {whatIsStillAsked} from './still-asked.ts';
 
 export interface PeerServerOptions {

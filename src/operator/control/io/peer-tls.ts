@@ -11,8 +11,7 @@
  */
 
 import {hkdfSync} from 'node:crypto';
-import type {NodeName} from '../../../base/common/ids.ts';
-import {isName} from '../../../base/common/ids.ts';
+import {isName, type NodeName} from '../../../base/common/ids.ts';
 
 /** One version of the cluster key. There are two while the key is being replaced. */
 export interface ClusterKey {

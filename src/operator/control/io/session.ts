@@ -13,8 +13,7 @@ import {exitCodes} from '../../../base/common/exit-codes.ts';
 import {jsonPieces} from '../json-pieces.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {parseRequest} from '../parse-request.ts';
-import {lineBytesMax, requestBytesMax} from '../types.ts';
-import type {ReplyLine, Request} from '../types.ts';
+import {lineBytesMax, requestBytesMax, type ReplyLine, type Request} from '../types.ts';
 import {packAnswer, type Refusal} from './packed-answer.ts';
 
 export interface SessionLimits {

@@ -6,8 +6,7 @@
 
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {Request} from '../types.ts';
-import {answering} from './session.ts';
-import type {Exchange, RequestHandler} from './session.ts';
+import {answering, type Exchange, type RequestHandler} from './session.ts';
 
 /**
  * Read-only requests. They do no harm if they arrive late, so they are handled at once, without

@@ -7,16 +7,13 @@
 
 import {randomBytes} from 'node:crypto';
 import {chmod, rename, unlink} from 'node:fs/promises';
-import {connect, createServer} from 'node:net';
-import type {Server, Socket} from 'node:net';
+import {connect, createServer, type Server, type Socket} from 'node:net';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import {apart} from '../../../base/host/faults.ts';
 import {limits as limitTable} from '../../../base/common/limit-table.ts';
-import {err, ok} from '../../../base/common/result.ts';
-import type {HaError, Result} from '../../../base/common/result.ts';
+import {err, ok, type HaError, type Result} from '../../../base/common/result.ts';
 import {socketPathCharsMax} from '../paths.ts';
-import {Session} from './session.ts';
-import type {RequestHandler, SessionLimits, SessionOptions} from './session.ts';
+import {Session, type RequestHandler, type SessionLimits, type SessionOptions} from './session.ts';
 
 const ofDaemon = limitTable.running;
 /** Maximum number of connections at the same time. It is well above normal use. */
