@@ -13,7 +13,6 @@ import {resourceId, type ResourceId} from '../base/common/ids.ts';
 import {plural} from '../base/common/plural.ts';
 import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
-import type {PlanErrorCode} from './errors.ts';
 import {groundsOf, type Grounds} from './grounds.ts';
 import {selectResources} from './selection.ts';
 import {stagesOf} from './stages.ts';
@@ -270,3 +269,15 @@ function deadlineFault(enabled: readonly ResourceConfig[]): HaError | null {
 function fault(code: PlanErrorCode, text: {readonly message: string; hint: string}): HaError {
   return {code, ...text};
 }
+
+// Why an action can not be planned for a service. docs/errors.md lists these codes.
+
+const planErrors = {
+  HA_PLAN_EMPTY: 'the service has no enabled resource, so there is nothing to start',
+  HA_PLAN_STEPS: 'the service has too many enabled resources',
+  HA_PLAN_DEADLINE: "a resource's timeout is not between 1 ms and 24 h",
+  HA_PLAN_SELECTION: "the options select none of the service's resources",
+  HA_PLAN_DUPLICATE: 'two resources of the service have the same id',
+} as const;
+
+type PlanErrorCode = keyof typeof planErrors;

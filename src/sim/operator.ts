@@ -6,12 +6,12 @@
 import {view} from '../engine/index.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Daemon} from './daemon.ts';
-import type {Answer, Command} from '../state/types.ts';
+import type {Answer, Command, Scope} from '../state/types.ts';
 import {assert} from '../base/common/assert.ts';
-import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
-import {forAll, parseCommand} from './command-line.ts';
 import type {Observer} from './observer.ts';
+import type {FreezeInfo} from '../state/saved-state.ts';
 
 /** What the operator can see. */
 interface Cluster {
@@ -120,4 +120,77 @@ export function isHonest(cluster: Cluster, command: Command): boolean {
   }
   if (command.verb !== 'clear' || !command.confirmStopped) return true;
   return !cluster.nodes.some((node) => cluster.machine(node).isActive(command.service));
+}
+
+// Parses the operator's commands in a scenario into engine commands, as `ha` does.
+
+const freeze: FreezeInfo = {
+  by: 'operator',
+  why: '',
+  since: '2026-01-01T00:00:00Z',
+  untilMs: null,
+  until: null,
+};
+const keepMs = 3_600_000;
+
+/**
+ * Reads `switch web --to node2`, `freeze --node`, `shutdown --keep` and others. Returns null if the
+ * text is not a valid command.
+ */
+export function parseCommand(text: string): Command | null {
+  const [verb = '', ...rest] = text.trim().split(/\s+/);
+  const words = rest.filter((word) => !word.startsWith('--'));
+  const service = serviceName(words[0] ?? '');
+  switch (verb) {
+    case 'start':
+    case 'stop':
+    case 'restart':
+    case 'takeover':
+    case 'probe':
+      return {verb, service};
+    case 'switch': {
+      const to = rest.indexOf('--to');
+      return {
+        verb,
+        service,
+        to: to < 0 ? null : nodeName(rest[to + 1] ?? ''),
+        ...(rest.includes('--force') && {force: true}),
+      };
+    }
+    case 'freeze':
+      return {verb, scope: scopeOf(rest), freeze};
+    case 'unfreeze':
+      return {verb, scope: scopeOf(rest)};
+    case 'freeze-stop':
+    case 'freeze-start':
+      return {verb, service, freeze};
+    case 'clear':
+      return {verb, service, confirmStopped: rest.includes('--confirm-stopped')};
+    case 'drain':
+      return {verb, freeze};
+    case 'undrain':
+      return {verb};
+    case 'confirm-dead':
+    case 'fence':
+      return {verb, node: nodeName(words[0] ?? '')};
+    case 'shutdown':
+      return {verb, keep: rest.includes('--keep'), keepMs};
+    default:
+      return null;
+  }
+}
+
+/** The order for all nodes that `ha` makes of a command. Null if it makes none. */
+function forAll(command: Command): Command | null {
+  if (command.verb === 'stop')
+    return {verb: 'freeze-stop', service: command.service, freeze, on: '*'};
+  if (command.verb === 'confirm-dead') return {...command, on: '*'};
+  if (command.verb !== 'freeze' && command.verb !== 'unfreeze') return null;
+  return command.scope.kind === 'node' ? null : {...command, on: '*'};
+}
+
+function scopeOf(words: readonly string[]): Scope {
+  if (words.includes('--all')) return {kind: 'cluster'};
+  if (words.includes('--node')) return {kind: 'node'};
+  return {kind: 'service', service: serviceName(words[0] ?? '')};
 }

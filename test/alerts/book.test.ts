@@ -4,7 +4,7 @@ import {expect, test} from 'vitest';
 import {observe, type Entry} from '../../src/operator/alerts/book.ts';
 import {causesOf, type Cause} from '../../src/operator/alerts/causes.ts';
 import {afterTry, dueNow, type What} from '../../src/operator/alerts/due.ts';
-import {heed} from '../../src/operator/alerts/heed.ts';
+import {heed} from '../../src/operator/alerts/teller.ts';
 import {linesOf, notesOf, reportIn} from '../../src/operator/alerts/notes.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {behind, checked, missing, passed, unasked} from '../status/ready-views.ts';

@@ -7,7 +7,7 @@ import type {Paths} from '../../src/cli/terminal/paths.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {ServiceForecast} from '../../src/operator/forecast/types.ts';
 import {reasons} from '../../src/base/common/reasons.ts';
-import {processLines} from '../../src/operator/status/processes.ts';
+import {processLines} from '../../src/operator/status/service-page.ts';
 import {naming} from '../naming.ts';
 import {healthy, holding, local, node, other, own, peerNode, service} from '../status/views.ts';
 import {Place, serve, type Circumstances} from './cli.ts';

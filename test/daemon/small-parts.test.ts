@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {readBootId} from '../../src/base/host/boot-id.ts';
 import {dateFreeze} from '../../src/daemon/requests/date-freeze.ts';
-import {claimDirectory} from '../../src/daemon/start/directories.ts';
+import {claimDirectory} from '../../src/daemon/start/prepare.ts';
 import {findingLine} from '../../src/daemon/log/findings-text.ts';
 import {failure} from '../../src/daemon/process/start-failure.ts';
 import {lockState, pidFilePath, removePid, writePid} from '../../src/daemon/start/instance-lock.ts';

@@ -3,7 +3,7 @@
 import {existsSync} from 'node:fs';
 import {mkdir} from 'node:fs/promises';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import {judgeShare, parseEtab} from '../../src/drivers/share/nfs/etab.ts';
+import {judgeShare, parseEtab} from '../../src/drivers/share/nfs/nfs-table.ts';
 import {naming} from '../naming.ts';
 import {canEmulate, EmulatedHost} from './emulated-host.ts';
 import {makeFolder, type Folder} from './scripts.ts';

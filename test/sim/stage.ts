@@ -12,14 +12,11 @@ import type {
   RecordEntry,
 } from '../../src/engine/index.ts';
 import {view} from '../../src/engine/index.ts';
-import {nodeName} from '../../src/base/common/ids.ts';
-import type {ServiceName} from '../../src/base/common/ids.ts';
-import {createChecks} from '../../src/sim/checks/index.ts';
-import type {Checks} from '../../src/sim/checks/index.ts';
-import {parseCommand} from '../../src/sim/command-line.ts';
+import {nodeName, type ServiceName} from '../../src/base/common/ids.ts';
+import {createChecks, type Checks} from '../../src/sim/checks/index.ts';
+import {isHonest, parseCommand} from '../../src/sim/operator.ts';
 import {wallOffsetMs} from '../../src/sim/daemon.ts';
 import type {Observer} from '../../src/sim/observer.ts';
-import {isHonest} from '../../src/sim/operator.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
 import {parseScenario} from '../../src/sim/scenario.ts';
 import {configOf} from '../../src/sim/shape.ts';

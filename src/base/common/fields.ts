@@ -233,9 +233,9 @@ function isText(value: unknown, charsMax: number): boolean {
 }
 
 /** The value of a JSON text. Undefined if the text is not JSON. */
-export function parseJson(text: string): unknown {
+export function parseJson(json: string): unknown {
   try {
-    return JSON.parse(text);
+    return JSON.parse(json);
   } catch {
     return undefined;
   }

@@ -9,7 +9,6 @@ import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from './bind-order.ts';
-import {reportTwins} from './twins.ts';
 import {startRank, traitsOf} from '../../drivers/traits.ts';
 import {heedTags} from '../declare/read-base.ts';
 import {primaryRid} from '../../base/common/roles.ts';
@@ -283,4 +282,22 @@ function reportOnlyStandby(
     'Standby resources run on all nodes, so they do not tell ha where the service is active. ' +
     'Remove "standby" from one resource.';
   report('HA_CONF_STANDBY', first.place, message, hint);
+}
+
+// Only one section may run the launchers of a service.
+
+function reportTwins(resources: readonly ResourceConfig[], report: Report): void {
+  const withLaunchers = resources.filter((one) => one.type === 'app' && one.launchers !== null);
+  const [first, ...others] = withLaunchers;
+  for (const {rid, place} of others) {
+    const message =
+      `${first!.rid} and ${rid} would both run the scripts in the folder SERVICE.d, ` +
+      'but only one section is allowed to run them';
+    report(
+      'HA_CONF_LAUNCHERS_TWICE',
+      place,
+      message,
+      `Give ${rid} its own script with the key "script", or remove ${first!.rid}.`,
+    );
+  }
 }

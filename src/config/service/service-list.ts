@@ -11,7 +11,6 @@ import type {IniSection} from '../read/ini.ts';
 import {launchersMax} from '../findings/limits.ts';
 import {didYouMean} from '../read/nearest.ts';
 import {readServices, type ServiceLine} from '../read/openha-lines.ts';
-import {isRegistered, registeredService} from './openha-registered.ts';
 import {openhaService} from './openha-services.ts';
 import type {Place} from '../findings/place.ts';
 import {placeServices, type WrittenPlacement} from './relations.ts';
@@ -147,4 +146,37 @@ function launcherNames(files: ConfigFiles): ReadonlyMap<string, readonly string[
     if (match[2] !== '') names.push(match[2]!);
   }
   return folders;
+}
+
+// Services that OpenHA and OpenSVC managed together: OpenHA chose the node, and OpenSVC started the
+// resources. In OpenHA's services file, such a service has the script `SERVICE.cluster`. understudy
+// does both jobs, and reads the resources from the OpenSVC service file.
+
+function isRegistered({name, script}: ServiceLine, files: ConfigFiles): boolean {
+  return script.endsWith(`/${name}.cluster`) && serviceFileName(files, name) !== null;
+}
+
+/**
+ * Merges a line of OpenHA's services file into the service that was read from the OpenSVC service
+ * file. The result behaves like any OpenHA service:
+ * - It is frozen when the daemon sees it for the first time.
+ * - If the line has a check script, the script runs before each start, and the service starts only
+ *   if the script succeeds.
+ */
+function registeredService(
+  service: ServiceConfig,
+  line: ServiceLine,
+  report: Report,
+): ServiceConfig {
+  const listed = [line.primary, line.secondary].join(' ');
+  const own = service.nodes.join(' ');
+  if (listed !== own) {
+    const place = {file: line.file, line: line.line};
+    const message = `this line lists the nodes ${listed}, but ${service.place.file} lists ${own}`;
+    const hint = 'List the same nodes, in the same order, in both files.';
+    report('HA_CONF_DUPLICATE_SERVICE', place, message, hint);
+  }
+  const check = {action: 'start', moment: 'blocking_pre', command: [line.check, 'start']} as const;
+  const triggers = [...(service.triggers ?? []), ...(line.check === '' ? [] : [check])];
+  return {...service, origin: 'openha', ...(triggers.length === 0 ? {} : {triggers})};
 }

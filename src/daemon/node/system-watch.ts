@@ -3,6 +3,7 @@
  * operating system.
  */
 
+import {freemem, loadavg, totalmem} from 'node:os';
 import {performance} from 'node:perf_hooks';
 import {Pinger} from '../../arbitration/io/pinger.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
@@ -12,9 +13,8 @@ import {SystemEvents} from '../../base/host/system-events.ts';
 import type {Input} from '../../engine/index.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Hint} from '../../base/common/hint.ts';
-import type {NodeLoad} from '../../base/common/node-load.ts';
-import {LocalTime} from './local-time.ts';
-import {readLoad} from './read-load.ts';
+import {nodeLoad, type NodeLoad} from '../../base/common/node-load.ts';
+import {system} from '../../base/os/system.ts';
 
 /**
  * How often the load is reported, ms. The load is a 15-minute average, so more frequent reports
@@ -81,4 +81,45 @@ export class Senses {
 /** Returns the load of this node. Returns null if no service's placement depends on the load. */
 export function loadFor({services}: ClusterConfig): NodeLoad | null {
   return isPlacedByLoad(services) ? readLoad() : null;
+}
+
+// Tells the engine the local time, while a service has a `failback_window`.
+
+/** After a step of the clock, or when summer time begins, a window is wrong for so long at most. */
+const localTimeEveryMs = 10_000;
+
+class LocalTime {
+  readonly #give: (input: Input) => void;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(give: (input: Input) => void) {
+    this.#give = give;
+  }
+
+  apply({services}: ClusterConfig): void {
+    this.close();
+    if (services.every(({failback}) => failback?.window === undefined)) return;
+    this.#timer = setInterval(() => this.#tell(), localTimeEveryMs).unref();
+    this.#tell();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  #tell(): void {
+    const now = new Date();
+    this.#give({type: 'local-time', localMs: now.getTime() - now.getTimezoneOffset() * 60_000});
+  }
+}
+
+// Reads the load of this node from its kernel. This never waits for a disk.
+
+export function readLoad(): NodeLoad {
+  const [, , average = 0] = loadavg();
+  return nodeLoad({
+    average,
+    memoryFree: freemem() / totalmem(),
+    swapFree: system.machine.swapFree(),
+  });
 }

@@ -13,11 +13,10 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {SeenOn} from '../../config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
-import type {FenceReport, PowerReport} from '../../failover/types.ts';
+import type {FenceReport, PowerReport, PowerState} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {powerPollMs, whyNoPower} from '../../base/common/fence-agent.ts';
-import {isSecretName} from '../../base/common/secret-names.ts';
-import {agentInput, powerStateOf, quotable, scrub, type FenceAction} from './protocol.ts';
+import {hideSecretWords, isSecretName} from '../../base/common/secret-names.ts';
 import {settled} from '../../base/host/faults.ts';
 import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
@@ -343,4 +342,52 @@ async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access
   const read = await Deadline.in(deadlineMs).race(readSecret(path), {ok: false, fault});
   if (!read.ok) return {ok: false, fault: read.fault};
   return {ok: true, password: read.text, secrets: [...secrets, read.text]};
+}
+
+// The input and the exit codes of fence agents (FenceAgentAPI of Debian's fence-agents). The
+// parameters are written to standard input. `status` exits with 0 if the node is on, and with 2 if
+// it is off.
+
+type FenceAction = 'off' | 'on' | 'status';
+
+/**
+ * Builds the agent's standard input. Secrets are passed only this way, because other users could
+ * read arguments and environment variables.
+ */
+function agentInput(
+  parameters: ReadonlyMap<string, string>,
+  action: FenceAction,
+  password: string | null,
+): string {
+  const lines = [...parameters].map(([name, value]) => `${name}=${value}`);
+  if (password !== null) lines.push(`password=${password}`);
+  return `${[...lines, `action=${action}`].join('\n')}\n`;
+}
+
+/**
+ * Returns the power state that the exit code of `status` means. If the code is neither 0 nor 2, the
+ * state is unknown, which proves nothing.
+ */
+function powerStateOf({kind, code}: Pick<RunResult, 'kind' | 'code'>): PowerState {
+  if (kind !== 'exited') return 'unknown';
+  return code === 2 ? 'off' : code === 0 ? 'on' : 'unknown';
+}
+
+/**
+ * Replaces every secret in the text with `***`. The longest secret is replaced first, because it
+ * may contain a shorter one.
+ */
+function scrub(text: string, secrets: readonly string[]): string {
+  const longestFirst = secrets.filter(Boolean).toSorted((a, b) => b.length - a.length);
+  return longestFirst.reduce((seen, secret) => seen.replaceAll(secret, '***'), text);
+}
+
+/**
+ * Returns the last line that says something, without secrets. Fence agents end many of their error
+ * messages with the same hint at `-h`.
+ */
+function quotable(output: string, secrets: readonly string[]): string {
+  const lines = scrub(output, secrets).split('\n');
+  const last = lines.findLast((line) => line.trim() !== '' && !/use '?-h'? for usage/.test(line));
+  return hideSecretWords((last ?? '').slice(0, 1_000), '***');
 }

@@ -3,9 +3,10 @@
  * gives the guard a kill target of the resource's processes.
  */
 
+import {existsSync} from 'node:fs';
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {ResourceConfig} from '../../config/types.ts';
-import type {Driver, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
+import type {Driver, DriverContext, ProbeOutcome, StepOutcome} from '../../failover/types.ts';
 import {
   joinKillTargets,
   noKillTarget,
@@ -28,11 +29,12 @@ import {
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
 import {Strays} from '../kit/strays.ts';
-import {HandedUnits, type Order} from './handed-units.ts';
 import {answer} from '../kit/verdict.ts';
 import {instanceOf} from '../../base/common/roles.ts';
 import {begun} from '../kit/context.ts';
 import {traitsOf} from '../traits.ts';
+import {factoryOf, loadDrivers} from '../load.ts';
+import type {SystemdResource} from '../app/systemd/type.ts';
 
 function ofInstance({resource, context}: Order): Order {
   return {resource: instanceOf(context.service, resource) ?? resource, context};
@@ -249,5 +251,61 @@ export class TrackedDrivers {
     if (found.value.length > 0) return `${processesText(found.value)} has survived the stop`;
     this.#survived.delete(keyOf(order));
     return null;
+  }
+}
+
+// Knows the unit of a resource whose start only hands its work to systemd, as the scripts in
+// /etc/init.d do. The driver of units says what the guard can do with it.
+
+interface Order {
+  readonly resource: ResourceConfig;
+  readonly context: DriverContext;
+}
+
+const unitName = String.raw`(\w[\w:.@-]*?)`;
+const unitStarts = [
+  String.raw`/etc(?:/rc\.d)?/init\.d/${unitName}(?:\.sh)? start`,
+  String.raw`(?:\S*/)?(?:service|invoke-rc\.d) ${unitName} start`,
+  String.raw`(?:\S*/)?systemctl start ${unitName}(?:\.service)?`,
+].map((one) => new RegExp(`^${one}$`));
+
+/** The unit that this command starts where systemd runs, or null. */
+function unitStartedBy(argv: readonly string[]): string | null {
+  const found = unitStarts.map((one) => one.exec(argv.join(' '))?.[1]).find(Boolean);
+  return found === undefined ? null : `${found}.service`;
+}
+
+class HandedUnits {
+  readonly #host: DriverHost;
+  #driver: Driver | undefined;
+  /** The resources whose unit was looked at since their last action or probe. */
+  readonly #current = new Set<string>();
+
+  constructor(host: DriverHost) {
+    this.#host = host;
+  }
+
+  expire(order: Order): void {
+    this.#current.delete(keyOf(order));
+  }
+
+  /** Like `lastKillTarget`, but asks systemd again if the answer has expired. */
+  killTarget(order: Order): Promise<KillTarget | null> {
+    const isCurrent = this.#current.has(keyOf(order));
+    this.#current.add(keyOf(order));
+    return this.lastKillTarget(order, !isCurrent);
+  }
+
+  /** Null unless the resource has a unit, and that had processes. */
+  async lastKillTarget({resource, context}: Order, mustAsk = false): Promise<KillTarget | null> {
+    const unit = unitStartedBy(traitsOf(resource).startCommand?.(resource) ?? []);
+    // sd_booted(3) looks for this folder.
+    if (unit === null || !existsSync('/run/systemd/system')) return null;
+    const own: SystemdResource = {...resource, type: 'app.systemd', unit};
+    await loadDrivers([own]);
+    this.#driver ??= factoryOf(own.type)(this.#host);
+    if (mustAsk) await this.#driver.probe(own, context);
+    const killTarget = await this.#driver.killTarget?.(own, context);
+    return killTarget?.processes === undefined ? null : killTarget;
   }
 }

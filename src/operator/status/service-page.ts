@@ -5,8 +5,8 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view.ts';
-import {formatAge} from '../../base/common/duration.ts';
-import type {ServiceProcesses} from '../../base/common/process-view.ts';
+import {formatAge, formatDuration} from '../../base/common/duration.ts';
+import type {ProcessView, ServiceProcesses} from '../../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
 import {alarmItem, problemOf} from './problems.ts';
@@ -17,7 +17,6 @@ import {blank, dim, faded, paragraph, type Line, type Piece} from './lines.ts';
 import {instanceCell, instanceLines} from './matrix.ts';
 import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
-import {processLines} from './processes.ts';
 import {table} from './table.ts';
 import {tree} from './tree.ts';
 
@@ -60,4 +59,32 @@ function instanceRow(instance: InstanceView): readonly Piece[] {
     String(instance.epoch),
     instance.local === null ? (instance.owner ? 'owner' : '') : instance.local.cause.reason,
   ];
+}
+
+// The processes of a service, for `ha status SVC`.
+
+const shownMax = 20;
+
+export function processLines(processes: ServiceProcesses | null): readonly Line[] {
+  if (processes === null || processes.count + processes.faults.length === 0) return [];
+  const {node, count, list, faults, noCgroups} = processes;
+  const header = [`process on ${node}`, 'resource', 'pid', 'CPU time', 'memory'].map(dim);
+  const rows = list.slice(0, shownMax).map(rowOf);
+  const more = count > rows.length ? [`and ${count - rows.length} more`] : [];
+  const lack =
+    `${node} has no cgroups, because ${noCgroups}. Processes are found by their session and ` +
+    'their environment, so one that has changed both is missed.';
+  const tracking = noCgroups === undefined ? [] : paragraph(lack, 0, 'dim');
+  return [
+    blank,
+    ...table([header, ...rows]),
+    ...[...more, ...faults].map((text) => [dim(text)]),
+    ...tracking,
+  ];
+}
+
+function rowOf({name, rid, pid, cpuMs, memoryBytes}: ProcessView): readonly string[] {
+  const cpu = cpuMs === null ? '-' : formatDuration(cpuMs);
+  const memory = memoryBytes === null ? '-' : `${(memoryBytes / 2 ** 20).toFixed(1)} MiB`;
+  return [name || '-', rid, String(pid), cpu, memory];
 }

@@ -3,7 +3,7 @@ import {existsSync, readdirSync} from 'node:fs';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {describe, expect, test} from 'vitest';
-import {checkParameters} from '../../../src/drivers/app/ocf/config/check-parameters.ts';
+import {checkParameters} from '../../../src/drivers/app/ocf/config/check-host.ts';
 import {
   advisedMs,
   hasAction,

@@ -1,6 +1,6 @@
 import {loadavg} from 'node:os';
 import {describe, expect, test} from 'vitest';
-import {readLoad} from '../../../src/daemon/node/read-load.ts';
+import {readLoad} from '../../../src/daemon/node/system-watch.ts';
 import {swapFreeIn} from '../../../src/base/os/linux/machine.ts';
 
 describe('how busy this node is', () => {

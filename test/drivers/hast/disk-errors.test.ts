@@ -3,7 +3,7 @@
 import {expect, test} from 'vitest';
 import {parseHastList} from '../../../src/drivers/disk/hast/hastctl-text.ts';
 import {judgeSights, type HastSight} from '../../../src/drivers/disk/hast/judge.ts';
-import {hastReadiness} from '../../../src/drivers/disk/hast/ready.ts';
+import {hastReadiness} from '../../../src/drivers/disk/hast/driver.ts';
 import {naming} from '../../naming.ts';
 
 function sights(role: string, writes: number): readonly HastSight[] {

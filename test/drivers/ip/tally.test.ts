@@ -1,7 +1,7 @@
 /** What the questions about an address prove, by the clock. */
 
 import {describe, expect, it} from 'vitest';
-import {Tally} from '../../../src/drivers/ip/address/tally.ts';
+import {Tally} from '../../../src/drivers/ip/address/monitor.ts';
 
 const nobody = (): boolean => false;
 

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {judgeDataset, parseProperties} from '../../../src/drivers/fs/zfs-dataset.ts';
-import {judgePool} from '../../../src/drivers/disk/zpool/judge-pool.ts';
+import {judgePool} from '../../../src/drivers/disk/zpool/driver.ts';
 import {
   epochText,
   importFault,

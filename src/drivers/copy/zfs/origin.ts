@@ -32,10 +32,10 @@ import {lookAt, order, quietly} from './ask.ts';
 import {copyTo} from './copy-to.ts';
 import {copyNameOf, ownOf, type CopyJob} from './job.ts';
 import {keepHere} from './keep.ts';
-import {writtenWithin} from './pace.ts';
 import {takeSnapshot} from './snapshot.ts';
 import {standingOf, type Standing} from './original-or-copy.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {callAt} from '../place.ts';
 
 export function createOriginDriver(host: DriverHost): DefinedDriver<ZfsOriginResource> {
   const jobOf = (act: Act<ZfsOriginResource>): CopyJob => ({
@@ -349,4 +349,35 @@ async function makeCopy(job: CopyJob): Promise<string | null> {
     if (fault !== null) return fault;
   }
   return null;
+}
+
+// Estimates how much data is written to a dataset, from the sizes of its last snapshots.
+
+/** How many of the last snapshots of each dataset are used for the estimate. */
+const snapshotsMax = 6;
+const datasetsMax = 50;
+
+/**
+ * Estimates how many bytes are written to the dataset in `ms` milliseconds. Null if there are too
+ * few snapshots, or if an older ZFS does not report their sizes.
+ */
+async function writtenWithin(
+  job: CopyJob,
+  {dataset, tree}: {readonly dataset: string; readonly tree: Tree},
+  ms: number,
+): Promise<number | null> {
+  const own = tree.datasets[0]!.points.filter(({kind}) => kind === 'snapshot');
+  const [first, ...later] = own.slice(-snapshotsMax);
+  const last = later.at(-1);
+  if (first === undefined || last === undefined || last.createdMs <= first.createdMs) return null;
+  const names = tree.datasets.slice(0, datasetsMax).flatMap(({path, points}) => {
+    const there = new Set(points.map(({name}) => name));
+    return later.flatMap(({name}) => (there.has(name) ? [`${dataset}${path}@${name}`] : []));
+  });
+  const argv = ['zfs', 'get', '-H', '-p', '-o', 'value', 'written', ...names];
+  const {kind, code, stdout} = await callAt(job, null, {argv, action: 'status'});
+  const values = stdout.trim().split('\n').map(Number);
+  if (kind !== 'exited' || code !== 0 || !values.every((one) => one >= 0)) return null;
+  const bytes = values.reduce((sum, one) => sum + one, 0);
+  return (bytes * ms) / (last.createdMs - first.createdMs);
 }

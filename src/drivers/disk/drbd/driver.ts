@@ -11,19 +11,19 @@ import {formatDuration} from '../../../base/common/duration.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import type {DriverHost} from '../../kit/call.ts';
+import {call, type DriverHost} from '../../kit/call.ts';
 import {lastRunOf, isDueToFollow} from '../../kit/last-run.ts';
 import {untilFree} from '../../kit/until-free.ts';
-import {refused, type Untimed} from '../../kit/outcome.ts';
+import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';
 import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
 import {isAlone, judgeDrbd, describeDrbd, isConnected} from './judge.ts';
 import {decidePromotion, passing, syncing, type PromotionFacts} from './promotion.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
-import {outdate, type CopyMark} from './outdate.ts';
-import {defineDriver, actOf, type DefinedDriver, type Act} from '../../kit/act.ts';
+import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
+import type {CopyFate} from '../../../base/common/copy-fate.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
 const pauseMs = 500;
@@ -297,3 +297,29 @@ function drbdReadiness(reading: DrbdReading | null, {name, run, isSplit}: Facts)
 
 /** The states of a disk that holds a complete state of the data, even if an old one. */
 const usable: readonly (string | null)[] = ['UpToDate', 'Consistent', 'Outdated'];
+
+// Marks this node's replica as outdated, because another node continues to write without it. DRBD
+// refuses this if the local replica is primary or has reconnected.
+
+/**
+ * The state of the local replica for each exit code of `drbdadm outdate`. With any other exit code,
+ * the state is unknown.
+ */
+const fates: Readonly<Record<number, CopyFate>> = {0: 'outdated', 5: 'inconsistent', 17: 'primary'};
+
+interface CopyMark {
+  /**
+   * The state of the local replica after the command. Null if it is unknown. In that case the other
+   * node is not allowed to continue writing alone.
+   */
+  readonly fate: CopyFate | null;
+  readonly detail: string;
+}
+
+export async function outdate(act: Act<DrbdDisk>): Promise<CopyMark> {
+  const argv = ['drbdadm', 'outdate', act.resource.name];
+  const result = await call({...act, action: 'stop', argv});
+  const fate = result.kind === 'exited' ? (fates[result.code ?? -1] ?? null) : null;
+  const detail = sentence(argv.join(' '), result);
+  return {fate, detail};
+}

@@ -16,18 +16,20 @@ import {formatDuration} from '../../../base/common/duration.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {lastRunOf} from '../../kit/last-run.ts';
+import {isDueToFollow, lastRunOf} from '../../kit/last-run.ts';
 import {refused, sentence, type Untimed} from '../../kit/outcome.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {answer} from '../../kit/verdict.ts';
-import {CaughtUp} from './caught-up.ts';
 import {FailedWrites} from './failed-writes.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastAct} from './hastctl.ts';
 import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
-import {hastReadiness} from './ready.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {Hint} from '../../../base/common/hint.ts';
+import {isWhole} from './hastctl-text.ts';
+import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
 
 /**
  * The pauses between two queries, ms. The first ones are short, because hastd usually changes a
@@ -290,4 +292,64 @@ async function untilAll(act: HastAct, waiting: Waiting): Promise<Untimed> {
     }
     await sleep(pauseMs);
   }
+}
+
+// Tracks for each primary HAST resource whether the peer's replica is up to date. hastd does not
+// report this: its status `complete` only means that the nodes are connected. A replica becomes up
+// to date when the nodes are connected and almost no data is left to send. It stays up to date
+// until the connection is lost.
+
+/** The hastd events which mean that the peer's replica is missing data. */
+const cuts = new Set(['disconnect', 'syncstart', 'syncintr']);
+
+export class CaughtUp {
+  readonly #names = new Set<string>();
+
+  /**
+   * Marks the peer's replica as outdated when hastd reports one of the events in `cuts`. Probes
+   * alone would miss a short disconnect.
+   */
+  heed({source, words: [event = '', name = '']}: Hint): void {
+    if (source === 'hast' && cuts.has(event)) this.#names.delete(name);
+  }
+
+  /** Returns the primary resources whose replica on the peer is missing or incomplete. */
+  lacking(sights: readonly HastSight[]): readonly HastSight[] {
+    return sights.filter(({name, reading}) => {
+      if (reading === null || reading.role !== 'primary' || reading.status !== 'complete') {
+        this.#names.delete(name);
+      } else if (isWhole(reading)) this.#names.add(name);
+      return reading?.role === 'primary' && !this.#names.has(name);
+    });
+  }
+}
+
+// Says whether the local HAST replicas could be started on. A secondary does not know what it
+// lacks, so that is taken from the report of the active node.
+
+/** `split` is the message about a split brain, or null. */
+export function hastReadiness(
+  sights: readonly HastSight[],
+  {run, split}: {readonly run: LastRun | null; readonly split: string | null},
+): Readiness {
+  const {detail: why} = judgeSights(sights);
+  const readings = sights.flatMap(({reading}) => (reading?.role == null ? [] : [reading]));
+  if (readings.length < sights.length) return {word: 'not-ready', detail: why};
+  if (readings.some(({local}) => local === null)) {
+    return {word: 'not-ready', detail: 'hastd is not running', remedy: 'service hastd onestart'};
+  }
+  const damage = damageOf(sights);
+  if (damage !== null) return {word: 'not-ready', detail: damage};
+  const paired = readings.filter(({remote}) => remote !== 'none');
+  if (paired.length === 0) return {word: 'n/a', detail: 'hast.conf names no other node'};
+  const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};
+  if (split !== null) return copyReadiness({...unsure, isDiverged: true}, 'cut', {why: split});
+  if (run === null || run.upMs === null) {
+    return {word: 'n/a', detail: 'hastd compares the copies only while a node is primary'};
+  }
+  if (paired.some(({status}) => status !== 'complete')) {
+    return copyReadiness(unsure, isDueToFollow(run) ? 'cut' : 'flowing', {why});
+  }
+  const known = run.isAhead ? {isWhole: false} : {isWhole: true, lacks: {}};
+  return copyReadiness({...unsure, ...known}, 'flowing', {why});
 }

@@ -1,5 +1,9 @@
 /** Posts an alert to an HTTP address. */
 
+import * as http from 'node:http';
+import * as https from 'node:https';
+import {addAbortSignal} from 'node:stream';
+import {setDefaultCACertificates} from 'node:tls';
 import {readFile} from 'node:fs/promises';
 import type {AlertConfig, WebhookWay} from '../../../config/options/alert.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
@@ -7,8 +11,7 @@ import type {Answer} from '../answer.ts';
 import {bodyOf, filled} from '../forms.ts';
 import {refusalOf} from '../http-refusal.ts';
 import type {Message} from '../message.ts';
-import {connectionFault} from './authorities.ts';
-import {post, type Route} from './post.ts';
+import {authorities, connectionFault} from './authorities.ts';
 
 /** A shorter secret would match other words by chance. */
 const secretCharsMin = 4;
@@ -76,4 +79,73 @@ async function answerTo(route: Route, body: unknown, key: string | null): Promis
     const mayNeedProxy = route.proxyEnv === null && /timed ?out|UNREACH|getaddrinfo/i.test(why);
     return {ok: false, text: mayNeedProxy ? `${why}. Behind a proxy, set the key "proxy"` : why};
   }
+}
+
+// One POST request with JSON, directly or through a proxy.
+
+interface Route {
+  readonly url: URL;
+  /** `https_proxy` and its relatives. Null: no proxy. */
+  readonly proxyEnv: NodeJS.ProcessEnv | null;
+  readonly caFile: string | null;
+  readonly signal: AbortSignal;
+}
+
+interface Reply {
+  readonly status: number;
+  readonly headers: http.IncomingHttpHeaders;
+  /** The beginning of the body. */
+  readonly text: string;
+}
+
+const replyCharsMax = 2_000;
+
+/** Redirects are not followed, because the new URL may belong to somebody else. */
+async function post({url, proxyEnv, caFile, signal}: Route, body: string): Promise<Reply> {
+  const protocol = url.protocol === 'https:' ? https : http;
+  const ca = protocol === https || proxyEnv !== null ? await authorities(caFile) : [];
+  // Node.js checks the certificate of the proxy itself only against its defaults. It connects
+  // before anything else can run, and all other connections name their own authorities.
+  if (proxyEnv !== null) setDefaultCACertificates([...ca, ...(await authorities(null))]);
+  signal.throwIfAborted();
+  const agent = new protocol.Agent({ca, ...(proxyEnv !== null && {proxyEnv})});
+  const over = new AbortController();
+  closeAt(over.signal, agent);
+  const headers = {
+    'content-type': 'application/json',
+    'content-length': Buffer.byteLength(body),
+    'user-agent': 'understudy',
+  };
+  try {
+    return await replyTo(protocol.request(url, {method: 'POST', headers, agent}).end(body), signal);
+  } finally {
+    over.abort();
+  }
+}
+
+/** Until a tunnel stands, neither the request nor the agent would close its connection. */
+function closeAt(signal: AbortSignal, agent: http.Agent): void {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (...given) =>
+    addAbortSignal(signal, connect(...given)!).on('error', () => undefined);
+}
+
+function replyTo(request: http.ClientRequest, signal: AbortSignal): Promise<Reply> {
+  return new Promise((resolve, reject) => {
+    let end: (error: Error) => void = reject;
+    signal.addEventListener('abort', () => end(new Error('the request timed out')));
+    request.on('error', (error) => end(error));
+    request.on('response', (response) => {
+      let text = '';
+      const {statusCode: status = 0, headers} = response;
+      const finish = (): void => resolve({status, headers, text});
+      // The status decides, even if the body never ends.
+      end = finish;
+      response.setEncoding('utf8').on('data', (more: string) => {
+        text += more;
+        if (text.length > replyCharsMax) finish();
+      });
+      response.on('end', finish).on('error', finish);
+    });
+  });
 }

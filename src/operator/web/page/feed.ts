@@ -4,8 +4,7 @@
  */
 
 import type {LagTrace} from '../../../base/common/lag-trace.ts';
-import {ask, errorOf} from './ask.ts';
-import {follow} from './events.ts';
+import {ask, errorOf, headers} from './ask.ts';
 import {Journals, type Told} from './journals.ts';
 import type {Status} from './status.ts';
 
@@ -117,5 +116,37 @@ export class Feed {
   #set(change: Partial<Sight>): void {
     this.#sight = {...this.#sight, ...change};
     this.#show(this.#sight);
+  }
+}
+
+// Listens to the event stream of `/v1/events`. It does not use the browser's EventSource, which can
+// not send an authorization token.
+
+const pauseMs = 2_000;
+
+/** Calls `tell` when something has happened. Connects again when the connection has ended. */
+async function follow(tell: () => void): Promise<never> {
+  for (;;) {
+    try {
+      const accept = 'text/event-stream';
+      const response = await fetch('/v1/events?limit=1', {headers: {...headers(), accept}});
+      if (response.ok && response.body !== null) await read(response.body, tell);
+    } catch {
+      // The connection was lost. Just reconnect: if the node is down, the regular status request
+      // will report that.
+    }
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+async function read(body: ReadableStream<Uint8Array>, tell: () => void): Promise<void> {
+  const reader = body
+    .pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array>)
+    .getReader();
+  for (;;) {
+    const {done, value} = await reader.read();
+    if (done) return;
+    // Lines that begin with a colon only keep the connection open.
+    if (/^[^:\n]/m.test(value)) tell();
   }
 }
