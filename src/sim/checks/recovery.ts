@@ -64,11 +64,14 @@ function lastingOf(world: World, views: readonly DaemonView[], problem: Problem 
   return {world, problem, services, own, orders};
 }
 
-function withRelatives({config}: World, name: string | null): readonly ServiceConfig[] {
+function withRelatives(world: World, name: string | null): readonly ServiceConfig[] {
+  // Only its daemon still knows a service that was removed while it ran.
+  const kept = world.nodes.flatMap((node) => world.daemon(node)?.engine.services ?? []);
+  const services = [...world.config.services, ...kept.map(({config}) => config)];
   const names = new Set([name]);
   const found: ServiceConfig[] = [];
   for (const next of names) {
-    const service = config.services.find((one) => one.name === next);
+    const service = services.find((one) => one.name === next);
     if (service === undefined) continue;
     const {parents, hardAffinity, hardAntiAffinity} = service.placement;
     for (const one of parents) names.add(parentOf(one).service);
