@@ -164,6 +164,14 @@ export const staysDown: readonly Excuse<Hiccup>[] = [
       (hiccup.suffered.has('restart') || hiccup.suffered.has('reset')),
   },
   {
+    when: 'Its stop always takes longer than `stop_timeout`, so that none can confirm its end.',
+    covers: ({world, owner, service: {name, resources}, suffered}) =>
+      suffered.has('restart') &&
+      resources.some(
+        ({rid, stopMs}) => world.machine(owner).resource(name, rid).behaviour.stopMs >= stopMs,
+      ),
+  },
+  {
     when: 'A node stays off, and the `parents` or hard affinities of the service fit no other one.',
     covers: (hiccup) =>
       isNodeOff(hiccup) &&
