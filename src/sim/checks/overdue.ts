@@ -23,7 +23,17 @@ export const unstarted: readonly Excuse<duties.AtService>[] = [
   {when: 'The service has a disaster site.', covers: ({service}) => service.drpnodes.length > 0},
 ];
 
-export const misplaced = [...duties.unable, duties.oldFiles];
+export const misplaced: readonly Excuse<duties.AtService>[] = [
+  ...duties.unable,
+  duties.oldFiles,
+  {
+    when: 'A partner of its `hard_affinity` is STOP_FAILED on the node, and may still be up.',
+    covers: ({ledger, node, service}) =>
+      service.placement.hardAffinity.some(
+        (one) => ledger.state(node, one)?.state === 'STOP_FAILED',
+      ),
+  },
+];
 
 export class Overdue implements Observer {
   readonly #ledger: Ledger;
@@ -64,7 +74,7 @@ export class Overdue implements Observer {
           const text = 'the service is still down, although all other nodes were confirmed dead';
           open.push({rule: 'L12', node, service: service.name, text});
         }
-        if (this.#mustStop(node, service) && !isExcused(misplaced, {ledger, node})) {
+        if (this.#mustStop(node, service) && !isExcused(misplaced, {ledger, node, service})) {
           const text = 'the service still runs against its affinity';
           open.push({rule: 'L13', node, service: service.name, text});
         }
