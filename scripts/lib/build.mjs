@@ -41,6 +41,9 @@ const namesIn = (folder) => readdirSync(join(root, folder), {recursive: true});
 function copyCompiled(target) {
   const sources = namesIn('src').filter((name) => /(?<!\.d)\.ts$/.test(name));
   for (const source of sources.filter((name) => !name.startsWith('operator/web/page/'))) {
+    if (!existsSync(join(root, '.build', source.replace(/\.ts$/, '.js')))) {
+      throw new Error(`src/${source} belongs to no project: add its folder to one in projects/`);
+    }
     mkdirSync(dirname(join(target, source)), {recursive: true});
     for (const name of ['.js', '.js.map'].map((ending) => source.replace(/\.ts$/, ending))) {
       copyFileSync(join(root, '.build', name), join(target, name));

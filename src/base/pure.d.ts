@@ -4,14 +4,21 @@
  * delete `.build` after one.
  */
 
-/** The language's own clock and chance give a value that fits nowhere. */
+/**
+ * The language's own clock and chance give a value that is no time and no number. Where any value
+ * fits, the linter refuses them as deprecated.
+ */
 interface DateConstructor {
-  (): {'a pure module has no clock: take the time as a value': never};
-  new (): {'a pure module has no clock: take the time as a value': never};
-  now(): {'a pure module has no clock: take the time as a value': never};
+  /** @deprecated Take the time as a value. */
+  (): {'a pure module has no clock': never};
+  /** @deprecated Take the time as a value. */
+  new (): {'a pure module has no clock': never};
+  /** @deprecated Take the time as a value. */
+  now(): {'a pure module has no clock': never};
 }
 interface Math {
-  random(): {'a pure module has no chance: take a seeded `Chance`': never};
+  /** @deprecated Take a seeded `Chance`. */
+  random(): {'a pure module has no chance': never};
 }
 
 interface AbortSignal {

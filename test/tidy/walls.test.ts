@@ -67,23 +67,40 @@ const right = [
 const tree = mkdtempSync(join(tmpdir(), 'ha-walls-'));
 afterAll(() => rmSync(tree, {recursive: true}));
 
-/** The files in which the compiler finds an error. */
-function refusedOf(files: readonly {path: string; line: string}[]): readonly string[] {
+type Files = readonly {readonly path: string; readonly line: string}[];
+
+function write(files: Files): void {
   for (const {path, line} of files) {
     mkdirSync(dirname(join(tree, path)), {recursive: true});
     writeFileSync(join(tree, path), `${line}\n`);
   }
+}
+
+/** The files in which the compiler finds an error. */
+function refusedOf(files: Files): readonly string[] {
+  write(files);
   const tsc = join(projectRoot, 'node_modules/.bin/tsc');
   const {stdout} = spawnSync(tsc, ['-b', 'projects/cli.json'], {cwd: tree, encoding: 'utf8'});
   return [...new Set(stdout.match(/^\S+?(?=\(\d+,\d+\): error )|^error .*/gm))];
 }
 
 beforeAll(() => {
-  for (const part of ['projects', 'package.json', 'src/base/pure.d.ts']) {
+  const settings = ['projects', 'package.json', 'tsconfig.json', '.oxlintrc.json'];
+  for (const part of [...settings, 'src/base/pure.d.ts']) {
     cpSync(join(projectRoot, part), join(tree, part), {recursive: true});
   }
   symlinkSync(join(projectRoot, 'node_modules'), join(tree, 'node_modules'));
 });
+
+test('the linter refuses a clock in a pure project where any value fits', () => {
+  const line = 'export const text = JSON.stringify([Date.now(), new Date(), Math.random()]);';
+  const paths = ['src/engine/any.ts', 'src/daemon/any.ts'];
+  write(paths.map((path) => ({path, line})));
+  const oxlint = join(projectRoot, 'node_modules/.bin/oxlint');
+  const words = ['--type-aware', '--format=unix', ...paths];
+  const {stdout} = spawnSync(oxlint, words, {cwd: tree, encoding: 'utf8'});
+  expect(stdout.match(/^src\/\w+(?=.*no-deprecated)/gm)).toEqual(Array(3).fill('src/engine'));
+}, 120_000);
 
 test('the compiler refuses a clock in a pure project, and an import across a wall', () => {
   expect(refusedOf(right)).toEqual([]);
