@@ -87,7 +87,11 @@ describe('the checkers notice', () => {
   });
 
   it('S16: a node that resets itself though all hear it', () => {
-    const step = resetting(({nowMs}) => nowMs >= 60_000);
+    const loud = resetting(({nowMs}) => nowMs >= 60_000);
+    const step: StepFunction = (...turn) => {
+      const effects = loud(...turn);
+      return effects[0]?.type === 'self-fence' ? effects.slice(0, 1) : effects;
+    };
     expect(runSchedule(drawSchedule(1, {nodes: 2}), {step})?.rule).toBe('S16');
   });
 });
