@@ -25,16 +25,16 @@ export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverRe
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    ready: async ({resource, context}) =>
-      folders?.().ready(resource.copy, restOf(context)) ?? {word: 'unknown', detail: alone.detail},
+    ready: async ({resource: {copy}, context}) =>
+      folders?.().ready(copy, restOf(context)) ?? {word: 'unknown', detail: alone.detail},
     killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
-    start: async ({resource, context}) =>
-      folders?.().takeOver(resource.copy, restOf(context)) ?? alone,
-    async stop({resource, context}) {
+    start: async ({resource: {copy}, context}) =>
+      folders?.().takeOver(copy, restOf(context)) ?? alone,
+    async stop({resource: {copy}, context}) {
       if (folders === undefined) return alone;
       const detail = await settled(
         'the last transfer',
-        () => folders().handOver(resource.copy, restOf(context)),
+        () => folders().handOver(copy, restOf(context)),
         (text) => text,
       );
       context.log(detail);
