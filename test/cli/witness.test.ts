@@ -7,7 +7,7 @@ import type {Certified} from '../../src/base/host/certificates.ts';
 import {codeOf} from '../../src/witness/code.ts';
 import {clusterIdentity, newAuthority, portIdentity} from '../../src/witness/io/certificates.ts';
 import {witnessPort} from '../../src/witness/record.ts';
-import {healthy} from '../status/views.ts';
+import {healthy, node, peerNode} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
 
 async function pair(): Promise<{place: Place; ha: Place['ha']; conf: string}> {
@@ -52,7 +52,8 @@ test('the daemon reads a renewed code, although cluster.conf stays the same', as
   const {place, ha, conf} = await pair();
   const address = '127.0.0.2';
   const authority = await answeringWitness(address);
-  const {requests} = await serve(place, healthy());
+  // While the other node is away, only this one is changed.
+  const {requests} = await serve(place, healthy({nodes: [node(), peerNode({state: 'silent'})]}));
   const texts: string[][] = [];
   for (const count of [1, 2]) {
     const answer = codeFor(address, authority);
