@@ -240,7 +240,7 @@ function promotableFault(
 /**
  * Checks resources with `standby = yes`, which stay up on nodes where their service does not run:
  * - A standby resource must be safe to run on two nodes at once. Storage is, if each node has its
- *   own. The file must show a sign of that, and the nodes measure it (layers/own-storage.ts).
+ *   own. The file must show a sign of that, and the nodes measure it (storage/own-storage.ts).
  * - The service needs at least one non-standby resource, to show which node is active.
  *
  * Returns the resources, with `isCompared` on the storage that the nodes must compare.

@@ -15,8 +15,8 @@ function leftAfter(setup: string): string {
     `
     import {spawnSync} from 'node:child_process';
     import {removalOf} from '${module}address/removal.ts';
-    import {findAddress} from '${module}interfaces.ts';
-    import {readInterfaces} from '${module}read-interfaces.ts';
+    import {findAddress} from '${module}../kit/network/interfaces.ts';
+    import {readInterfaces} from '${module}../kit/network/read-interfaces.ts';
     import {parseAddress} from '${module}../../base/common/ip-address.ts';
     const found = findAddress(await readInterfaces(), parseAddress('10.9.0.1'));
     const {argv: [program, ...words], input = ''} = await removalOf(found, () => undefined);
@@ -52,7 +52,7 @@ describe.runIf(canUnshare)('the removal of the first address of a network', () =
     const told = (address: string): string =>
       inNetwork(
         '',
-        `import {glimpse} from '${module}read-interfaces.ts';
+        `import {glimpse} from '${module}../kit/network/read-interfaces.ts';
         import {removalByHand} from '${module}address/removal.ts';
         import {parseAddress} from '${module}../../base/common/ip-address.ts';
         const address = parseAddress('${address}');

@@ -107,7 +107,7 @@ export const fsKind: ResourceKind<FsResource> = defineType({
         'second [fs#N] with type = bind, or use lxc.mount.entry'
       : null,
   // A standby resource stays up on nodes that do not run the service. That is always safe for
-  // these types. For a file system on a disk see disk/config/own-disks.ts.
+  // these types. For a file system on a disk see resources/own-disks.ts.
   inClone: ({fsType}) => /^(?:tmpfs|bind|nfs4?|cifs|ceph|glusterfs|gfs2|ocfs2)$/.test(fsType),
   mayStandBy: ({fsType}) => ['tmpfs', 'bind', 'nfs', 'nfs4'].includes(fsType),
   digest: ({fsType, device, mountPoint}) => [fsType, device, mountPoint],
