@@ -17,8 +17,8 @@ const linesMax = 60_000;
 /** What such a pair does not need. Each pattern must match some source. */
 const notLoaded = [
   /^config\/(?:parse|draft|keys|findings\/codes|io\/read-directory|read\/(?:section|value))$/,
-  /^config\/(?:language|openha)\//,
-  /^config\/check\/(?!guard$|host-facts$)/,
+  /^config\/(?:language|section|check)\//,
+  /^config\/\w+\/openha-/,
   /^drivers\/(?:types|.*\/type)$/,
   /^daemon\/apply\/(?:lead|steps|check-staged)$/,
   /^daemon\/patch\/patch/,

@@ -4,7 +4,7 @@
  * HOST_ID alarms, this host's id, and the host id that is stored in each pool's label.
  */
 
-import {poolsOn} from '../../config/check/pools.ts';
+import {poolsOn} from '../../config/service/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';

@@ -8,7 +8,7 @@
  */
 
 import {alarmOf} from '../../base/common/problem-codes.ts';
-import {poolsOn} from '../../config/check/pools.ts';
+import {poolsOn} from '../../config/service/pools.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {hostIdFault, type HostId} from '../../base/common/host-id.ts';

@@ -23,7 +23,7 @@ import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {poolsOn} from '../../config/check/pools.ts';
+import {poolsOn} from '../../config/service/pools.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
 import type {KnownHostIds} from './host-ids.ts';
