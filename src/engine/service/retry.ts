@@ -14,6 +14,7 @@ import {countOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
 import {runnerOf} from './orders.ts';
 import {pauseAfter} from './retry-pace.ts';
+import {isUntilCleared} from '../../state/facts.ts';
 import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 
@@ -33,7 +34,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   if (refused !== null) wait(service, refused.cause, engine.nowMs + lookMs);
   else if (!movesByItself(service) && runnerOf(engine, service) === null) wait(service, null, null);
   else if (obstacle !== null) tendObstacle(engine, service, {obstacle, hasNews});
-  else if (retry.isLost && runnerOf(engine, service) !== null) {
+  else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
     clear(
       engine,
       service,
@@ -141,4 +142,10 @@ function timesText(count: number): string {
 export function wait(service: ServiceRuntime, why: Cause | null, untilMs: number | null): void {
   service.waiting = why;
   service.waitUntilMs = untilMs;
+}
+
+/** A new daemon finds only the latch. Unless the configuration asks for one, that is its cause. */
+function hasLostDisks({config: {stopFailed}}: Engine, {retry, config}: ServiceRuntime): boolean {
+  const isLatched = retry.failures?.nextMs === null && !isUntilCleared(config);
+  return retry.isLost || (isLatched && stopFailed !== 'latch');
 }
