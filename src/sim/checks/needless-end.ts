@@ -36,12 +36,19 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
   },
 ];
 
-export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
-  {
-    when: 'The guard only removes the addresses of class `address`, which has no lease.',
-    covers: ({kind}) => kind === 'unplugged',
-  },
-];
+export const unleased: readonly Excuse<Pick<GuardNews, 'kind'> & {readonly isCrowded: boolean}>[] =
+  [
+    {
+      when: 'The guard only removes the addresses of class `address`, which has no lease.',
+      covers: ({kind}) => kind === 'unplugged',
+    },
+    {
+      when:
+        'The guard ends a suspended instance of a clone, and `flex_max` others run or are ' +
+        'suspended too.',
+      covers: ({kind, isCrowded}) => kind === 'ended' && isCrowded,
+    },
+  ];
 
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
@@ -90,7 +97,8 @@ export class NeedlessEnd implements Observer {
 
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
-    if (kind === 'stopped' || kind === 'resumed' || isExcused(unleased, {kind})) return;
+    if (kind === 'stopped' || kind === 'resumed') return;
+    if (isExcused(unleased, {kind, isCrowded: this.#isCrowded(node, service)})) return;
     const why = this.#whyMayRun(node, service, atMs);
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
@@ -103,6 +111,19 @@ export class NeedlessEnd implements Observer {
       const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
       if (isLost && service !== null) this.#checkContact(node, service);
     }
+  }
+
+  /** True if the node's instance of a clone is suspended, and `flex_max` other nodes have one. */
+  #isCrowded(node: NodeName, name: ServiceName): boolean {
+    const ledger = this.#ledger;
+    const {flex} = ledger.world.config.services.find((one) => one.name === name) ?? {};
+    if (flex === undefined || ledger.state(node, name)?.state !== 'UNKNOWN') return false;
+    const has = (one: NodeName): boolean =>
+      ledger.world
+        .machine(one)
+        .resourcesOf(name)
+        .some(({up}) => up);
+    return ledger.world.nodes.filter((other) => other !== node && has(other)).length >= flex.max;
   }
 
   #checkContact(node: NodeName, name: ServiceName): void {
