@@ -23,8 +23,10 @@ import {findRival, outranks} from '../../ownership/rival.ts';
 export function resolveConflict(engine: Engine, service: ServiceRuntime): boolean {
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
   // After a freeze, the reported states may be outdated, because somebody may have moved the
-  // service by hand. Wait a limited time for our own probe before deciding on a conflict.
-  if (service.reprobe.owed !== null && patienceMs(engine, service) > 0) return false;
+  // service by hand. Wait a limited time for our own probe before deciding on a conflict. A
+  // node that is starting resources can not probe, and knows without it that they run here.
+  const awaitsProbe = service.reprobe.owed !== null && service.plan === null;
+  if (awaitsProbe && patienceMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
     service.dual = false;
@@ -62,6 +64,15 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   return true;
+}
+
+/** When a conflict stops waiting for probes. No answer may come that would wake the service. */
+export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
+  const {state, reprobe} = service;
+  const isAsking = reprobe.owed !== null || reprobe.request.isOpen;
+  if (!isAsking || (state !== 'STARTED' && state !== 'STARTING')) return Infinity;
+  const leftMs = patienceMs(engine, service);
+  return leftMs > 0 ? engine.nowMs + leftMs : Infinity;
 }
 
 function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {

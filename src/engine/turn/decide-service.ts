@@ -9,7 +9,7 @@ import type {ServiceState} from '../../base/common/words.ts';
 import {keepAffinity} from '../service/affinity.ts';
 import {awaitChildren, type Look} from '../service/children-first.ts';
 import {followParents, resumeChild} from '../service/follow-parents.ts';
-import {resolveConflict} from '../service/conflict.ts';
+import {conflictDueMs, resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {Reading} from '../../ownership/evidence.ts';
 import {waitsForLeftover} from '../service/leftovers.ts';
@@ -257,6 +257,7 @@ export function serviceDueMs(engine: Engine, service: ServiceRuntime, rights: Ri
     service.failback.lookMs ?? Infinity,
     readyDueMs(service),
     lookDueMs(service),
+    conflictDueMs(engine, service),
     trackingDueMs(service),
   );
   const holds =
