@@ -22,6 +22,7 @@ import {nextProbe, ranHere, sendEvent} from '../service/machine.ts';
 import {isAlive} from '../../state/peer.ts';
 import {deadIn, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
+import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
 import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
 import {heldCause} from '../resources/parts.ts';
@@ -225,9 +226,7 @@ function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: Servi
 function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const asked = probe.resources.filter(countsAtAll);
   // A resource has died while there was no daemon, or the guard has removed the addresses.
-  // After a freeze the operator may have moved the rest by hand.
-  const isMoved = service.reprobe.isThawed || runnerOf(engine, service) !== null;
-  const hasLost = probe.partial && ranHere(engine, service) && !isMoved;
+  const hasLost = probe.partial && ranHere(engine, service) && !mayBeMoved(engine, service);
   const broken = asked.filter((one) => one.broken === true || (hasLost && one.state === 'down'));
   const isClear = asked.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
@@ -237,7 +236,7 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   if (ranHere(engine, service)) {
     const why = cause(
       'adopted',
-      'the service ran on this node before this daemon started. It still counts as running, ' +
+      'the service was started on this node and not stopped since. It still counts as running, ' +
         `although one of its resources has failed: ${detail}`,
     );
     notice(engine, 'warning', service, why);
@@ -252,9 +251,20 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
 }
 
 /**
+ * During a freeze the operator may have moved a part of the service by hand. That is ruled out when
+ * each other node has probed it again and found it down, or is out.
+ */
+function mayBeMoved(engine: Engine, service: ServiceRuntime): boolean {
+  if (runnerOf(engine, service) !== null) return true;
+  return (
+    service.reprobe.isThawed && !passOthers({engine, service, reading: new Reading(engine)}).ok
+  );
+}
+
+/**
  * Handles a service that was started here and never stopped, and whose probe now says "down". It is
- * stopped before it counts as stopped. During a freeze it counts as running instead, and gets its
- * stop by order or when the freeze ends. Returns true if handled.
+ * stopped before it counts as stopped. During a freeze it counts as running instead, unless the
+ * guard has ended it, and gets its stop by order or when the freeze ends. Returns true if handled.
  */
 function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   if (probe.state !== 'down' || !owesStop(engine, service)) return false;
