@@ -12,6 +12,8 @@ const steadyDeads = 4;
 export interface Suspension {
   readonly endMs: number;
   readonly endedBy: Cause | null;
+  /** Set if the guard is to kill the processes, although no stop runs. */
+  readonly givenUpBy?: Cause;
 }
 
 export class LeaseHold {
@@ -77,6 +79,10 @@ export class LeaseHold {
 
   suspend(endMs: number): void {
     this.#suspension = {endMs, endedBy: null};
+  }
+
+  giveUp(givenUpBy: Cause): void {
+    this.#suspension &&= {...this.#suspension, givenUpBy};
   }
 
   noteKilled(endedBy: Cause): void {

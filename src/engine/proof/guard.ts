@@ -145,8 +145,9 @@ function tend(
 
 /** Its deadline has passed, so that a new guard suspends it as well. */
 function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
-  const {endMs} = service.lease.suspension!;
-  const isStopping = service.state === 'STOPPING' || service.plan?.aborted === true;
+  const {endMs, givenUpBy} = service.lease.suspension!;
+  const isStopping =
+    service.state === 'STOPPING' || service.plan?.aborted === true || givenUpBy !== undefined;
   engine.guard.deadlines.set(service.config.name, endMs);
   return {
     scope: 'service',
@@ -160,8 +161,8 @@ function suspendedTerm(engine: Engine, service: ServiceRuntime): Omit<Term, 'ser
 
 function fateOf(engine: Engine, service: ServiceRuntime): Pick<Term, 'suspendMs' | 'isTaken'> {
   const suspendMs = suspendMsOf(engine, service);
-  if (service.cause.reason === 'higher-epoch' && service.state !== 'STARTED')
-    return {isTaken: true};
+  const {reason} = service.lease.suspension?.givenUpBy ?? service.cause;
+  if (reason === 'higher-epoch' && service.state !== 'STARTED') return {isTaken: true};
   return suspendMs > 0 ? {suspendMs} : {};
 }
 

@@ -24,6 +24,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   const {suspension} = lease;
   if (suspension === null || state === 'STOPPING' || state === 'STOP_FAILED') return false;
   if (suspension.endedBy !== null) return tidyUp(engine, service, suspension.endedBy);
+  if (suspension.givenUpBy !== undefined) return true;
   if (plan !== null || failed !== null || interrupted !== null) {
     const why = cause('lease-lost', 'the lease has ended in the middle of an action');
     return plan?.aborted !== true && stop(engine, service, why);
@@ -42,10 +43,19 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
   if (permit !== null) return resume(engine, service, permit);
   const refusal = request.refusal!.cause;
   if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown') {
-    const detail = `${refusal.detail}; the suspended processes are killed`;
-    return stop(engine, service, cause(refusal.reason, detail));
+    const end = cause(refusal.reason, `${refusal.detail}; the suspended processes are killed`);
+    return service.freeze === null ? stop(engine, service, end) : killOnly(engine, service, end);
   }
   service.waiting = refusal;
+  return true;
+}
+
+/** No command runs in a freeze. The guard kills the processes, and the stop is owed. */
+function killOnly(engine: Engine, service: ServiceRuntime, why: Cause): true {
+  notice(engine, 'alarm', service, why);
+  service.lease.giveUp(why);
+  service.waiting = why;
+  engine.guard.changed.add(service.config.name);
   return true;
 }
 

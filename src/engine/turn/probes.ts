@@ -278,7 +278,8 @@ function stopUnseen(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       cause: why,
     });
   }
-  if (!ranHere(engine, service) || service.failed !== null) return false;
+  const isKilled = engine.guard.doomed.has(service.config.name);
+  if (!ranHere(engine, service) || service.failed !== null || isKilled) return false;
   const why = cause('adopted', `${detail}; it counts as running until the freeze ends`);
   return sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
 }
