@@ -55,8 +55,8 @@ function takenBy(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
   const peers = peersOf(engine, service);
   if (flex !== undefined) {
-    const up = peers.filter((one) => isAlive(one) && claimOf(service, one)?.state === 'STARTED');
-    return up.length < flex.max ? null : `${flex.max} instances run on other nodes`;
+    const ahead = peers.filter((one) => isAlive(one) && keepsInstance(engine, service, one));
+    return ahead.length < flex.max ? null : `other nodes fill flex_max = ${flex.max}`;
   }
   const rival = peers.find((peer) => {
     const claim = claimOf(service, peer);
@@ -68,6 +68,20 @@ function takenBy(engine: Engine, service: ServiceRuntime): string | null {
   if (!service.owner) return 'another node has started the service later than this one';
   const isClaimed = engine.arbiter.markedUs !== null && !peers.some(isAlive);
   return isClaimed ? 'etcd has a takeover claim against this node' : null;
+}
+
+/**
+ * True if the peer's instance of a clone runs, or is suspended and comes first in `nodes`. Without
+ * that order suspended instances would wait for each other. A new daemon says UNKNOWN too, but only
+ * until its first probe.
+ */
+function keepsInstance(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const claim = claimOf(service, peer);
+  if (claim?.state === 'STARTED' || claim?.state === 'FROZEN_START') return true;
+  if (claim?.state !== 'UNKNOWN' || !claim.owner) return false;
+  const {nodes} = service.config;
+  const isLasting = engine.nowMs - claim.sinceMs >= engine.config.timing.deadMs;
+  return isLasting && nodes.indexOf(peer.name) < nodes.indexOf(engine.node);
 }
 
 function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {

@@ -34,21 +34,23 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
     when: 'The cluster has a quorum, and the nodes do not all hear each other well.',
     covers: ({ledger}) => ledger.world.config.quorum !== null,
   },
+  {
+    when:
+      'The only lease is in etcd, which has a takeover claim against the node, and not all other ' +
+      'nodes can acknowledge it.',
+    covers: ({ledger, node}) =>
+      ledger.world.disks.length === 0 &&
+      ledger.world.etcd?.isClaimed(node) === true &&
+      ledger.world.nodes.some((other) => other !== node && ledger.contactMs(node, other) === 0),
+  },
 ];
 
-export const unleased: readonly Excuse<Pick<GuardNews, 'kind'> & {readonly isCrowded: boolean}>[] =
-  [
-    {
-      when: 'The guard only removes the addresses of class `address`, which has no lease.',
-      covers: ({kind}) => kind === 'unplugged',
-    },
-    {
-      when:
-        'The guard ends a suspended instance of a clone, and `flex_max` others run or are ' +
-        'suspended too.',
-      covers: ({kind, isCrowded}) => kind === 'ended' && isCrowded,
-    },
-  ];
+export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
+  {
+    when: 'The guard only removes the addresses of class `address`, which has no lease.',
+    covers: ({kind}) => kind === 'unplugged',
+  },
+];
 
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
@@ -98,7 +100,7 @@ export class NeedlessEnd implements Observer {
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
     if (kind === 'stopped' || kind === 'resumed') return;
-    if (isExcused(unleased, {kind, isCrowded: this.#isCrowded(node, service)})) return;
+    if (isExcused(unleased, {kind})) return;
     const why = this.#whyMayRun(node, service, atMs);
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
@@ -111,19 +113,6 @@ export class NeedlessEnd implements Observer {
       const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
       if (isLost && service !== null) this.#checkContact(node, service);
     }
-  }
-
-  /** True if the node's instance of a clone is suspended, and `flex_max` other nodes have one. */
-  #isCrowded(node: NodeName, name: ServiceName): boolean {
-    const ledger = this.#ledger;
-    const {flex} = ledger.world.config.services.find((one) => one.name === name) ?? {};
-    if (flex === undefined || ledger.state(node, name)?.state !== 'UNKNOWN') return false;
-    const has = (one: NodeName): boolean =>
-      ledger.world
-        .machine(one)
-        .resourcesOf(name)
-        .some(({up}) => up);
-    return ledger.world.nodes.filter((other) => other !== node && has(other)).length >= flex.max;
   }
 
   #checkContact(node: NodeName, name: ServiceName): void {
