@@ -59,6 +59,8 @@ const supplyMs = 1_000;
 
 export class SimBmc {
   mode: BmcMode = 'ok';
+  /** True once it has reported a running node as off. */
+  hasLied = false;
   readonly #ports: BmcPorts;
 
   constructor(ports: BmcPorts) {
@@ -102,8 +104,10 @@ export class SimBmc {
 
   #obey(action: BmcAction, order: OffOrder): BmcAnswer {
     if (this.mode === 'refuse') return 'refused';
-    if (this.mode === 'lie' || this.mode === 'stranger')
+    if (this.mode === 'lie' || this.mode === 'stranger') {
+      this.hasLied ||= action === 'status' && this.#ports.isPowered();
       return action === 'status' ? 'off' : 'done';
+    }
     if (action === 'status') return this.#ports.isPowered() ? 'on' : 'off';
     if (action === 'on') this.#ports.powerOn();
     else if (this.#ports.isPowered()) this.#after(supplyMs, () => this.#ports.powerOff(order));

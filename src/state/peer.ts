@@ -213,6 +213,8 @@ export interface FenceRuntime {
   detail: string;
   /** True if the node was reported as off, but was heard after that. */
   lied: boolean;
+  /** Since when it is heard, while its heartbeats may still be late ones from before the "off". */
+  strayMs: number | null;
   automatic: boolean;
   /** Set if the last attempt was begun because the node was silent. A sign of life ends it. */
   secondLook: SecondLook | null;

@@ -16,7 +16,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
-import type {FenceRuntime, PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
 import {planTests} from './fence-test.ts';
 import {createPowerLook, hasSaidOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
@@ -45,6 +45,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     toldBy: null,
     detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
     lied,
+    strayMs: null,
     automatic: false,
     secondLook: null,
     dueMs: Infinity,
@@ -62,9 +63,8 @@ export function rememberFences(engine: Engine): void {
     const spent = fence.autoAtMs !== null;
     const {known} = fence.look;
     const said = known === null ? {} : {saidOn: known};
-    if (fence.lied || spent || known !== null) {
-      fences.push({node: name, lied: fence.lied, spent, ...said});
-    }
+    const lied = fence.lied && fence.strayMs === null;
+    if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...said});
   }
   if (isSameFences(fences, engine.facts.fences)) return;
   remember(engine, {fences});
@@ -107,6 +107,7 @@ export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
   // `lied` is set if the fence device once reported "off" for a node that was still running. Clear
   // it, because an operator's request to fence counts as confirmation that the device works.
   peer.fence.lied = false;
+  peer.fence.strayMs = null;
   rememberFences(engine);
   peer.fence.automatic = false;
   peer.fence.failures = 0;
@@ -248,10 +249,14 @@ function onFenceResult(
 /**
  * Forgets the result of fencing a node. Call this when a new daemon of that node is heard, because
  * the result was only valid for the old daemon. A fence device that has given a false answer stays
- * untrusted.
+ * untrusted, unless only stray heartbeats of the old daemon have spoken against it.
  */
-export function forgetFence({fence}: PeerRuntime): void {
+export function forgetFence({fence, incarnation}: PeerRuntime): void {
   fence.failures = 0;
+  if (fence.strayMs !== null && fence.incarnation !== incarnation) {
+    fence.lied = false;
+    fence.strayMs = null;
+  }
   if (fence.state !== 'pending') fence.state = fence.lied ? 'failed' : 'none';
 }
 
@@ -267,9 +272,11 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
   // Whether the device has lied is for the node that asked it to say.
   if (fence.state === 'confirmed' && fence.toldBy !== null) forgetFence(peer);
+  weighStrays(engine, peer);
   const isSame = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
   if (!isSame || engine.nowMs <= fence.sinceMs + pathMs) return;
   fence.state = 'failed';
+  if (!fence.lied && !hasAnswered(engine, peer)) fence.strayMs = engine.nowMs;
   fence.lied = true;
   // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
   // more report "on" while the node is alive.
@@ -285,6 +292,25 @@ export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): v
   rememberFences(engine);
   notice(engine, 'alarm', null, why);
   markAllDirty(engine);
+}
+
+/**
+ * A heartbeat that was delayed or replayed looks like one of a node that does not hear us. The lie
+ * is certain, and is kept for good, once the node answers or is heard for a whole dead time.
+ */
+function weighStrays(engine: Engine, peer: PeerRuntime): void {
+  const {fence} = peer;
+  if (fence.strayMs === null) return;
+  if (!isAlive(peer)) fence.strayMs = engine.nowMs;
+  const isLasting = engine.nowMs - fence.strayMs >= engine.config.timing.deadMs;
+  if (!isLasting && !hasAnswered(engine, peer)) return;
+  fence.strayMs = null;
+  rememberFences(engine);
+}
+
+/** True if the peer has acknowledged a heartbeat that was sent after the device said "off". */
+function hasAnswered({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
+  return (peerView.echoSentMs(name) ?? -Infinity) > fence.sinceMs;
 }
 
 export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {

@@ -4,6 +4,7 @@
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
+import {sectionOf} from '../../engine/proof/fence-test.ts';
 import {isUntilCleared} from '../../state/facts.ts';
 import type {InstanceView, OrderView} from '../../state/view.ts';
 import type {Problem} from '../../operator/status/problems.ts';
@@ -129,9 +130,13 @@ export const holds: readonly Hold[] = [
     covers: ({problem}) => problem?.code === 'NOT_CONFIGURED',
   },
   {
-    what: '[FENCE_LIED](#fence_lied)',
+    what: '[FENCE_LIED](#fence_lied), and NOT READY because of that device',
     why: 'The device has said "off" of a node that ran. Only you can make it trustworthy again.',
-    covers: ({problem}) => problem?.code === 'FENCE_LIED',
+    covers: (lasting) => {
+      const {world, problem} = lasting;
+      const liars = world.config.fences.filter(({node}) => world.bmc(node).hasLied);
+      return problem?.code === 'FENCE_LIED' || lacksOnly(lasting, liars.map(sectionOf));
+    },
   },
   {
     what: 'A [failback](reference/service-file.md#failback) that was given up',

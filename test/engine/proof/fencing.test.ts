@@ -359,10 +359,32 @@ describe('a device that lied', () => {
     one.take();
     one.runUntil(one.nowMs + 1_500);
     two.runUntil(one.nowMs);
+    exchange(one, two);
+    two.runUntil(one.nowMs + 1_000);
+    one.runUntil(two.nowMs);
+    one.take();
+    // The newest heartbeat answers one that was sent after the "off".
+    two.effects.reverse();
     exchange(two, one);
     const done = one.take();
     expect(done.indexOf('persist-node')).toBe(done.indexOf('record fence fence-lied') + 1);
     expect(one.engine.facts.fences).toEqual(facts);
+  });
+
+  test('is only suspected for a late heartbeat, until the node is started again', () => {
+    const {one, two} = pair();
+    one.command({verb: 'fence', node: node2});
+    answer(one, true);
+    two.runUntil(one.nowMs + 1_000);
+    one.runUntil(one.nowMs + 10_000);
+    exchange(two, one);
+    one.runUntil(one.nowMs + 30_000);
+    expect(fenceOf(one)).toMatchObject({state: 'failed', lied: true});
+    expect(one.engine.facts.fences).toEqual([]);
+    const again = new Desk(config, {node: node2, incarnation: two.engine.incarnation + 1});
+    again.nowMs = one.nowMs;
+    talk(one, again, one.nowMs + 1_000);
+    expect(fenceOf(one)).toMatchObject({state: 'none', lied: false});
   });
 
   test('is not believed by the next life of this daemon, nor in a new life of the node', () => {
