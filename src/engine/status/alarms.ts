@@ -147,8 +147,10 @@ function arbiterAlarm(engine: Engine): Alarm | null {
     return failed(text);
   }
   const dead =
-    'another node has marked this node as dead in the arbiter, so this node can not get a ' +
-    'lease for its services';
+    arbiter.markedUs === null
+      ? 'the lease of this node has ended, and it has no new one yet'
+      : 'another node has marked this node as dead in the arbiter, so this node can not get a ' +
+        'lease for its services';
   const text =
     fault === null
       ? `${id}: ${dead}`
