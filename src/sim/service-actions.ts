@@ -4,6 +4,7 @@
  */
 
 import {serviceName} from '../base/common/ids.ts';
+import type {ClusterConfig} from '../config/types.ts';
 import type {Action} from './actions.ts';
 import type {Machine} from './machine.ts';
 
@@ -11,6 +12,12 @@ export type ServiceAction = Extract<
   Action,
   {readonly verb: 'script' | 'io' | 'probe-answers' | 'die' | 'appear'}
 >;
+
+/** Only a reservation can be lost, and a clone with one is refused (docs/clones.md). */
+export function canHappen({services}: ClusterConfig, action: ServiceAction): boolean {
+  if (action.verb !== 'probe-answers' || action.mode !== 'lost') return true;
+  return services.find(({name}) => name === action.service)?.flex === undefined;
+}
 
 export function applyToService(machine: Machine, action: ServiceAction): void {
   for (const resource of machine.resourcesOf(serviceName(action.service))) {

@@ -31,7 +31,7 @@ import type {Version} from './other-version.ts';
 import {Pace, paceLimits, type PaceLimits} from './pace.ts';
 import {combine} from './observers.ts';
 import {configOf, simClusterName, type ClusterShape} from './shape.ts';
-import {applyToService} from './service-actions.ts';
+import {applyToService, canHappen} from './service-actions.ts';
 
 export interface WorldOptions {
   readonly shape: ClusterShape;
@@ -253,6 +253,7 @@ export class World {
       case 'probe-answers':
       case 'die':
       case 'appear':
+        if (!canHappen(this.firstConfig, action)) return;
         return applyToService(this.machine(nodeName(action.node)), action);
       case 'inject':
         return this.#inject(action);
