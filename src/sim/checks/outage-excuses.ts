@@ -36,6 +36,10 @@ export interface Hiccup {
   /** True if etcd had a takeover claim against the owner when its service was stopped. */
   readonly isClaimed: boolean;
   readonly suffered: ReadonlySet<Harm>;
+  /** The services for which the guard has reset the owner. */
+  readonly resetFor: ReadonlySet<ServiceName>;
+  /** The services that were stopped on a node, or started on another one, since the fault began. */
+  readonly moved: ReadonlySet<ServiceName>;
 }
 
 function hasWatchdog({world, owner, service}: Hiccup): boolean {
@@ -79,7 +83,9 @@ function isDaemonAway({verbs}: Hiccup): boolean {
   return verbs.has('pause') || verbs.has('suspend') || verbs.has('kill-daemon');
 }
 
-export const outageExcuses: readonly (Excuse<Hiccup> & {readonly costs: Harm})[] = [
+type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
+
+const ownExcuses: readonly OutageExcuse[] = [
   {
     when: 'The service can not be suspended, and only the reserve of its lease is left.',
     costs: 'restart',
@@ -128,6 +134,33 @@ export const outageExcuses: readonly (Excuse<Hiccup> & {readonly costs: Harm})[]
     when: 'The class is `address`, and the daemon is away until the guard removes the addresses.',
     costs: 'restart',
     covers: (hiccup) => hiccup.service.serviceClass === 'address' && isDaemonAway(hiccup),
+  },
+];
+
+function isResetForOther(hiccup: Hiccup): boolean {
+  const others = hiccup.world.config.services.filter(({name}) => hiccup.resetFor.has(name));
+  return others.some((service) =>
+    ownExcuses.some(({costs, covers}) => costs === 'reset' && covers({...hiccup, service})),
+  );
+}
+
+function hasRelativeMoved({service: {placement}, moved}: Hiccup): boolean {
+  const {parents, hardAffinity, hardAntiAffinity} = placement;
+  const needed = parents.map((one) => parentOf(one).service);
+  return [...needed, ...hardAffinity, ...hardAntiAffinity].some((name) => moved.has(name));
+}
+
+export const outageExcuses: readonly OutageExcuse[] = [
+  ...ownExcuses,
+  {
+    when: 'In one of these cases the guard resets the node for another service.',
+    costs: 'reset',
+    covers: isResetForOther,
+  },
+  {
+    when: 'A service of its `parents` or hard affinities is stopped or taken over.',
+    costs: 'restart',
+    covers: hasRelativeMoved,
   },
 ];
 

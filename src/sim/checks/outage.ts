@@ -8,6 +8,7 @@
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
+import type {GuardNews} from '../../guard/types.ts';
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
@@ -71,6 +72,10 @@ interface Episode extends Hiccup {
   isClaimed: boolean;
   readonly verbs: Set<Action['verb']>;
   readonly suffered: Set<Harm>;
+  readonly resetFor: Set<ServiceName>;
+  readonly moved: Set<ServiceName>;
+  /** The nodes on which each service ran when the fault began. */
+  readonly homes: ReadonlyMap<ServiceName, readonly NodeName[]>;
 }
 
 export class Outage implements Observer {
@@ -123,14 +128,27 @@ export class Outage implements Observer {
     for (const episode of this.#episodes.values()) episode.isFenced = true;
   }
 
+  onGuard(node: NodeName, {service, kind}: GuardNews): void {
+    for (const {owner, resetFor} of this.#episodes.values()) {
+      if (kind === 'reset' && node === owner) resetFor.add(service);
+    }
+  }
+
   onTruth(node: NodeName, service: ServiceName, atMs: number): void {
+    if (this.#episodes.size === 0) return;
+    const machine = this.#ledger.world.machine(node);
+    // An address goes with each suspension.
+    const isKept = machine
+      .resourcesOf(service)
+      .every(({up, behaviour}) => up || behaviour.nature === 'address');
+    for (const {homes, moved} of this.#episodes.values()) {
+      const isHome = homes.get(service)?.includes(node) === true;
+      if (isHome ? !isKept : machine.isActive(service)) moved.add(service);
+    }
     const episode = this.#episodes.get(service);
     if (episode === undefined) return;
-    const machine = this.#ledger.world.machine(node);
     if (node === episode.owner) {
-      // An address goes with each suspension.
-      const kept = machine.resourcesOf(service).filter((one) => one.behaviour.nature !== 'address');
-      if (kept.every(({up}) => up)) return;
+      if (isKept) return;
       episode.suffered.add('restart');
       episode.isClaimed ||= this.#ledger.world.etcd?.isClaimed(node) === true;
     } else if (machine.isActive(service)) {
@@ -144,9 +162,15 @@ export class Outage implements Observer {
 
   #begin(atMs: number): void {
     const {world} = this.#ledger;
+    const homes = new Map(
+      world.config.services.map(({name}) => [
+        name,
+        world.nodes.filter((node) => world.machine(node).isActive(name)),
+      ]),
+    );
     for (const service of world.config.services) {
       const {name} = service;
-      const [owner, rival] = world.nodes.filter((node) => world.machine(node).isActive(name));
+      const [owner, rival] = homes.get(name)!;
       if (owner === undefined || rival !== undefined) continue;
       if (isExcused(unjudged, {world, service, calmMs: atMs - this.#changedMs})) continue;
       if (this.#episodes.has(name) || this.#ledger.state(owner, name)?.state !== 'STARTED')
@@ -161,6 +185,9 @@ export class Outage implements Observer {
         isClaimed: false,
         verbs: new Set(),
         suffered: new Set(),
+        resetFor: new Set(),
+        moved: new Set(),
+        homes,
       });
     }
   }
