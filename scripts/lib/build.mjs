@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import {dirname, join} from 'node:path';
 import {joinModules} from './join-modules.mjs';
-import {root, run, say} from './process.mjs';
+import {interrupted, root, run, say} from './process.mjs';
 
 const dist = join(root, 'dist');
 const stamp = join(dist, '.built');
@@ -61,7 +61,7 @@ export async function build() {
   const fresh = join(root, `dist.${process.pid}.tmp`);
   const old = join(root, `dist.${process.pid}.old.tmp`);
   try {
-    const code = await run(['tsc', '-b', 'projects/cli.json']);
+    const code = (await run(['tsc', '-b', 'projects/cli.json'])) || interrupted();
     if (code !== 0) {
       return code;
     }

@@ -46,16 +46,34 @@ export async function run(argv, extra = {}) {
   return spawned(argv, {...environment(node), ...extra});
 }
 
+const codeOf = (signal) => 128 + (constants.signals[signal] ?? 0);
+let received = null;
+
+/**
+ * 128 + n if signal n has told this script to end, else 0. The code of a child does not show that:
+ * tsc exits with 0 after a signal.
+ */
+export function interrupted() {
+  return received === null ? 0 : codeOf(received);
+}
+
 /** Like run, in the environment given and with whatever Node there is. */
 export function spawned([command, ...args], env, stdio = 'inherit') {
+  if (received !== null) return Promise.resolve(interrupted());
   return new Promise((done) => {
-    const child = spawn(command, args, {cwd: root, env, stdio});
-    const pass = (signal) => child.kill(signal);
     // A Ctrl-C reaches the whole process group by itself: the parent only has to wait.
-    const wait = () => undefined;
+    const wait = (signal) => {
+      received = signal;
+    };
+    const pass = (signal) => {
+      wait(signal);
+      child.kill(signal);
+    };
     process.on('SIGTERM', pass);
     process.on('SIGHUP', pass);
     process.on('SIGINT', wait);
+    // Only now, so that no signal finds the child running and this script without its handlers.
+    const child = spawn(command, args, {cwd: root, env, stdio});
     const end = (code) => {
       process.off('SIGTERM', pass);
       process.off('SIGHUP', pass);
@@ -66,6 +84,6 @@ export function spawned([command, ...args], env, stdio = 'inherit') {
       say(`${command}: ${error.message}`);
       end(1);
     });
-    child.on('exit', (code, signal) => end(code ?? 128 + (constants.signals[signal] ?? 0)));
+    child.on('exit', (code, signal) => end(code ?? codeOf(signal)));
   });
 }

@@ -44,3 +44,16 @@ test('with an older Node, the one that npm has installed for this processor is u
     expect(nodeFor(processor)).toMatch(new RegExp(`^null$|/node-linux-${processor}/bin/node$`));
   }
 });
+
+test('a SIGTERM ends the chore, also if the child takes it with exit code 0', () => {
+  const child = `
+    process.on('SIGTERM', () => process.exit(0));
+    process.kill(process.ppid, 'SIGTERM');
+    setTimeout(() => process.exit(1), 60_000);`;
+  const code = `
+    const {interrupted, run} = await import(process.argv[1]);
+    const first = await run(['node', '-e', process.argv[2]]);
+    console.log(first, interrupted(), await run(['node', '-p', '"goes on"']));`;
+  const line = ['--input-type=module', '-e', code, pathOf('lib/process.mjs'), child];
+  expect(spawnSync(process.execPath, line, {encoding: 'utf8'}).stdout).toBe('0 143 143\n');
+});
