@@ -3,6 +3,7 @@
 import {flushCompileCache} from 'node:module';
 import {performance} from 'node:perf_hooks';
 import {isatty} from 'node:tty';
+import {lostProtection} from '../config/times/protection.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {Boundary} from './process/boundary.ts';
@@ -68,7 +69,10 @@ export async function boot(): Promise<void> {
   log.info(
     `understudy ${version}, incarnation ${incarnation}, cluster ${prepared.value.config.name}`,
   );
-  const {former} = prepared.value;
+  const {former, config, before, proposed} = prepared.value;
+  if ((before ?? proposed) !== undefined) {
+    for (const loss of lostProtection(before ?? config, proposed?.config ?? config)) log.warn(loss);
+  }
   if (former !== null) {
     for (const line of formerLines(former)) log.error({reason: 'config-refused'}, line);
   }

@@ -10,7 +10,7 @@ import type {UnixServer} from '../operator/control/io/unix-server.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
 import {apart} from '../base/host/faults.ts';
-import {newNames, nextDueMs, rehearse, reloadBarrier, step, view} from '../engine/index.ts';
+import {admit, newNames, nextDueMs, rehearse, step, view} from '../engine/index.ts';
 import {hasStalled} from '../engine/serving.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
@@ -130,6 +130,7 @@ export class Daemon {
       log,
       heard: (node) => this.#engine?.peers.get(node),
       handle: (peer, request, exchange) => this.#requests.fromPeer(peer, request, exchange),
+      turnedAway: (node) => give({type: 'turned-away', node}),
       reached: (node) => {
         this.#copies.reached(node);
         this.#services.wake.reached(node);
@@ -373,7 +374,7 @@ export class Daemon {
       start: prepared,
       saved: () => this.#saved,
       config: () => this.#config,
-      barrier: (config) => this.#engine && reloadBarrier(this.#engine, config),
+      admit: (config) => admit(config, this.#live()),
       takeOver: (config, keys) => this.#applyConfig(config, keys),
       propose: (config, keys) => {
         if (!this.#loop.give({type: 'propose', config})) return false;

@@ -51,7 +51,7 @@ export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
   const engine: Engine = {
     config,
-    change: noChange(),
+    change: noChange(options),
     node,
     hash: hashName(node),
     incarnation: options.incarnation,
@@ -181,8 +181,11 @@ const notLeaving = {
   isPatching: false,
 } as const;
 
-function noChange(): Engine['change'] {
-  return {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity, beside: []};
+function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'] {
+  const inStep = config.nodes.filter((one) => one !== node && !facts.node.skewed?.includes(one));
+  const hasBooted = [...facts.services.values()].every((one) => one.bootId !== bootId);
+  const none = {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity};
+  return {...none, inStep, hasBooted, beside: []};
 }
 
 export function createPeerView(
@@ -258,6 +261,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     decisionAgeMs: 0,
     configDigest: '',
     configWord: null,
+    greeting: null,
     isSkewed: engine.facts.skewed?.includes(name) ?? false,
     leaseMs: 0,
     watchdogMs: 0,

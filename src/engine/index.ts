@@ -23,11 +23,10 @@ import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer.ts';
 
-export {firstConfig} from './change/first-config.ts';
+export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';
 export {engineName} from '../state/host-names.ts';
 export {rehearse} from './rehearse.ts';
-export {reloadBarrier} from './reload.ts';
 export type {Engine} from '../state/state.ts';
 export type * from '../state/ports.ts';
 export type * from '../state/saved-state.ts';
@@ -43,7 +42,7 @@ export function createEngine(options: EngineOptions): {
   readonly effects: readonly Effect[];
 } {
   const engine = buildEngine(options);
-  beginChange(engine, options.former);
+  beginChange(engine, options);
   const born = engine.out;
   return {engine, effects: [...born, ...step(engine, {type: 'tick'}, options.nowMs)]};
 }

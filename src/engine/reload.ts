@@ -17,40 +17,16 @@ import {answer, cause, notice, persistChanged, record, reply} from '../state/emi
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
 import {asRemoved, mayStillRun, yieldAdopted} from './service/removed.ts';
-import {avoidTakenName, renameService, takenName} from './service/renamed.ts';
+import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
-import {hasNothing} from './change/agreement.ts';
 import {noteInForce} from './change/change.ts';
-import {topologyBarrier} from './clones/topology.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
 import {activeStates} from '../base/common/words.ts';
-
-/**
- * Checks whether the new configuration removes a node that may still run services. Returns an error
- * message and a hint, or null if the reload is safe. After such a reload, this node would ignore
- * the removed node and start a second instance of that node's services. So the removed node must
- * first be off, or have stopped its services. Also checks that the names of new services are free.
- */
-export function reloadBarrier(
-  engine: Engine,
-  config: ClusterConfig,
-): readonly [string, string] | null {
-  for (const peer of engine.peers.values()) {
-    const {name, state} = peer;
-    if (config.nodes.includes(name) || hasNothing(engine, peer)) continue;
-    const line =
-      `the new configuration removes ${name} (${state}) from the cluster, but ${name} may ` +
-      'still run services';
-    const way = `If it is off, type: ha confirm-dead ${name} --i-have-checked`;
-    return [line, isAlive(peer) ? `First type on ${name}: ha daemon stop` : way];
-  }
-  return topologyBarrier(engine, config) ?? takenName(engine, config);
-}
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;

@@ -51,7 +51,7 @@ import type {Effect, Input} from '../state/types.ts';
 import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {noteSlotsRead} from '../ownership/slot-trust.ts';
-import {onPacketBeside, onPropose, tendChange} from './change/change.ts';
+import {onPacketBeside, onPropose, onTurnedAway, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
@@ -81,6 +81,8 @@ function handle(engine: Engine, input: Input): void {
       return onPacket(engine, input);
     case 'packet-beside':
       return onPacketBeside(engine, input.bytes);
+    case 'turned-away':
+      return onTurnedAway(engine, input.node);
     case 'slot':
       return onSlot(engine, input);
     case 'link-state':

@@ -46,6 +46,7 @@ const startRules: readonly Rule[] = [
   'probed',
   'fits',
   'peersOut',
+  'informed',
   'awake',
   'copyWhole',
   'entitled',

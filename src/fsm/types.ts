@@ -9,6 +9,7 @@ export type Rule =
   | 'unfrozen'
   | 'probed'
   | 'peersOut'
+  | 'informed'
   | 'alone'
   | 'peersProbed'
   | 'vouched'

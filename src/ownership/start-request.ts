@@ -18,6 +18,7 @@ import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-condit
 import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';
 import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
+import {uninformed} from './listening.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
@@ -33,6 +34,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
   probed: ({service}) => owedLook(service),
   peersOut,
+  informed: ({engine, service}) => uninformed(engine, service),
   alone,
   peersProbed: ({engine, service}) =>
     firstOfLiving(engine, service, (peer) => awaitedLook(engine, service, peer)),

@@ -26,6 +26,8 @@ export interface DaemonPorts {
   readonly former?: ClusterConfig;
   /** See `EngineOptions.before`. */
   readonly before?: ClusterConfig;
+  /** See `EngineOptions.proposed`. */
+  readonly proposed?: ClusterConfig;
   readonly useConfig: (digest: string) => void;
   readonly auth: Authenticator;
   readonly disks: readonly SharedDisk[];

@@ -83,6 +83,7 @@ export class Daemon implements ShellProcess {
     const {engine, effects} = createEngine({
       config,
       ...(ports.former && {former: ports.former}),
+      ...(ports.proposed && {proposed: ports.proposed}),
       ...(ports.before && {before: ports.before}),
       node: machine.node,
       incarnation,

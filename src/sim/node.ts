@@ -29,7 +29,7 @@ import type {SlotNews} from './disk-helper.ts';
 import {defaultService, type ClusterShape} from './shape.ts';
 import {skewed, type SkewKind} from './skew.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
-import {firstConfig} from '../engine/index.ts';
+import {admit, type Admission} from '../engine/index.ts';
 
 /** What a node needs from the cluster around it. */
 export interface NodePorts {
@@ -188,6 +188,7 @@ export class SimNode {
         machine,
         config: this.#inForce.config,
         ...(first === 'try' && {former: this.#other!.config}),
+        ...(first === 'propose' && {proposed: this.#loaded.config}),
         ...(before && {before}),
         useConfig: (digest) => this.#useConfig(digest),
         auth,
@@ -215,7 +216,6 @@ export class SimNode {
       incarnation,
     );
     this.#daemon = daemon;
-    if (first === 'propose') daemon.give({type: 'propose', config: this.#loaded.config});
     this.#tellUnplugged();
   }
 
@@ -234,15 +234,14 @@ export class SimNode {
     });
   }
 
-  #chooseFiles(): ReturnType<typeof firstConfig> {
+  #chooseFiles(): Admission['way'] {
     const {storage, bootId} = this.machine;
     const files = this.#loaded;
     const accepted = storage.accepted ?? files;
-    const facts = storage.facts();
-    const first = firstConfig({files: files.config, accepted: accepted.config, facts, bootId});
-    this.#other = {same: null, propose: files, try: accepted}[first];
-    this.#putInForce(first === 'propose' ? accepted : files);
-    return first;
+    const {way} = admit(files.config, {config: accepted.config, saved: storage.facts(), bootId});
+    this.#other = way === 'propose' ? files : way === 'try' ? accepted : null;
+    this.#putInForce(way === 'propose' ? accepted : files);
+    return way;
   }
 
   #putInForce(files: Files): void {
@@ -273,6 +272,7 @@ export class SimNode {
     const wasProposed = this.#other !== null && this.#other === this.#loaded;
     this.#loaded = files;
     if (this.#daemon === null) return;
+    if (admit(config, this.#daemon.engine).way === 'refuse') return;
     if (config.digest === this.#inForce.config.digest) {
       if (wasProposed) this.#use(files);
     } else {

@@ -2,6 +2,7 @@
 
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {ClusterConfig} from '../config/types.ts';
+import type {NodeName} from '../base/common/ids.ts';
 import type {ProposalWord} from '../heartbeat/types.ts';
 
 export interface ChangeRuntime {
@@ -13,6 +14,13 @@ export interface ChangeRuntime {
   former: ClusterConfig | null;
   /** True if each node that this daemon has not heard yet may have another configuration. */
   doubtsUnheard: boolean;
+  /**
+   * The nodes that had this node's configuration when its last daemon ended. If one has another
+   * now, that is the newer one. Empty once this node has changed its own.
+   */
+  inStep: readonly NodeName[];
+  /** True unless an earlier daemon has started or stopped a service since the machine booted. */
+  readonly hasBooted: boolean;
   /** When the daemon was last asked to put a configuration in force. */
   askedMs: number;
   /** The links that are open beside those in force. They carry only news of the configuration. */
@@ -23,6 +31,8 @@ export interface ChangeRuntime {
 export interface Proposal {
   config: ClusterConfig;
   readonly sinceMs: number;
+  /** True if the daemon has found these files at its start. */
+  readonly isFromStart: boolean;
   /** When this or another node last loaded other files. A word from before then does not count. */
   newsMs: number;
   /** True if this node hears each other one on a new link, and can save the change. */

@@ -67,6 +67,11 @@ export interface PeerRuntime {
   configDigest: string;
   /** Null until the peer is heard on any link or disk, also one that is not in force. */
   configWord: ConfigWord | null;
+  /**
+   * What this daemon has learned from a living daemon of the peer. `same` is final: this node takes
+   * part in each later change. `turned-away`: it does not accept this node.
+   */
+  greeting: 'same' | 'other' | 'turned-away' | null;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
   leaseMs: number;

@@ -32,7 +32,7 @@ export interface EngineOptions {
   readonly leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
   /** The configuration that was last in force, if the daemon starts with another one. */
   readonly before?: ClusterConfig;
-  /** The files on disk, if the daemon starts with older ones and is about to propose these. */
+  /** The files on disk, if the daemon starts with older ones and proposes these. */
   readonly proposed?: ClusterConfig;
   /** What the daemon has learned of the guard so far. Absent or empty if none is needed. */
   readonly guard?: readonly GuardReport[];

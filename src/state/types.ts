@@ -125,6 +125,8 @@ type News =
     }
   /** A packet from a link that is open beside those in force. */
   | {readonly type: 'packet-beside'; readonly bytes: Uint8Array}
+  /** The daemon of a node has refused a connection, because it does not know this node. */
+  | {readonly type: 'turned-away'; readonly node: NodeName}
   /**
    * The slot of another node, as it was just read from a shared disk. A slot is the part of the
    * disk to which only one node writes.

@@ -1,10 +1,9 @@
 /** A node that said goodbye: what it left behind, and what ends the doubt of it. */
 
 import {describe, expect, it} from 'vitest';
-import {reloadBarrier} from '../../src/engine/index.ts';
 import {naming} from '../naming.ts';
 import {fences} from './fenced-pair.ts';
-import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
+import {clusterConfig, Desk, freeze, node1, node2, run, web, whyRefused} from './rig.ts';
 
 const scope = {kind: 'service', service: web} as const;
 
@@ -42,7 +41,7 @@ describe('a node that left', () => {
     const {one, two, leave, alone} = met(scope);
     two.command({verb: 'freeze', scope, freeze});
     leave();
-    expect(reloadBarrier(one.engine, alone)).toEqual([
+    expect(whyRefused(one.engine, alone)).toEqual([
       naming('node2 (left)'),
       naming('ha confirm-dead node2 --i-have-checked'),
     ]);
@@ -52,7 +51,7 @@ describe('a node that left', () => {
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'peer-state-unknown']);
     one.command({verb: 'clear', service: web, confirmStopped: true});
     expect(one.state()).toBe('STARTING');
-    expect(reloadBarrier(one.engine, alone)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toBeNull();
   });
 
   it.each(['confirm-dead', 'fence'] as const)('with a stop that failed is out by %s', (verb) => {
@@ -65,7 +64,7 @@ describe('a node that left', () => {
     const report = {off: true, level: 1, detail: 'off', durationMs: 1};
     if (verb === 'fence') one.give({type: 'fence-result', node: node2, attempt: 1, report});
     expect(one.state()).toBe('STARTING');
-    expect(reloadBarrier(one.engine, alone)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toBeNull();
   });
 
   it('knew nothing of a service that is new since then', () => {

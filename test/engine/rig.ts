@@ -6,7 +6,7 @@ import {plainPlacement} from '../../src/config/options/placement.ts';
 import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../src/config/types.ts';
 import type {LeftoverKind} from '../../src/state/ports.ts';
-import {createEngine, nextDueMs, step, view} from '../../src/engine/index.ts';
+import {admit, createEngine, nextDueMs, step, view} from '../../src/engine/index.ts';
 import type {
   Command,
   Effect,
@@ -128,6 +128,12 @@ export function clusterConfig(options: {
     digest: '0123456789abcdef',
     ...options.change,
   };
+}
+
+/** The cause and the hint, if the engine does not let these files come into force. */
+export function whyRefused(engine: Engine, files: ClusterConfig): readonly string[] | null {
+  const admission = admit(files, engine);
+  return admission.way === 'refuse' ? admission.lines : null;
 }
 
 /** What the last daemon of this boot knew of a service that it had started. */

@@ -7,11 +7,19 @@
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
 import type {ClusterConfig, ServiceConfig} from '../../src/config/types.ts';
-import {reloadBarrier} from '../../src/engine/index.ts';
 import type {Command, Effect, Input, Scope} from '../../src/state/types.ts';
 import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
-import {clusterConfig, Desk, freeze, link, node1, node2, serviceConfig} from '../engine/rig.ts';
+import {
+  clusterConfig,
+  Desk,
+  freeze,
+  link,
+  node1,
+  node2,
+  serviceConfig,
+  whyRefused,
+} from '../engine/rig.ts';
 import {play} from './play.ts';
 import {readyWords} from '../../src/base/common/readiness.ts';
 
@@ -223,7 +231,7 @@ const kinds = {
   },
   reload: ({desk}: Scene, draw: number) => {
     const config = pick(configs, draw);
-    return reloadBarrier(desk.engine, config) === null ? {type: 'reload', config} : null;
+    return whyRefused(desk.engine, config) === null ? {type: 'reload', config} : null;
   },
 } satisfies Record<string, (scene: Scene, draw: number) => Input | null>;
 

@@ -1,8 +1,8 @@
 /** A service is renamed or removed at awkward moments, in the simulator. */
 
 import {describe, expect, it} from 'vitest';
-import {reloadBarrier} from '../../src/engine/index.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
+import {whyRefused} from '../engine/rig.ts';
 import {Stage} from './stage.ts';
 
 const [web, shop] = [serviceName('web'), serviceName('shop')];
@@ -104,10 +104,10 @@ describe('a renamed service', () => {
     const engine = stage.engine('node1');
     const [own] = engine.config.services;
     const both = {...engine.config, services: [own!, {...own!, name: web}]};
-    expect(reloadBarrier(engine, both)).not.toBeNull();
-    expect(reloadBarrier(engine, {...both, services: both.services.slice(1)})).toBeNull();
+    expect(whyRefused(engine, both)).not.toBeNull();
+    expect(whyRefused(engine, {...both, services: both.services.slice(1)})).toBeNull();
     expect(stage.order('node1', 'restart shop')?.exit).toBe(0);
-    expect(reloadBarrier(engine, both)).toBeNull();
+    expect(whyRefused(engine, both)).toBeNull();
   });
 });
 

@@ -41,6 +41,7 @@ export const reasons = {
   'unacknowledged': 'another node is alive, but has not acknowledged this start yet',
   'peer-alive': 'the other node is alive',
   'peer-unheard': 'another node has sent no heartbeat since this daemon started',
+  'listening': 'this daemon has just started, and listens whether another node has newer files',
   'peer-silent-briefly': 'the other node is silent, but its dead time has not passed yet',
   'peer-not-proven-dead': 'the other node is silent, but is not proven to be off',
   'peer-disk-alive': 'the other node still writes heartbeats to the shared disk',

@@ -27,6 +27,8 @@ export interface Change {
   readonly move?: ReadonlyMap<string, string>;
   /** Takes the files of this generation instead; 0 for the previous one. */
   readonly back?: number;
+  /** True if the command has already asked about the protection that is lost. */
+  readonly areLossesAgreed?: true;
 }
 
 export interface Answer {
@@ -41,12 +43,15 @@ const silenceMs = 600_000;
 export async function applyChange(invocation: Invocation, change: Change): Promise<number> {
   const {world, flags} = invocation;
   const isJson = flags['json'] === true;
-  let answer = await send(invocation, change, flags['yes'] === true ? 'yes' : null);
+  const asks = world.canAsk && !isJson && change.areLossesAgreed !== true;
+  let answer = await send(invocation, change, flags['yes'] === true ? 'yes' : asks ? 'ask' : null);
   if (typeof answer === 'number') return answer;
   if (!isJson) world.stdout.write(previewText(answer.report));
   if (answer.report.result === 'unconfirmed') {
-    const dangers = answer.report.services.filter((one) => one.isDangerous);
-    const warning = printable(dangers.map(({service, text}) => `${service}: ${text}`).join('. '));
+    const {services, losses = []} = answer.report;
+    const dangers = services.filter((one) => one.isDangerous);
+    const lines = [...dangers.map(({service, text}) => `${service}: ${text}`), ...losses];
+    const warning = printable(lines.join('. '));
     if ((await confirm(invocation, {flag: 'yes', warning})) === null) {
       answer = await send(invocation, change, answer.report.digest);
       if (typeof answer === 'number') return answer;

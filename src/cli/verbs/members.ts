@@ -9,6 +9,7 @@ import type {Refusal} from '../../config/edit/services.ts';
 import {readConfigDirectory, reparse, type ConfigReading} from '../../config/io/read-directory.ts';
 import {parseAssignment} from '../../config/edit/key-path.ts';
 import {changedTexts, sectionsOf} from '../../config/edit/rewrite-ini.ts';
+import {lostProtection} from '../../config/times/protection.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName, type NodeName} from '../../base/common/ids.ts';
@@ -33,6 +34,12 @@ interface Exchange {
   readonly added: string | null;
   /** True if the daemon of the new node is heard already. */
   readonly hasJoined: boolean;
+}
+
+interface Outlook {
+  readonly view: DaemonView;
+  /** The protection that the services lose. */
+  readonly losses: readonly string[];
 }
 
 const goodbyeMs = 10_000;
@@ -75,10 +82,13 @@ export async function node(invocation: Invocation): Promise<number> {
   const edit = edited(texts, exchange, (flags['kw'] as readonly string[] | undefined) ?? []);
   if (!edit.ok) return refuse(invocation, edit.error);
   const changed = changedTexts(texts, (file) => edit.value.get(file)!);
-  const fault = await faultOf(reading, changed, added);
+  const after = await reparse(reading.files, changed);
+  const fault = faultOf([reading, after], changed, added);
   if (fault !== null) return refuse(invocation, fault);
   const what = `${action} the node ${names.join(' by ')}`;
-  return carryOut(invocation, {...exchange, view}, {what, write: writesOf(changed)});
+  const {config} = await reparse(reading.files, new Map());
+  const losses = config && after.config ? lostProtection(config, after.config) : [];
+  return carryOut(invocation, {...exchange, view, losses}, {what, write: writesOf(changed)});
 }
 
 function misfitOf({gone, added}: Exchange, nodes: readonly string[], own: string): Refusal | null {
@@ -174,12 +184,11 @@ function inheritedFence(
 }
 
 /** Checks the new files before a daemon is stopped for them. */
-async function faultOf(
-  {files, findings}: ConfigReading,
+function faultOf(
+  [{findings}, after]: readonly [ConfigReading, Pick<ConfigReading, 'findings'>],
   changed: Texts,
   added: string | null,
-): Promise<Refusal | null> {
-  const after = await reparse(files, changed);
+): Refusal | null {
   const errors = [...findings, ...after.findings].filter(({severity}) => severity === 'error');
   // A section that lacks a key is left out, which causes further errors.
   const error = errors.find(({code}) => code === 'HA_CONF_MISSING_KEY') ?? errors[0];
@@ -195,12 +204,12 @@ async function faultOf(
 
 async function carryOut(
   invocation: Invocation,
-  {gone, added, hasJoined, view}: Exchange & {readonly view: DaemonView},
+  {gone, added, hasJoined, view, losses}: Exchange & Outlook,
   change: Change,
 ): Promise<number> {
   const isAlive = view.nodes.some((one) => one.name === gone && isPresent(one));
   const exit = isAlive
-    ? await stopThenApply(invocation, {gone: gone as NodeName, view}, change)
+    ? await stopThenApply(invocation, {gone: gone as NodeName, view, losses}, change)
     : await applyChange(invocation, change);
   if (exit !== exitCodes.done || invocation.flags['dry-run'] === true) return exit;
   if (gone !== null) {
@@ -215,7 +224,7 @@ async function carryOut(
 
 async function stopThenApply(
   invocation: Invocation,
-  {gone, view}: {readonly gone: NodeName; readonly view: DaemonView},
+  {gone, view, losses}: Outlook & {readonly gone: NodeName},
   change: Change,
 ): Promise<number> {
   const running = view.services.filter(({owner}) => owner === gone).map(({name}) => name);
@@ -228,10 +237,11 @@ async function stopThenApply(
     if (invocation.flags['json'] === true) {
       printJson(invocation.world, {...tried.report, result: 'dry-run', nodes: [], stops: gone});
     } else invocation.world.stdout.write(previewText({...tried.report, services: []}));
+    for (const loss of losses) say(invocation, `warning: ${loss}`);
     say(invocation, `${effect} Nothing was changed.`);
     return exitCodes.done;
   }
-  const refused = await confirm(invocation, {flag: 'yes', warning: effect});
+  const refused = await confirm(invocation, {flag: 'yes', warning: [effect, ...losses].join('\n')});
   if (refused !== null) return refused;
   // The drain fails if a service finds no other node. It is ended again, so that it does not apply
   // to a later node of the same name.
@@ -255,7 +265,7 @@ async function stopThenApply(
     if (!lacksOnlyStop(again)) break;
     await delay(pollMs);
   }
-  return applyChange(invocation, change);
+  return applyChange(invocation, {...change, areLossesAgreed: true});
 }
 
 /** True if the nodes refuse only because the node still runs. They check that last. */

@@ -129,9 +129,14 @@ export function takeoverOf(
   return {...base, source: source.name, possible: true, worstMs: sumOf(parts), parts};
 }
 
+/** The proofs that the configuration can give about a silent one of these nodes. */
+export function proofsOf(config: ClusterConfig, among: Among = {}): ReadonlySet<ProofClass> {
+  return new Set(sourcesOf(questionOf(config, among)).map(({proof}) => proof));
+}
+
 /** The grade of the configuration for these nodes, regardless of the class of a service. */
 export function gradeOf(config: ClusterConfig, among: Among = {}): Grade {
-  const proofs = new Set(sourcesOf(questionOf(config, among)).map(({proof}) => proof));
+  const proofs = proofsOf(config, among);
   if (proofs.has('P3')) return proofs.has('P4') ? 'A' : 'B';
   if (proofs.has('P4')) return 'B';
   return proofs.has('P2') ? 'C' : 'D';

@@ -2,6 +2,7 @@
 
 import {lstat, readdir} from 'node:fs/promises';
 import {renamesBetween} from '../../config/service/renames.ts';
+import {lostProtection} from '../../config/times/protection.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {otherName} from '../files/judge-files.ts';
@@ -18,6 +19,8 @@ export interface Checked {
   readonly config: ClusterConfig;
   /** Only those that the configuration in force does not have. */
   readonly warnings: readonly string[];
+  /** The protection that the services of this node lose. */
+  readonly losses: readonly string[];
   readonly moves: readonly Move[];
 }
 
@@ -63,11 +66,12 @@ async function checkWith(
   if (config.name !== name) return err(refusal('HA_APPLY_INVALID', otherName(name, config.name)));
   const unloaded = await loadCode([config]);
   if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.lines));
-  const lines = ports.barrier(config);
-  if (lines !== null) return err(refusal('HA_APPLY_UNSAFE', ...lines));
+  const admission = ports.admit(config);
+  if (admission.way === 'refuse') return err(refusal('HA_APPLY_UNSAFE', ...admission.lines));
   const known = new Set(ports.inForce().findings.map(({message}) => message));
   const fresh = findings.filter(({message}) => !known.has(message));
-  return ok({config, moves, warnings: warningLines(fresh).map(plain)});
+  const losses = lostProtection(ports.config(), config);
+  return ok({config, moves, losses, warnings: warningLines(fresh).map(plain)});
 }
 
 function linksOf({marks, contents}: Files): ReadonlyMap<string, string> {

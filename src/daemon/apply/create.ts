@@ -1,7 +1,7 @@
 /** Connects `ha apply` to the engine and to the rest of the daemon. */
 
 import {performance} from 'node:perf_hooks';
-import {reloadBarrier, view, type Engine} from '../../engine/index.ts';
+import {admit, view, type Engine} from '../../engine/index.ts';
 import {standingOrders} from '../../state/order-record.ts';
 import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
@@ -37,7 +37,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
       ),
     frozen: () =>
       new Set(standingOrders(engine().standing.record).flatMap(({service}) => service ?? [])),
-    barrier: (config) => reloadBarrier(engine(), config),
+    admit: (config) => admit(config, engine()),
     warn: (text) => log.warn(text),
     note: (detail, data) => note({reason: 'operator-order', detail}, data),
   });

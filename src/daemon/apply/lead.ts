@@ -154,7 +154,8 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
     return end('unchanged', exitCodes.done);
   if (order.dryRun) return end('dry-run', exitCodes.done);
   const isAgreed = order.agreed === 'yes' || order.agreed === report.digest;
-  if (!isAgreed && report.services.some((one) => one.isDangerous)) {
+  const asksLosses = order.agreed !== null && report.losses !== undefined;
+  if (!isAgreed && (asksLosses || report.services.some((one) => one.isDangerous))) {
     return end('unconfirmed', exitCodes.unsafe);
   }
   const {isDecided, failed} = await installAll(run, [...states.keys()]);
@@ -326,7 +327,9 @@ function described(
   // Another node may have services that this one has never had.
   const all = [...own, ...[...staging.accepted.values()].flatMap(({gone}) => gone)];
   const services = [...Map.groupBy(all, ({service}) => service).values()].map((one) => one[0]!);
-  const warnings = warningsOf(staging);
+  // Each node compares with what it has in force, which may be of another history.
+  const losses = [...new Set([...staging.accepted.values()].flatMap((one) => one.losses ?? []))];
+  const warnings = [...warningsOf(staging), ...losses.map((loss) => `warning: ${loss}`)];
   const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({
     node,
     state: 'accepts',
@@ -337,6 +340,7 @@ function described(
     files,
     services,
     warnings,
+    ...(losses.length > 0 && {losses}),
     nodes: staging.refusals.size === 0 ? start.nodes : sorted(nodes, start),
   };
 }

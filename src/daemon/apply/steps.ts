@@ -19,6 +19,8 @@ export interface StepValues {
     /** The checksum of the settings that must be the same on all nodes. */
     readonly digest: string;
     readonly warnings: readonly string[];
+    /** Absent from a node of release 0.3. */
+    readonly losses?: readonly string[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -60,8 +62,8 @@ async function stepHere(
         if (typeof offer === 'string') return err(refusal('HA_APPLY_SILENT', offer));
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
-        const {config, warnings, isDone, gone} = staged.value;
-        return ok({digest: config.digest, warnings, isDone, gone});
+        const {config, warnings, losses, isDone, gone} = staged.value;
+        return ok({digest: config.digest, warnings, losses, isDone, gone});
       }
       case 'install':
         return resultOf(await member.install(change));

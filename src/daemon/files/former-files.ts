@@ -9,7 +9,7 @@
 import {silent} from '../../config/findings/findings.ts';
 import {readIni, unquote} from '../../config/read/ini.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {firstConfig, type DurableFacts} from '../../engine/index.ts';
+import {admit, type DurableFacts} from '../../engine/index.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {readAccepted, type KeptFiles, type AcceptedFiles} from './accepted-files.ts';
@@ -87,7 +87,7 @@ export async function useFormer(
 export async function withAccepted(
   options: DaemonOptions,
   files: StartConf,
-  saved: {readonly facts: DurableFacts; readonly bootId: string},
+  {facts: saved, bootId}: {readonly facts: DurableFacts; readonly bootId: string},
 ): Promise<Result<StartConf, StartFailure>> {
   const kept = files.former === null ? await readAccepted(options.state) : ok(null);
   if (!kept.ok || kept.value === null) return ok(files);
@@ -100,9 +100,9 @@ export async function withAccepted(
   const {config} = read.value;
   if (config === null) return ok(files);
   const accepted = {...files, ...read.value, config, findings: files.findings};
-  const choice = firstConfig({...saved, files: files.config, accepted: config});
-  if (choice === 'propose') return ok({...accepted, proposed: files});
-  return ok({...files, before: config, ...(choice === 'try' && {replaced: accepted})});
+  const {way} = admit(files.config, {config, saved, bootId});
+  if (way === 'propose') return ok({...accepted, proposed: files});
+  return ok({...files, before: config, ...(way === 'try' && {replaced: accepted})});
 }
 
 function readKept({conf: directory, nodeName}: DaemonOptions, {texts, lost}: AcceptedFiles) {

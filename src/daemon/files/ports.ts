@@ -1,6 +1,7 @@
 /** What `ha apply` needs from the rest of the daemon, and how its parts refuse a change. */
 
 import type {ClusterConfig} from '../../config/types.ts';
+import type {Admission} from '../../engine/index.ts';
 import type {ApplyCode} from '../../operator/control/apply-types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {NodeState} from '../../state/view.ts';
@@ -31,8 +32,8 @@ export interface ApplyPorts {
   readonly running: () => ReadonlyMap<ServiceName, NodeName>;
   /** The services with a standing freeze or stop. That outlasts their removal. */
   readonly frozen: () => ReadonlySet<ServiceName>;
-  /** Returns why this configuration may not be used now, or null. */
-  readonly barrier: (config: ClusterConfig) => readonly string[] | null;
+  /** Whether this configuration may come into force now. */
+  readonly admit: (config: ClusterConfig) => Admission;
   readonly warn: (text: string) => void;
   /** Writes a record to the journal. */
   readonly note: (text: string, data: Readonly<Record<string, unknown>>) => void;

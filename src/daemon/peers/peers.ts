@@ -22,6 +22,8 @@ import type {Log} from '../log/log.ts';
 const retryMs = 10_000;
 /** A daemon opens its port a moment after its first heartbeat. This is the time allowed, ms. */
 const openingMs = 5_000;
+/** A new daemon listens for the other nodes for less than this (ownership/listening.ts), ms. */
+const soughtMs = 60_000;
 
 export interface PeersOptions {
   readonly config: ClusterConfig;
@@ -32,6 +34,8 @@ export interface PeersOptions {
   readonly handle: PeerServerOptions['handle'];
   /** Called when a node has become reachable. */
   readonly reached: (node: NodeName) => void;
+  /** Called when the daemon of a node does not accept this node. */
+  readonly turnedAway: (node: NodeName) => void;
 }
 
 export class Peers {
@@ -108,23 +112,25 @@ export class Peers {
   }
 
   #open(node: NodeName): PeerClient {
-    const {identity, reached} = this.#options;
+    const {identity, reached, turnedAway} = this.#options;
     return new PeerClient({
       node,
       identity,
       addresses: () => this.#addresses(node),
       presence: () => this.#presence(node),
       onConnected: () => reached(node),
+      onTurnedAway: () => turnedAway(node),
     });
   }
 
-  #presence(node: NodeName): 'starting' | 'heard' | 'absent' {
+  #presence(node: NodeName): 'starting' | 'heard' | 'sought' | 'absent' {
     const peer = this.#options.heard(node);
     if (peer === undefined || this.#portOf(node) === 0) return 'absent';
     if (isAlive(peer)) {
       return performance.now() - peer.stateSinceMs < openingMs ? 'starting' : 'heard';
     }
-    return this.#addresses(node).length === 0 ? 'starting' : 'absent';
+    if (this.#addresses(node).length === 0) return 'starting';
+    return peer.greeting === null && performance.now() < soughtMs ? 'sought' : 'absent';
   }
 
   #portOf(node: NodeName): number {

@@ -8,9 +8,10 @@
 import {performance} from 'node:perf_hooks';
 import {setTimeout as delay} from 'node:timers/promises';
 import type {Finding} from '../../config/findings/place.ts';
+import {lostProtection} from '../../config/times/protection.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import {waitText, type Awaited, type EngineView} from '../../engine/index.ts';
+import {waitText, type Admission, type Awaited, type EngineView} from '../../engine/index.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
@@ -30,11 +31,8 @@ export interface ReloadPorts {
   readonly log: Pick<Log, 'error' | 'warn' | 'info'>;
   /** The configuration that the daemon uses now. */
   readonly config: () => ClusterConfig;
-  /**
-   * Checks whether the new configuration may be applied now. Returns null if so, otherwise the
-   * lines of an error message.
-   */
-  readonly barrier: (config: ClusterConfig) => readonly string[] | null;
+  /** Whether the new configuration may come into force, and how. */
+  readonly admit: (config: ClusterConfig) => Admission;
   /**
    * Applies the configuration, and resolves to an error message for each component that failed to
    * apply it. If the engine's input queue is full, nothing is applied and the result is null.
@@ -162,7 +160,7 @@ export class Reload {
   }
 
   async #readAgain(actor: string): Promise<End> {
-    const {options, log, config: inForce, barrier, judged} = this.#ports;
+    const {options, log, config: inForce, admit, judged} = this.#ports;
     const conf = await readConf(options, {before: inForce()});
     if (!conf.ok) {
       if (!isRefusal(conf.error)) return this.#refuse(actor, conf.error);
@@ -172,29 +170,33 @@ export class Reload {
     const {config, findings} = conf.value;
     const unloaded = await loadCode([config]);
     if (unloaded !== null) return this.#refuse(actor, unloaded);
-    const {name, digest} = inForce();
+    const {name} = inForce();
     if (config.name !== name) {
       const found = otherName(name, config.name);
       judged({refusal: found});
       const named = [found, 'To rename a cluster, stop all its daemons first.'];
       return this.#refuse(actor, {exit: exitCodes.configuration, lines: named});
     }
-    const lines = barrier(config);
-    if (lines !== null) return this.#refuse(actor, {exit: exitCodes.unsafe, lines});
+    const admission = admit(config);
+    if (admission.way === 'refuse')
+      return this.#refuse(actor, {exit: exitCodes.unsafe, lines: admission.lines});
     for (const [line, level] of levelsOf(findings)) log[level](line);
+    const losses = lostProtection(inForce(), config);
+    for (const loss of losses) log.warn(loss);
+    const warnings = [...warningLines(findings), ...losses.map((loss) => `warning: ${loss}`)];
     const overloaded = {exit: exitCodes.busy, lines: [busy]};
     const what = `${plural(config.services.length, 'service')}, digest ${config.digest}`;
-    const isChange = config.digest !== digest;
+    const isChange = admission.way === 'propose';
     if (isChange) {
       if (!this.#propose(conf.value)) return this.#refuse(actor, overloaded);
       judged({taken: conf.value});
       const awaited = await this.#untilAgreed(conf.value);
-      if (awaited !== null) return pending(what, awaited, findings);
+      if (awaited !== null) return pending(what, awaited, warnings);
     }
     const failed = await (isChange ? this.#applied : this.#takeOver(conf.value));
     if (failed === null) return this.#refuse(actor, overloaded);
     if (!isChange) judged({taken: conf.value});
-    const text = [`configuration reloaded: ${what}`, ...warningLines(findings)];
+    const text = [`configuration reloaded: ${what}`, ...warnings];
     if (failed.length === 0) return {exit: exitCodes.done, text: text.join('\n')};
     if (!isChange) this.#notePartial(actor, failed);
     const left = 'a part of this daemon could not apply the new configuration';
@@ -223,7 +225,7 @@ export class Reload {
   }
 }
 
-function pending(what: string, awaited: readonly Awaited[], findings: readonly Finding[]): End {
+function pending(what: string, awaited: readonly Awaited[], warnings: readonly string[]): End {
   const lacksFiles = awaited.some(({why}) => why === 'files');
   const lines = [
     `configuration reloaded: ${what}`,
@@ -231,7 +233,7 @@ function pending(what: string, awaited: readonly Awaited[], findings: readonly F
       ? 'it is not in force yet; to see when it is: ha status'
       : waitText(awaited),
     ...(lacksFiles ? ['To bring the files to every node, type: ha apply'] : []),
-    ...warningLines(findings),
+    ...warnings,
   ];
   return {exit: exitCodes.done, text: lines.join('\n')};
 }

@@ -19,6 +19,7 @@ import {isMemberWritten} from '../proof/arbiter.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/claims.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
@@ -81,23 +82,33 @@ function keepsLink(
 
 /** True if the change need not wait for the peer. */
 function hasEnded(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
-  if (!config.nodes.includes(peer.name)) return hasNothing(engine, peer);
-  const isEnded = isOff(peer) || (peer.left && hasNothing(engine, peer));
+  return config.nodes.includes(peer.name)
+    ? runsNothing(engine, peer)
+    : mayBeDropped(engine, peer, config);
+}
+
+/**
+ * True if the peer is known to be off, or its daemon has shut down and reported every service as
+ * down. A shutdown alone is not enough, because it leaves frozen services running.
+ */
+function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
+  const isDownThere = (service: ServiceRuntime): boolean =>
+    !service.config.nodes.includes(peer.name) || isDown(claimOf(service, peer)?.state);
+  const isEnded = isOff(peer) || (peer.left && engine.services.every(isDownThere));
   return isEnded && !isOutdated(engine, peer, 'exclusive');
 }
 
 /**
- * True if the peer runs no service: it is known to be off, or its daemon has shut down and reported
- * every service as down. A shutdown alone is not enough, because it leaves frozen services running.
+ * True if the peer may leave the cluster with `files`. A node that was off during that change has
+ * no proof of its own, and relies on a living node that has put the files in force meanwhile.
  */
-export function hasNothing({services}: Engine, peer: PeerRuntime): boolean {
-  if (isOff(peer)) return true;
-  // Incarnation 0 means that no heartbeat of the peer has arrived since this daemon started. In
-  // that case, rely on the saved `holder` of each service: the peer that was last known to run the
-  // service.
-  if (peer.incarnation === 0) return services.every(({holders}) => holders.last !== peer.name);
-  const shared = services.filter(({config}) => config.nodes.includes(peer.name));
-  return peer.left && shared.every((service) => isDown(claimOf(service, peer)?.state));
+export function mayBeDropped(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
+  if (runsNothing(engine, peer)) return true;
+  if (peer.heardThisLife || isAlive(peer)) return false;
+  return engine.change.inStep.some((name) => {
+    const other = engine.peers.get(name);
+    return other !== undefined && isAlive(other) && other.configWord?.digest === files.digest;
+  });
 }
 
 /**

@@ -7,13 +7,17 @@ import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts
 import type {ClusterConfig} from '../../config/types.ts';
 import {decodeFrame} from '../../heartbeat/decode-frame.ts';
 import type {Frame} from '../../heartbeat/types.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {mediaMax} from '../../base/common/limits.ts';
 import {noteIncarnation} from '../../ownership/endings.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {digestOf, type PeerRuntime} from '../../state/peer.ts';
-import type {Engine} from '../../state/state.ts';
+import type {Proposal} from '../../state/change.ts';
+import {digestOf, isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {EngineOptions} from '../../state/ports.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
+import {admit} from './admit.ts';
 import {awaited, stepOf} from './agreement.ts';
 import {activeStates} from '../../base/common/words.ts';
 
@@ -21,7 +25,7 @@ import {activeStates} from '../../base/common/words.ts';
 const askAgainMs = 2_000;
 
 /** Files with the digest of the present proposal continue it. */
-export function onPropose(engine: Engine, config: ClusterConfig): void {
+export function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} = {}): void {
   const {change, nowMs} = engine;
   change.former = null;
   if (change.proposal?.config.digest === config.digest) {
@@ -29,7 +33,7 @@ export function onPropose(engine: Engine, config: ClusterConfig): void {
     return;
   }
   const steps = {isTried: false, decidedMs: null, isReady: false};
-  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, ...steps};
+  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, isFromStart, ...steps};
   change.askedMs = -Infinity;
   engine.announce = true;
   keepDigest(engine);
@@ -48,6 +52,7 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
   change.doubtsUnheard = false;
   change.askedMs = -Infinity;
   if (isOther) change.former = null;
+  if (isOther) change.inStep = [];
   keepDigest(engine);
   refreshSkew(engine, isOther ? before.nodes : []);
   const earlier = [...(isOther ? ownLinks(before, node) : []), ...(facts.formerLinks ?? [])];
@@ -55,8 +60,9 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
   refreshBeside(engine);
 }
 
-/** Call this when an engine is created. `former`: see `EngineOptions`. */
-export function beginChange(engine: Engine, former: ClusterConfig | undefined): void {
+/** Call this when an engine is created. */
+export function beginChange(engine: Engine, {former, proposed}: EngineOptions): void {
+  if (proposed !== undefined) return onPropose(engine, proposed, {isFromStart: true});
   if (former === undefined) return refreshBeside(engine);
   noteInForce(engine, former);
   engine.change.former = former;
@@ -69,11 +75,17 @@ export function tendChange(engine: Engine): void {
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
-  proposal.isTried = haveAll('loaded');
-  if (proposal.decidedMs === null && haveAll('proposed')) proposal.decidedMs = engine.nowMs;
+  proposal.isTried = haveAll('loaded') && refusalOf(engine, proposal) === null;
+  if (proposal.isTried && haveAll('proposed')) proposal.decidedMs ??= engine.nowMs;
   proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
   if (stepOf(proposal) !== before) engine.announce = true;
   if (proposal.isReady && haveAll('ready')) use(engine, proposal.config);
+}
+
+/** Why the proposal may not be decided. What has allowed it at first may be over by now. */
+export function refusalOf(engine: Engine, proposal: Proposal): readonly [string, string] | null {
+  const admission = proposal.decidedMs === null ? admit(proposal.config, engine) : null;
+  return admission?.way === 'refuse' ? admission.lines : null;
 }
 
 /**
@@ -150,6 +162,22 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   refreshSkew(engine);
   if (engine.facts.skewed?.length === 0) saveFormerLinks(engine, []);
   refreshBeside(engine);
+}
+
+/** Call this for a peer that is alive. */
+export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
+  const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
+  if (peer.greeting === 'same' || peer.greeting === greeting) return;
+  peer.greeting = greeting;
+  markAllDirty(engine);
+}
+
+/** A node that was removed gets no heartbeats on unicast links, and learns it only in this way. */
+export function onTurnedAway(engine: Engine, node: NodeName): void {
+  const peer = engine.peers.get(node);
+  if (peer?.greeting !== null || isAlive(peer)) return;
+  peer.greeting = 'turned-away';
+  markAllDirty(engine);
 }
 
 /** Such a packet shows that the peer is not off, but it renews no promise and ends no silence. */

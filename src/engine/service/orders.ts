@@ -84,6 +84,14 @@ export function withdrawStart(service: ServiceRuntime): void {
   service.freezeAfterStart = null;
 }
 
+/** The obstacles that end by themselves soon, so that an operator's start waits for that. */
+const passing: readonly ReasonCode[] = [
+  'stalled',
+  'waiting-for-probe',
+  'waiting-for-command',
+  'listening',
+];
+
 /** How many ms an operator's start waits for the other nodes to report the service's state. */
 const reportMsMax = 10_000;
 
@@ -157,11 +165,8 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
     );
   }
   if (state !== 'STOPPED' || service.waiting === null) return null;
-  // The obstacles `stalled` and `waiting-for-probe` usually disappear by themselves in about a
-  // second.
   const {reason} = service.waiting;
-  if (reason === 'stalled' || reason === 'waiting-for-probe') return null;
-  if (reason === 'waiting-for-command') return null;
+  if (passing.includes(reason)) return null;
   // If the service was just added to the configuration, a peer does not know its state until it has
   // probed it. So wait up to `reportMsMax` for the peer's report, instead of failing at once.
   const reportMs = order.startedMs + reportMsMax;
@@ -290,8 +295,7 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
     markDirty(engine, service);
     return null;
   }
-  if (waiting === null || waiting.reason === 'stalled') return null;
-  if (['waiting-for-probe', 'waiting-for-command'].includes(waiting.reason)) return null;
+  if (waiting === null || passing.includes(waiting.reason)) return null;
   withdrawStart(service);
   const target = order.target ?? 'another node';
   const text = `${order.service} did not start on ${target}, and can not be restarted here`;

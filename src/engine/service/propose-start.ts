@@ -31,7 +31,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {isAlive, isShut} from '../../state/peer.ts';
 
 export const preferences: Preferences = {
-  wanted: ({engine, service}) => notOrchestrated(engine, service),
+  wanted: ({engine, service}) => notOrchestrated(engine, service) ?? awaitFiles(engine),
   fits: ({engine, service}) => {
     const why = unmetHere(engine, service);
     if (why === null) return trackRefusal(service) ?? roleRefusal(service);
@@ -94,6 +94,14 @@ function notOrchestrated(engine: Engine, service: ServiceRuntime): Refusal | nul
     'not-orchestrated',
     `orchestrate = ${orchestrate}, so only an operator can start it now`,
   );
+}
+
+/** The files that a daemon has found at its start get a moment to come into force first. */
+function awaitFiles({change: {proposal}, config, nowMs}: Engine): Refusal | null {
+  const waitMs =
+    proposal?.isFromStart === true ? proposal.newsMs + config.timing.deadMs - nowMs : 0;
+  if (waitMs <= 0) return null;
+  return {...no('listening', 'this daemon has started with new files, and proposes them'), waitMs};
 }
 
 /** If the service is proved to run nowhere, a wait only makes the outage longer. */

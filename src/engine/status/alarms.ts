@@ -7,7 +7,8 @@ import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
-import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
+import {turnedAwayText} from '../../ownership/listening.ts';
+import {hasQuorum, isCountedOut, majorityOf} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
@@ -203,6 +204,13 @@ function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: Ser
 
 function addOfPeer(standing: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
+  if (peer.greeting === 'turned-away' && !isCountedOut(engine, peer)) {
+    const text = `${turnedAwayText(peer)}; nothing is started here`;
+    const remedies = ['systemctl disable --now ha', `ha join ${peer.name}`];
+    standing.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));
+    // It is silent only to this node, and must not be confirmed dead.
+    return;
+  }
   if (alive ? !agreesOnFiles(engine, peer) : peer.state === 'silent' && peer.isSkewed) {
     const how =
       peer.configWord === null

@@ -2,6 +2,7 @@
 
 import {alarmOf} from '../../base/common/problem-codes.ts';
 import {awaited} from '../change/agreement.ts';
+import {refusalOf} from '../change/change.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import type {AlarmView, Awaited, EngineView} from '../../state/view.ts';
@@ -28,6 +29,11 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
     return [{...alarmOf('CONFIG_PENDING', text, ['ha daemon reload']), ageMs}];
   }
   const ageMs = nowMs - proposal.sinceMs;
+  const refusal = refusalOf(engine, proposal);
+  if (refusal !== null) {
+    const text = `${refusal[0]}; the old one stays in force. ${refusal[1]}`;
+    return [{...alarmOf('CONFIG_PENDING', text, ['ha config diff']), ageMs}];
+  }
   const nodes = awaited(engine, proposal).filter(
     ({why}) => why !== 'answer' || ageMs > config.timing.deadMs,
   );

@@ -32,7 +32,7 @@ import {
   noteGoodbye,
   noteHeartbeat,
 } from '../../ownership/endings.ts';
-import {hearConfig} from '../change/change.ts';
+import {hearConfig, noteGreeting} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
 import {hearBid} from '../readiness/bid.ts';
@@ -335,6 +335,7 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
   if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
+  if (next === 'alive' || next === 'degraded') noteGreeting(engine, peer);
   if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
   // `isYoung` means that the peer's daemon has just restarted, and the old daemon could still be

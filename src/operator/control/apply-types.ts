@@ -27,7 +27,10 @@ export const applyOperations = {
     back: orNull(count()),
     dryRun: flag,
     force: flag,
-    /** `yes`, or the `digest` of the report whose dangers the operator has accepted. */
+    /**
+     * `yes`, or the `digest` of the report whose dangers the operator has accepted. `ask`: nothing
+     * yet, and the operator can be asked. With null a loss of protection is only a warning.
+     */
     agreed: orNull(id),
   },
   /** One piece of `Edits`, as JSON in base64. All of it may be too long for one request. */
@@ -125,6 +128,8 @@ export interface ApplyReport {
   /** Files that stay as they are on each node, and why. */
   readonly notCarried: readonly {readonly path: string; readonly why: string}[];
   readonly warnings: readonly string[];
+  /** The protection that services lose. It is among the warnings too. Absent if there is none. */
+  readonly losses?: readonly string[];
 }
 
 export interface GenerationView {

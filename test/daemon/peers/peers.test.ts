@@ -28,6 +28,7 @@ test('a port that could not be had is given up once there is another one', async
     heard: () => expect.unreachable(),
     handle: () => undefined,
     reached: () => undefined,
+    turnedAway: () => undefined,
   });
   await peers.apply(withPort(taken));
   expect(warn).toHaveBeenCalledTimes(1);
@@ -56,6 +57,7 @@ test('a node that is heard but accepts no connection is an alarm, until it does'
         heard: () => heard as unknown as PeerRuntime,
         handle: () => undefined,
         reached: () => undefined,
+        turnedAway: () => undefined,
       }),
   ) as [Peers, Peers];
   const codes = (state: string): readonly string[] => {

@@ -31,7 +31,7 @@ async function reloadWith(takeOver: ReloadPorts['takeOver']) {
       options,
       log,
       config: () => conf.value.config,
-      barrier: () => null,
+      admit: ({digest}) => ({way: digest === conf.value.config.digest ? 'use' : 'propose'}),
       takeOver,
       propose: () => true,
       proposal: () => undefined,

@@ -3,8 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {plainPlacement} from '../../../src/config/options/placement.ts';
-import {reloadBarrier} from '../../../src/engine/index.ts';
-import {freeze, web} from '../rig.ts';
+import {freeze, web, whyRefused} from '../rig.ts';
 import {configOf, node, Nodes} from './nodes.ts';
 
 const start = {verb: 'start', service: web} as const;
@@ -163,7 +162,7 @@ describe('a change of the topology', () => {
   it('adds instances to a running service, and is taken back only with one left', () => {
     const failover = configOf(null);
     const nodes = new Nodes(failover);
-    const barrier = () => reloadBarrier(nodes.desks.get(3)!.engine, failover);
+    const barrier = () => whyRefused(nodes.desks.get(3)!.engine, failover);
     nodes.reload(configOf([1, 2, 3]));
     expect(barrier()?.[0]).toContain('node1, node2');
     nodes.reload(configOf([1, 1, 3]));

@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {reloadBarrier, view} from '../../../src/engine/index.ts';
+import {view} from '../../../src/engine/index.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {fences} from '../fenced-pair.ts';
 import {
@@ -13,6 +13,7 @@ import {
   serviceConfig,
   startedHere,
   web,
+  whyRefused,
 } from '../rig.ts';
 import {naming} from '../../naming.ts';
 
@@ -81,7 +82,8 @@ describe('a node that is taken off the nodes of a service that it runs', () => {
     desk.probe('down');
     desk.finish('done');
     desk.probe('down');
-    desk.runUntil(1_000);
+    desk.runUntil(after.timing.deadMs);
+    desk.probe('down');
     expect(desk.state()).toBe('STARTING');
   });
 
@@ -111,25 +113,25 @@ describe('a node that is taken out of the cluster', () => {
   it('must have left, or be known to be out: else what it runs would be started beside it', () => {
     const desks = [new Desk(before), new Desk(before, {node: node2})] as const;
     const [one, two] = desks;
-    expect(reloadBarrier(one.engine, alone)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toBeNull();
     const facts = new Map([[web, {...startedHere, owner: false, holder: node2}]]);
-    expect(reloadBarrier(new Desk(before, {facts}).engine, alone)).not.toBeNull();
+    expect(whyRefused(new Desk(before, {facts}).engine, alone)).not.toBeNull();
     run(desks, 6_000);
-    expect(reloadBarrier(one.engine, before)).toBeNull();
-    expect(reloadBarrier(one.engine, alone)).toEqual([
+    expect(whyRefused(one.engine, before)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toEqual([
       naming('node2 (alive)'),
       naming('node2', 'ha daemon stop'),
     ]);
     one.runUntil(20_000);
-    expect(reloadBarrier(one.engine, alone)?.[1]).toContain('ha confirm-dead node2');
+    expect(whyRefused(one.engine, alone)?.[1]).toContain('ha confirm-dead node2');
     one.command({verb: 'confirm-dead', node: node2});
-    expect(reloadBarrier(one.engine, alone)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toBeNull();
     two.runUntil(20_000);
     run(desks, 2_000);
     two.probe('down');
     two.command({verb: 'shutdown', keep: false, keepMs: 0});
     run(desks, 1_000);
-    expect(reloadBarrier(one.engine, alone)).toBeNull();
+    expect(whyRefused(one.engine, alone)).toBeNull();
   });
 
   it('leaves nobody waiting for its fencing', () => {

@@ -14,7 +14,8 @@ import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {LineSplitter} from '../line-splitter.ts';
 import {lineBytesMax, type ReplyLine, type Request} from '../types.ts';
-import {findPath, largePing, padding, smallPing, type Path, type PeerAddress} from './peer-path.ts';
+import {findPath, largePing, padding, smallPing, unknownHere} from './peer-path.ts';
+import type {Path, PeerAddress} from './peer-path.ts';
 import type {PeerIdentity} from './peer-tls.ts';
 import type {Reply} from './session.ts';
 
@@ -28,11 +29,14 @@ export interface PeerClientOptions {
   addresses(): readonly PeerAddress[];
   /**
    * What the heartbeats say. `starting`: the first one is awaited or has just arrived, so the
-   * address or the port may be usable in a moment.
+   * address or the port may be usable in a moment. `sought`: it is not heard, but its answer is
+   * urgent.
    */
-  presence(): 'starting' | 'heard' | 'absent';
+  presence(): 'starting' | 'heard' | 'sought' | 'absent';
   /** Called after each new connection, the first one included. */
   readonly onConnected: () => void;
+  /** Called each time that a daemon there refuses the name or the key of this node. */
+  readonly onTurnedAway?: () => void;
 }
 
 export interface PeerLimits {
@@ -248,6 +252,7 @@ export class PeerClient {
       this.#consider(found, sinceMs, keyId);
       return;
     }
+    if (found.includes(unknownHere)) this.#options.onTurnedAway?.();
     if (this.#needsPath()) this.#trouble = {why: found, sinceMs};
     this.#backOffMs = Math.min(Math.max(first, 2 * this.#backOffMs), last);
     this.#retryAtMs = performance.now() + this.#backOffMs;

@@ -49,6 +49,8 @@ export function isLargePing({op, actor}: Request): boolean {
   return op === largePing.op && actor === largePing.actor;
 }
 
+export const unknownHere = 'the daemon there does not know this node or its key';
+
 /** Each address is tried this long after the one before it, whether that has ended or not. */
 const headStartMs = 100;
 
@@ -150,5 +152,6 @@ function inWords({code, message}: NodeJS.ErrnoException): string {
   if (code === 'ECONNREFUSED') return 'no daemon listens on this address (ECONNREFUSED)';
   if (code === 'EHOSTUNREACH') return 'no host answers at this address (EHOSTUNREACH)';
   if (code === 'ENETUNREACH') return 'there is no route to this address (ENETUNREACH)';
+  if (code === 'ERR_SSL_TLSV1_ALERT_UNKNOWN_PSK_IDENTITY') return unknownHere;
   return message.trim();
 }

@@ -1,0 +1,142 @@
+/**
+ * Says which protection the services lose by a change. Both configurations are measured in the same
+ * way, mostly by what the judge could prove with them, and each measure that falls is a loss.
+ */
+
+import type {NodeName} from '../../base/common/ids.ts';
+import {someOf} from '../../base/common/plural.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
+import {renamesBetween} from '../service/renames.ts';
+import {serviceClasses} from '../types.ts';
+import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
+import {leasedResources, reachOf, resetBarrier} from './guard.ts';
+import {mainNodes} from './sites.ts';
+import {proofsOf, takeoverOf} from './takeover.ts';
+
+/** By the text that names its loss: how much there is of a protection. */
+type Measures = ReadonlyMap<string, number>;
+type Measure = readonly [loss: string, amount: number | boolean];
+
+const measures = (all: readonly Measure[]): Measures =>
+  new Map(all.map(([loss, amount]) => [loss, Number(amount)]));
+
+/** One line for each loss, with the services that it concerns. */
+export function lostProtection(before: ClusterConfig, after: ClusterConfig): readonly string[] {
+  const oldNames = new Map(renamesBetween(before, after).map(({from, to}) => [to, from]));
+  const old = new Map(before.services.map((service) => [service.name, service]));
+  // The proofs depend on few keys of a service, and there may be a thousand services.
+  const known = new Map<string, readonly string[]>();
+  const losses = after.services.flatMap((now) => {
+    const was = old.get(oldNames.get(now.name) ?? now.name);
+    if (was === undefined) return [];
+    const stay = was.nodes.filter((node) => now.nodes.includes(node));
+    const keys = [was, now].map((one) => [
+      one.serviceClass,
+      one.orchestrate,
+      one.nodes,
+      one.drpnodes,
+    ]);
+    const key = JSON.stringify(keys);
+    if (!known.has(key))
+      known.set(key, fallen(ofCluster(before, was, stay), ofCluster(after, now, stay)));
+    const isWeaker = rankOf(now) < rankOf(was);
+    return [
+      ...(isWeaker ? [`the class falls from ${was.serviceClass} to ${now.serviceClass}`] : []),
+      ...known.get(key)!,
+      ...fallen(ofChecks(was), ofChecks(now)),
+    ].map((loss) => ({loss, name: now.name}));
+  });
+  return [...Map.groupBy(losses, ({loss}) => loss)].map(
+    ([loss, all]) => `less protection for ${someOf(all.map(({name}) => name))}: ${loss}`,
+  );
+}
+
+const rankOf = ({serviceClass}: ServiceConfig): number => serviceClasses.indexOf(serviceClass);
+
+/** What only one side measures is not lost: it has gone with its resource, or is not needed. */
+function fallen(before: Measures, after: Measures): readonly string[] {
+  return [...before].filter(([loss, was]) => (after.get(loss) ?? was) < was).map(([loss]) => loss);
+}
+
+/** `stay`: the nodes that the service has before and after. */
+function ofCluster(
+  config: ClusterConfig,
+  service: ServiceConfig,
+  stay: readonly NodeName[],
+): Measures {
+  const {links, disks, pings} = config;
+  const nodes = mainNodes(service);
+  const {serviceClass, orchestrate} = service;
+  const takesOver = orchestrate === 'ha' && takeoverOf(config, serviceClass, {nodes}).possible;
+  const takeover = ['no node takes over automatically', takesOver] as const;
+  if (nodes.length < 2) return measures([takeover]);
+  const needsProof = proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
+  return measures([
+    takeover,
+    ['one broken link makes a living node look dead', links.length + disks.length > 1],
+    ...only(disks.length > 0, ['the nodes have no second network link', links.length > 1]),
+    ['a node has no ping targets', stay.every((node) => pings.has(node))],
+    ...(needsProof ? ofProofs(config, service, stay) : []),
+  ]);
+}
+
+const quorumPolicies = [undefined, 'freeze', 'stop', 'self-fence'];
+
+function ofProofs(
+  config: ClusterConfig,
+  service: ServiceConfig,
+  stay: readonly NodeName[],
+): readonly Measure[] {
+  const {disks, arbiter, quorum, fences, watchdogs} = config;
+  const proofs = proofsOf(config, {nodes: mainNodes(service)});
+  const hasLease = proofs.has('P2') || proofs.has('P3');
+  const leaseMedia = disks.length + (arbiter === null ? 0 : 1);
+  const ofNodes = stay.flatMap((node): readonly Measure[] => {
+    const devices = fences.filter((one) => one.node === node);
+    const isVerified = devices.every(({method}) => method.kind === 'agent' || method.status);
+    const mode = watchdogs.get(node)?.mode;
+    return [
+      [`${node} loses a fence device`, devices.length],
+      ...only(devices.length > 0, [`the fencing of ${node} is not verified`, isVerified]),
+      ...only(hasLease, [`the guard may not reset ${node}`, resetBarrier(config, node) === null]),
+      ...only(mode !== undefined, [`${node} may run without its watchdog`, mode === 'required']),
+    ];
+  });
+  return [
+    ['no fencing proves that a silent node is off', proofs.has('P4')],
+    ['no lease proves that a silent node has stopped', hasLease],
+    ...only(service.serviceClass === 'data', [
+      'no watchdog proves that a silent node was reset',
+      proofs.has('P3'),
+    ]),
+    ...only(hasLease, ['fewer disks and witnesses keep the lease', leaseMedia]),
+    ['no_quorum is weaker', quorumPolicies.indexOf(quorum?.policy)],
+    ['a failed stop waits for an operator', config.stopFailed === 'fence'],
+    ...ofNodes,
+  ];
+}
+
+const only = (applies: boolean, measure: Measure): readonly Measure[] => (applies ? [measure] : []);
+
+function ofChecks(service: ServiceConfig): Measures {
+  const {monitorMs, monitorActions, track, trackChecks = [], resources} = service;
+  const leased = leasedResources(service);
+  const enabled = resources.filter(({disabled}) => !disabled);
+  const isAnyNamed = resources.some(({monitor}) => monitor);
+  const isVital = ({monitor, optional}: ResourceConfig): boolean =>
+    isAnyNamed ? monitor : !optional;
+  return measures([
+    ['nothing checks it while it runs', monitorMs > 0],
+    ['a failed check has no effect', monitorActions[0] !== 'none'],
+    ['it does not follow its clients', track !== undefined],
+    ['a [track#N] check is gone', trackChecks.length],
+    ...enabled.map((one): Measure => [`${one.rid} has no check`, hasCheck(one)]),
+    ...enabled.map((one): Measure => [`a failure of ${one.rid} moves nothing`, isVital(one)]),
+    ...leased.map((one): Measure => [`the guard can not end ${one.rid}`, reachOf(one) !== 'never']),
+  ]);
+}
+
+function hasCheck(resource: ResourceConfig): boolean {
+  if ('check' in resource) return resource.check !== null;
+  return !('probe' in resource) || resource.probe !== 'none';
+}
