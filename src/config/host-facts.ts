@@ -132,6 +132,8 @@ export interface HostFacts {
   readonly stored?: ReadonlyMap<string, StoredFact>;
   /** Resource agents by `PROVIDER/NAME`. Absent: not checked. */
   readonly agents?: ReadonlyMap<string, AgentFact>;
+  /** What the paths and host names of things resolve to. Absent: not checked. */
+  readonly aliases?: ReadonlyMap<string, readonly string[]>;
   /** The host name. Absent: the same as the node name. */
   readonly hostName?: string;
   /**

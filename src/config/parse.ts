@@ -24,12 +24,13 @@ import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
 import type {ClusterConfig} from './types.ts';
+import {checkClaims, namesToResolve} from './service/claims.ts';
 import {clusterFile} from './service/service-names.ts';
 import {collectFindings} from './findings/collect.ts';
 
 /**
  * Checks all files, and returns their findings. The result has a config only if no finding is an
- * error.
+ * error, apart from a thing that is claimed twice.
  */
 export function parseConfig(files: ConfigFiles): ConfigOutcome {
   const {report, list} = collectFindings();
@@ -52,10 +53,17 @@ export function parseConfig(files: ConfigFiles): ConfigOutcome {
   checkAlerts(draft.config.alerts ?? [], services, report);
   const inequalities = checkSafety(draft, report);
   checkHost(whole, files, report);
-  const findings = list();
-  const refused = findings.some((finding) => finding.severity === 'error');
-  const config = refused ? null : deepFreeze({...draft.config, ...folderSumsOf(files)});
-  return {config, findings, inequalities};
+  const refused = list().some((finding) => finding.severity === 'error');
+  const config = {...draft.config, ...folderSumsOf(files), ...aliasesOf(files)};
+  // It comes last, so that a flood of these errors can not hide one that refuses the files.
+  checkClaims(config, report);
+  return {config: refused ? null : deepFreeze(config), findings: list(), inequalities};
+}
+
+function aliasesOf({facts: {nodeName, aliases}}: ConfigFiles): Pick<ClusterConfig, 'aliases'> {
+  return aliases === undefined || aliases.size === 0
+    ? {}
+    : {aliases: {node: nodeName, names: aliases}};
 }
 
 function folderSumsOf({texts}: ConfigFiles): Pick<ClusterConfig, 'folderSums'> {
@@ -72,6 +80,8 @@ function folderSumsOf({texts}: ConfigFiles): Pick<ClusterConfig, 'folderSums'> {
 export interface NamedPaths {
   /** Paths whose permissions are checked, because other users must not be able to change them. */
   readonly deciding: readonly string[];
+  /** Paths and host names of the things that resources claim. */
+  readonly things: readonly string[];
   /** Devices of this node's disk heartbeats. */
   readonly devices: readonly string[];
   /** Scripts, commands and launchers of this node's services, and their folders. */
@@ -101,6 +111,7 @@ export interface NamedPaths {
 }
 
 const noPaths: Omit<NamedPaths, 'deciding'> = {
+  things: [],
   devices: [],
   scripts: [],
   programs: [],
@@ -138,6 +149,7 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
   const arrayPrograms = config.arrays.flatMap(arrayProgram);
   return {
     ...named,
+    things: namesToResolve(config),
     devices: [...new Set(devices)],
     scripts: [
       ...new Set([...needs.flatMap(({scripts}) => scripts), ...services.flatMap(serviceTriggers)]),

@@ -10,6 +10,7 @@ import type {Place} from './findings/place.ts';
 import type {Trigger} from './declare/base.ts';
 import type {FailbackConfig} from './options/failback.ts';
 import type {Placement} from './options/placement.ts';
+import type {Aliases} from '../drivers/things.ts';
 import type {ResourceConfig} from '../drivers/types.ts';
 import type {RoleCommands} from './options/role-commands.ts';
 import type {TrackCheck} from './options/track-checks.ts';
@@ -384,6 +385,8 @@ export interface ClusterConfig extends ClusterSettings {
   readonly services: readonly ServiceConfig[];
   /** Maps a service to the checksum of its `NAME.d` on this node, when the files were read. */
   readonly folderSums?: ReadonlyMap<string, string>;
+  /** Absent if the reader has resolved no name. Nodes need not agree on it. */
+  readonly aliases?: Aliases;
   /** The watchdog settings by node. Nodes with `mode = off` have no entry. */
   readonly watchdogs: ReadonlyMap<NodeName, WatchdogConfig>;
   /** The fence devices, by node and level. */

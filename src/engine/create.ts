@@ -2,6 +2,7 @@
  * Creates a new engine. At first it knows nothing about the other nodes, and probes all services.
  */
 
+import {contestsIn} from '../config/service/claims.ts';
 import {fromText} from '../config/as-text.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
@@ -104,6 +105,7 @@ export function buildEngine(options: EngineOptions): Engine {
     judgedAny: false,
     readyNewsCount: 0,
     alarms: new Map(),
+    contests: contestsIn(config),
     out: [],
     // Spreads come last: V8 adds each field after a spread one by one, and reads it more slowly.
     ...nothingSaid,

@@ -4,6 +4,7 @@
  * only opened again if they have changed.
  */
 
+import {contestsIn} from '../config/service/claims.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
@@ -33,6 +34,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   if (config.digest !== before.digest) endLongLease(engine);
   engine.rightsLeft = rightsLeft(engine);
   engine.config = config;
+  engine.contests = contestsIn(config);
   if (mediaKey(before) !== mediaKey(config)) {
     engine.media = createMedia(config, engine.nowMs);
     engine.viewSinceMs = engine.nowMs;

@@ -47,6 +47,7 @@ const startRules: readonly Rule[] = [
   'fits',
   'peersOut',
   'informed',
+  'unrivalled',
   'awake',
   'copyWhole',
   'entitled',
@@ -57,10 +58,19 @@ const startRules: readonly Rule[] = [
 
 /** What each permit needs. `issuePermit` demands the same of the request that it is given. */
 export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
-  service: [...startRules, 'acknowledged', 'armed', 'room'],
-  resume: ['untaken', 'renewed', 'unchanged'],
-  repair: ['configured', 'unfrozen', 'alone', 'peersProbed', 'vouched', 'entitled', 'due'],
-  part: ['configured', 'alone', 'vouched', 'entitled'],
+  service: [...startRules, 'acknowledged', 'rivalsYield', 'armed', 'room'],
+  resume: ['untaken', 'renewed', 'unchanged', 'unshared'],
+  repair: [
+    'configured',
+    'unfrozen',
+    'alone',
+    'peersProbed',
+    'vouched',
+    'unshared',
+    'entitled',
+    'due',
+  ],
+  part: ['configured', 'alone', 'vouched', 'unshared', 'entitled'],
   // Standby resources may be up on every node, so they need no ownership.
   standby: ['configured'],
 };
@@ -174,7 +184,7 @@ export const serviceMachine = setup({
       on: {
         'propose': [
           {...permits('service'), target: 'STARTING'},
-          // Only one of its last three rules has failed. There is no timeout for them.
+          // Only one of its last rules has failed. There is no timeout for them.
           {guard: passes(startRules)},
           {target: 'STOPPED'},
         ],

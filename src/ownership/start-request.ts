@@ -19,6 +19,7 @@ import {instanceAcknowledged, passOthers} from './instance.ts';
 import {staleCopy} from './copies.ts';
 import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
 import {uninformed} from './listening.ts';
+import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {unlearnedOrders} from './orders-rule.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
@@ -35,6 +36,9 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   probed: ({service}) => owedLook(service),
   peersOut,
   informed: ({engine, service}) => uninformed(engine, service),
+  unrivalled,
+  rivalsYield,
+  unshared,
   alone,
   peersProbed: ({engine, service}) =>
     firstOfLiving(engine, service, (peer) => awaitedLook(engine, service, peer)),

@@ -4,6 +4,7 @@
  */
 
 import type {Alarm} from '../base/common/problem-codes.ts';
+import type {Contests} from '../config/service/rivals.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import type {ServiceEvent, ServiceIntent} from '../fsm/types.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
@@ -90,6 +91,8 @@ interface LeaveOrder {
 export interface Engine {
   /** The configuration in force. */
   config: ClusterConfig;
+  /** The things that two of its services claim. */
+  contests: Contests;
   readonly change: ChangeRuntime;
   readonly node: NodeName;
   readonly hash: number;

@@ -472,8 +472,8 @@ describe('each finding', () => {
 
   it('of the table has a row here, or belongs to the reader, the editor or the limit', () => {
     const names = ['FILE_UNREADABLE', 'NOT_UTF8', 'NO_SUCH_LINE', 'NO_SUCH_KEY', 'MORE_FINDINGS'];
-    // test/forecast/guard-check.test.ts has the codes of the guard.
-    const codes = Object.keys(configCodes).filter((code) => !code.startsWith('HA_CONF_GUARD_'));
+    // test/forecast/guard-check.test.ts has the codes of the guard, claims.test.ts the other one.
+    const codes = Object.keys(configCodes).filter((code) => !/_GUARD_|_CLAIMED_TWICE/.test(code));
     const covered = [...rows.map(({code}) => code), ...names.map((name) => `HA_CONF_${name}`)];
     expect(codes.filter((code) => !covered.includes(code))).toEqual([]);
   });

@@ -96,6 +96,7 @@ describe('the paths that the host is asked about', () => {
         '/etc/ha/old.d/S1a',
         '/opt/web/ctl',
       ],
+      things: [],
       devices: ['/dev/b', '/dev/mapper/14f504e46494c45526967724d32682d553243692d4f336a4c'],
       scripts: [
         '/etc/opensvc/p26.opensvc.com.cluster',
@@ -118,6 +119,7 @@ describe('the paths that the host is asked about', () => {
     });
     expect(namedPaths(filesOf(texts, {nodeName: 'node3'}))).toEqual({
       deciding: ownFiles,
+      things: [],
       devices: [],
       scripts: [],
       programs: [],

@@ -62,7 +62,7 @@ function sourceWithExample(): string {
     if (existsSync(path)) {
       const list = readFileSync(path, 'utf8');
       const [row, ...imports] = lines.toReversed();
-      const opening = /^(?:export )?const (?:resourceTypes|files) = .*/m;
+      const opening = /^(?:export )?const (?:resourceTypes =|files =|rows:) .*/m;
       writeFileSync(path, list.replace(opening, [...imports, '$&', row].join('\n')));
     } else {
       mkdirSync(dirname(path), {recursive: true});

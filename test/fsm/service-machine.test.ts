@@ -329,14 +329,20 @@ describe('the service machine', () => {
     'probed',
     'fits',
     'peersOut',
+    'unrivalled',
     'awake',
     'copyWhole',
   ] as const;
   const ready = [...toStart, 'entitled', 'steady', 'undamped', 'first'] as const;
-  const ofPart = ['configured', 'alone', 'vouched', 'entitled'] as const;
+  const ofPart = ['configured', 'alone', 'vouched', 'unshared', 'entitled'] as const;
 
   it.each([
-    ['START_READY', 'propose', 'service', [...ready, 'acknowledged', 'armed', 'room']],
+    [
+      'START_READY',
+      'propose',
+      'service',
+      [...ready, 'acknowledged', 'rivalsYield', 'armed', 'room'],
+    ],
     ['STARTED', 'repair', 'repair', [...ofPart, 'unfrozen', 'peersProbed', 'due']],
     ['STARTED', 'start.part', 'part', ofPart],
     ['FROZEN_START', 'start.part', 'part', ofPart],

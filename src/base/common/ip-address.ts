@@ -141,3 +141,15 @@ function shortest(groups: readonly number[]): string {
   const head = hex.slice(0, best.from).join(':');
   return `${head}::${hex.slice(best.from + best.length).join(':')}`;
 }
+
+/** Returns the first address in /etc/hosts that has this name (hosts(5)). */
+export function addressInHosts(text: string, name: string): IpAddress | null {
+  const wanted = name.toLowerCase();
+  for (const line of text.split('\n')) {
+    const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
+    if (!names.some((one) => one.toLowerCase() === wanted)) continue;
+    const parsed = parseAddress(address);
+    if (parsed !== null) return parsed;
+  }
+  return null;
+}

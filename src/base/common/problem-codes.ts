@@ -32,6 +32,7 @@ interface Meaning {
 /** What a daemon raises. How bad DOWN and STOP_FAILED are now follows from the service's states. */
 export const alarms = {
   ARBITER_FAILED: {severity: 'warning', reason: 'arbiter-lost', about: 'cluster', ends: 'arbiter'},
+  CLAIMED_TWICE: {severity: 'critical', reason: 'claimed-twice', about: 'cluster'},
   CLIENTS_CUT_OFF: {severity: 'critical', reason: 'clients-cut-off', ends: 'run'},
   COMMITS_WAITING: {severity: 'critical', reason: 'commits-waiting', ends: 'run'},
   CONFIG_FORMER: {severity: 'warning'},

@@ -38,6 +38,7 @@ export const reasons = {
     'the service can not be probed; it counts as stopped, because the machine was rebooted',
   // Reasons to wait or to refuse a start.
   'peer-runs-it': 'another node runs the service or is starting it',
+  'claimed-twice': 'another service claims the same thing, such as a disk, and may hold it',
   'unacknowledged': 'another node is alive, but has not acknowledged this start yet',
   'peer-alive': 'the other node is alive',
   'peer-unheard': 'another node has sent no heartbeat since this daemon started',

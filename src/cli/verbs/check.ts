@@ -52,8 +52,8 @@ export async function check(invocation: Invocation): Promise<number> {
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
   const failing = failingProofs(view);
+  const valid = config !== null && loaded.findings.every(({severity}) => severity !== 'error');
   if (flags['json'] === true) {
-    const valid = config !== null;
     const judged = {
       directory: paths.conf,
       valid,
@@ -65,7 +65,7 @@ export async function check(invocation: Invocation): Promise<number> {
       failing,
     };
     printJson(world, {...judged, ...line});
-  } else if (line === null) {
+  } else if (line === null || !valid) {
     printLines(world, [
       ...findingLines(paths.conf, findings),
       ...differenceLines(differences),
@@ -85,7 +85,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...nextLines(line.services, {all, valid: true}),
     ]);
   }
-  return config === null ? exitCodes.configuration : exitCodes.done;
+  return valid ? exitCodes.done : exitCodes.configuration;
 }
 
 /** If there is no configuration, but one of OpenHA or OpenSVC, the hint is to import that. */

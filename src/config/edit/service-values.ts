@@ -107,7 +107,7 @@ export function newErrors(before: ConfigOutcome, after: ConfigOutcome): readonly
  */
 export function newFindings(before: ConfigOutcome, after: ConfigOutcome): readonly Finding[] {
   const name = ({code, file, message}: Finding): string =>
-    `${code}\n${file}\n${message.replaceAll(/\bline \d+/g, 'line')}`;
+    `${code}\n${file}\n${message.replaceAll(/\bline \d+|:\d+(?=\))/g, 'line')}`;
   const known = new Set(before.findings.map(name));
   return after.findings.filter((finding) => !known.has(name(finding)));
 }

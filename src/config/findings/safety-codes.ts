@@ -3,6 +3,11 @@
 import {error, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
+  HA_CONF_CLAIMED_TWICE: error(
+    'Two sections claim one thing, such as an address, a device or a port. Files that are in ' +
+      'force already stay so, with an alarm.',
+    'Give each service its own, or remove one of the two sections.',
+  ),
   HA_CONF_CLONE: error(
     'A service with topology = flex has a resource or a key that needs a single active node.',
     'Move the resource to a failover service, or remove the key.',

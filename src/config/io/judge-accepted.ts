@@ -12,6 +12,7 @@ import type {ConfigFiles} from '../config-files.ts';
 import {unknownHost, type HostFacts} from '../host-facts.ts';
 import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
+import {aliasFacts} from './aliases.ts';
 import {mapBounded} from './bounded.ts';
 import {deviceFact} from './host.ts';
 import {platform} from '../../base/os/platform.ts';
@@ -36,11 +37,13 @@ export async function judgeAccepted({
   const host = {hostName: hostname(), platform, scripts};
   const facts: HostFacts = {...unknownHost(nodeName), ...host};
   const devices = new Map<string, {readonly blockBytes: number; readonly bytes: number} | null>();
-  await mapBounded(namedPaths({texts, directory, facts}).devices, parallelMax, async (path) => {
+  const paths = namedPaths({texts, directory, facts});
+  await mapBounded(paths.devices, parallelMax, async (path) => {
     const fact = await Deadline.in(deadlineMs).race(deviceFact(path));
     // The slots did fit. A disk that is away may have no size, which its heartbeat reports.
     if (fact !== undefined) devices.set(path, fact && {...fact, bytes: Infinity});
   });
-  const files = {texts, directory, facts: {...facts, devices}};
+  const aliases = await aliasFacts(paths.things, deadlineMs);
+  const files = {texts, directory, facts: {...facts, devices, aliases}};
   return {...parseConfig(files), files};
 }

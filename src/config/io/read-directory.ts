@@ -17,6 +17,7 @@ import {namedPaths, parseConfig, type NamedPaths} from '../parse.ts';
 import {serviceOfFile, clusterFile, isConfigFile} from '../service/service-names.ts';
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
+import {aliasFacts} from './aliases.ts';
 import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
 import {devdRules} from './devd-rules.ts';
 import {decodeText} from './decode-text.ts';
@@ -400,6 +401,7 @@ async function readFacts(
     scripts,
     programs,
     texts,
+    aliases: await aliasFacts(paths.things, deadlineMs),
     ...(await readDevdFacts(paths, deadlineMs)),
     stored: await storedFacts(stored, {deadlineMs, parallelMax}),
     ...(await readAgentFacts(paths, {deadlineMs, asksAgents})),

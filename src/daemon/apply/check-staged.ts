@@ -1,6 +1,7 @@
 /** Checks the files as a reload on this node would, with the staged files in place of the old. */
 
 import {lstat, readdir} from 'node:fs/promises';
+import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';
 import type {ClusterConfig} from '../../config/types.ts';
@@ -58,9 +59,13 @@ async function checkWith(
   if (!read.ok) return err(refusal('HA_APPLY_INVALID', ...read.error.lines));
   const {config, findings} = read.value;
   const plain = (line: string): string => line.replaceAll(staged.root, directory);
-  if (config === null) {
-    const errors = findings.filter(({severity}) => severity === 'error').slice(0, errorsShown);
-    return err(refusal('HA_APPLY_INVALID', ...errors.map(findingLine).map(plain)));
+  const errors =
+    config === null
+      ? findings.filter(({severity}) => severity === 'error')
+      : newDoubleClaims(ports.config(), config, findings);
+  if (config === null || errors.length > 0) {
+    const lines = errors.slice(0, errorsShown).map(findingLine);
+    return err(refusal('HA_APPLY_INVALID', ...lines.map(plain)));
   }
   const {name} = ports.config();
   if (config.name !== name) return err(refusal('HA_APPLY_INVALID', otherName(name, config.name)));

@@ -8,6 +8,7 @@
 import {performance} from 'node:perf_hooks';
 import {setTimeout as delay} from 'node:timers/promises';
 import type {Finding} from '../../config/findings/place.ts';
+import {newDoubleClaims} from '../../config/service/claims.ts';
 import {lostProtection} from '../../config/times/protection.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
@@ -16,7 +17,7 @@ import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {levelsOf, warningLines} from '../log/findings-text.ts';
+import {findingLine, levelsOf, warningLines} from '../log/findings-text.ts';
 import type {Log} from '../log/log.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {StartConf} from '../files/former-files.ts';
@@ -177,6 +178,8 @@ export class Reload {
       const named = [found, 'To rename a cluster, stop all its daemons first.'];
       return this.#refuse(actor, {exit: exitCodes.configuration, lines: named});
     }
+    const twice = newDoubleClaims(inForce(), config, findings).map(findingLine);
+    if (twice.length > 0) return this.#refuse(actor, {exit: exitCodes.configuration, lines: twice});
     const admission = admit(config);
     if (admission.way === 'refuse')
       return this.#refuse(actor, {exit: exitCodes.unsafe, lines: admission.lines});

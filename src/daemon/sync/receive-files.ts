@@ -4,6 +4,7 @@
  * not affected.
  */
 
+import {newDoubleClaims} from '../../config/service/claims.ts';
 import {err, messageOf, ok, type Result} from '../../base/common/result.ts';
 import {
   changedMsOf,
@@ -157,8 +158,9 @@ async function judge(bundle: Bundle, {from, context}: Around): Promise<Result<Ju
   const read = await readInChild({directory, nodeName: node, bundle});
   if (!read.ok) return err(['refused: the old files are kept:', ...read.error.lines].join('\n  '));
   const {config, findings} = read.value;
-  if (config === null) {
-    const lines = errorsFirst(findings).slice(0, findingsShown).map(findingLine);
+  const errors = config === null ? findings : newDoubleClaims(ports.config(), config, findings);
+  if (config === null || errors.length > 0) {
+    const lines = errorsFirst(errors).slice(0, findingsShown).map(findingLine);
     const heading = 'refused: the old files are kept, because the new files have errors:';
     return err([heading, ...lines].join('\n  '));
   }

@@ -8,7 +8,7 @@
  */
 
 import {readFile, rename, writeFile} from 'node:fs/promises';
-import {parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
+import {addressInHosts, parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {askServers, type Patience} from './name-servers.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
@@ -139,18 +139,6 @@ export class Names {
       // and only have to be resolved again after a restart of the daemon.
     }
   }
-}
-
-/** Returns the first address in /etc/hosts that has this name (hosts(5)). */
-export function addressInHosts(text: string, name: string): IpAddress | null {
-  const wanted = name.toLowerCase();
-  for (const line of text.split('\n')) {
-    const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
-    if (!names.some((one) => one.toLowerCase() === wanted)) continue;
-    const parsed = parseAddress(address);
-    if (parsed !== null) return parsed;
-  }
-  return null;
 }
 
 async function hostsFile(): Promise<string> {

@@ -4,6 +4,7 @@
  */
 
 import {tiesToChildren, tiesToParents} from '../../config/service/order.ts';
+import {isClusterWide, rivalriesOf} from '../../config/service/rivals.ts';
 import type {Placement} from '../../config/options/placement.ts';
 import {
   isByOrder,
@@ -122,6 +123,21 @@ export function unfitFor(
     `hard_anti_affinity forbids ${beside} on the same node, ` +
     `but ${beside} is ${stateOn(engine, beside, node)} on ${node}`
   );
+}
+
+/** Returns why another service that claims the same thing would hold a start on `node` back. */
+export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): string | null {
+  for (const rivalry of rivalriesOf(engine.contests, name)) {
+    const {own, theirs} = rivalry;
+    const meets = own.nodes.includes(node) && theirs.nodes.includes(node);
+    const nodes = isClusterWide(rivalry) ? theirs.service.nodes : meets ? [node] : [];
+    const rival = theirs.service.name;
+    const at = nodes.find((one) => activeStates.includes(presentState(engine, rival, one)));
+    if (at === undefined) continue;
+    const state = `is ${stateOn(engine, rival, at)} on ${at}`;
+    return `${rival} also claims ${own.thing.text}, and ${state}. To see the lines: ha check`;
+  }
+  return null;
 }
 
 /**
@@ -246,6 +262,10 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
   ]) {
     const relative = engine.byName.get(parent.name === name ? child.name : parent.name);
     if (relative !== undefined) markDirty(engine, relative);
+  }
+  for (const {theirs} of rivalriesOf(engine.contests, name)) {
+    const rival = engine.byName.get(theirs.service.name);
+    if (rival !== undefined) markDirty(engine, rival);
   }
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of engine.services) {

@@ -5,6 +5,8 @@
  * after some time, and after each start of the service.
  */
 
+import {isClusterWide, rivalriesOf} from '../../config/service/rivals.ts';
+import {upNode} from '../placement/relations.ts';
 import type {MonitorAction} from '../../config/types.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
@@ -133,6 +135,9 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
   if (isUnproven && (isDoubted || request.over.length > 0)) {
     const why = cause('resource-failed', `${detail}; ${foundText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+  } else if (isTakenByRival(engine, request) && tried.some(({optional}) => !optional)) {
+    const why = cause('claimed-twice', `${detail}; ${request.refusal!.cause.detail}`);
+    sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
     service.waiting = null;
     for (const {rid} of tried) countRestart(engine, service, rid);
@@ -153,6 +158,16 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     if (isEarly) service.waitUntilMs = againMs;
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
   }
+}
+
+/** If it waited instead, two broken rivals would wait for each other. */
+function isTakenByRival(engine: Engine, {service, refusal}: StartRequest): boolean {
+  if (refusal?.rule !== 'unshared') return false;
+  return [...rivalriesOf(engine.contests, service.config.name)].some(
+    (one) =>
+      isClusterWide(one) &&
+      (upNode(engine, one.theirs.service.name) ?? engine.node) !== engine.node,
+  );
 }
 
 const foundText =

@@ -17,6 +17,7 @@ import {
   isUpState,
   neededBy,
   placedNodes,
+  rivalFor,
   stateOn,
   unfitFor,
 } from '../placement/relations.ts';
@@ -199,8 +200,8 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
  * start.
  */
 function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
-  const skew = skewBarrier(engine, service, target);
-  if (skew !== null) return skew;
+  const why = skewBarrier(engine, service, target) ?? rivalFor(engine, service.config.name, target);
+  if (why !== null) return why;
   if (service.config.flex !== undefined) {
     const passed = passOthers({engine, service, reading: new Reading(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;

@@ -186,7 +186,7 @@ function refusalExit(reason: ReasonCode): number {
   // `journal-refused` means that the state directory can not be written. Report a plain failure.
   // The default, `noProof`, would wrongly suggest that fencing a node could help.
   if (reason === 'journal-refused' || reason === 'track-failed') return exitCodes.failed;
-  if (reason === 'enough-instances') return exitCodes.failed;
+  if (reason === 'enough-instances' || reason === 'claimed-twice') return exitCodes.failed;
   return reason.includes('frozen') ? exitCodes.frozen : exitCodes.noProof;
 }
 

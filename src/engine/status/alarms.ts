@@ -4,6 +4,8 @@
  */
 
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
+import {doubleText} from '../../config/service/claims.ts';
+import {rivalriesOf} from '../../config/service/rivals.ts';
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
@@ -106,6 +108,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     const down = downAlarm(engine, service, engine.alarms.has(key));
     if (down !== null) standing.set(key, down);
     addOfService(standing, engine, service);
+    addOfRivals(standing, engine, service);
     for (const alarm of [...healthAlarms(engine, service), ...roleAlarms(engine, service)]) {
       standing.set(`${alarm.code}/${service.config.name}`, alarm);
     }
@@ -199,6 +202,18 @@ function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: Ser
     const text = `${name} could not be stopped here and may still run`;
     const remedies = [`ha stop ${name}`, `ha clear ${name} --confirm-stopped`];
     standing.set(`stop/${name}`, {...alarmOf('STOP_FAILED', text, remedies), service: name});
+  }
+}
+
+/** Of two rivals the later name has the alarm. */
+function addOfRivals(standing: Map<string, Alarm>, engine: Engine, {config}: ServiceRuntime): void {
+  const {name} = config;
+  if (!engine.contests.has(name)) return;
+  for (const rivalry of rivalriesOf(engine.contests, name)) {
+    if (rivalry.theirs.service.name > name) continue;
+    const text = `${doubleText(rivalry)}; neither service starts while the other may hold it`;
+    standing.set(`twice/${name}`, {...alarmOf('CLAIMED_TWICE', text, ['ha check']), service: name});
+    return;
   }
 }
 

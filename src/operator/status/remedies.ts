@@ -65,6 +65,7 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   'config-partial': () => ['ha daemon reload'],
   'parent-down': () => ['ha status'],
   'affinity': () => ['ha status'],
+  'claimed-twice': checkConfig,
   'plan-impossible': checkConfig,
   'watchdog-required': ({service}) => ['ha check', `ha clear ${service}`],
   'watchdog-failed': checkConfig,

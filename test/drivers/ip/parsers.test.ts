@@ -4,7 +4,7 @@ import {findAddress, type Interface} from '../../../src/drivers/kit/network/inte
 import {parseIfconfig} from '../../../src/base/os/freebsd/network.ts';
 import {parseIpJson} from '../../../src/base/os/linux/parse-ip-json.ts';
 import {ipv6LineIn, parseIfInet6} from '../../../src/drivers/kit/network/read-interfaces.ts';
-import {addressInHosts} from '../../../src/drivers/ip/resolve.ts';
+import {addressInHosts} from '../../../src/base/common/ip-address.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 
 const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');

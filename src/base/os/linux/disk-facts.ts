@@ -78,6 +78,12 @@ export async function loopsOver(file: string): Promise<readonly Loop[]> {
   return loops;
 }
 
+/** The file of a loop device such as `loop0`. Null if it has none, or begins inside of it. */
+export async function fileOfLoop(name: string): Promise<string | null> {
+  const folder = `/sys/block/${name}/loop`;
+  return (await textOf(`${folder}/offset`)) === '0' ? textOf(`${folder}/backing_file`) : null;
+}
+
 async function blockNames(): Promise<readonly string[]> {
   return (await namesIn('/sys/block')).filter((name) => /^loop\d+$/.test(name));
 }
