@@ -16,6 +16,7 @@ import {serviceProcesses} from './service/processes.ts';
 import {serviceTriggers} from './service/triggers.ts';
 import {withTags} from './layers/tagged.ts';
 import type {Copier} from './copy/copier.ts';
+import {Evidence} from './layers/evidence.ts';
 import {TrackedDrivers} from './layers/tracked-driver.ts';
 import {actBetween, withTriggers, type Between} from './kit/triggers.ts';
 import {withReadyAction} from './layers/ready-action.ts';
@@ -97,6 +98,7 @@ function wrapped(
     }
   };
   const formers = new ChangedResources(ownDriver);
+  const evidence = host.groups && tracked && new Evidence(host, host.groups, tracked);
   let storage: ReturnType<typeof storageLayers> | undefined;
   const onStorage = (one: ResourceConfig): Driver => {
     try {
@@ -112,7 +114,8 @@ function wrapped(
     const driver = withTriggers(host, formers.watch(asking, resource), resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);
-    return guardedDriver(withTags(tracked?.track(whole, resource) ?? whole, resource), resource);
+    const held = tracked?.track(whole, resource) ?? whole;
+    return guardedDriver(withTags(evidence?.demand(held, resource) ?? held, resource), resource);
   };
 }
 

@@ -4,6 +4,7 @@
  * loads none of those, and needs it also for resources that an earlier release has saved.
  */
 
+import {clientInCommand, type Client} from '../base/common/clients.ts';
 import type {DiskSource} from '../base/common/disk-source.ts';
 import {familyOf, resourceFamilies, type ResourceFamily} from '../base/common/families.ts';
 import type {DataCopyResource, ResourceConfig, ResourceOf} from './types.ts';
@@ -32,6 +33,13 @@ interface ProgramTraits<Config> {
   readonly tracked?: 'start' | 'run';
   /** The one command of its start. It may only hand the work to systemd. */
   startCommand?(resource: Config): readonly string[] | null;
+  /**
+   * Set if its probe can say "down" while the work goes on: it runs a check of the user, or looks
+   * at a process that may be a client.
+   */
+  readonly mayHide?: true;
+  /** Set if its process stands for the work. Returns the client that its command names, if any. */
+  clientOf?(resource: Config): Client | null;
   /** Set if messages call its command a script. */
   readonly isScript?: true;
   /** Set if its commands get the name of the service, and may depend on it. */
@@ -91,6 +99,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   'script': {
     guardReach: 'cgroup',
     tracked: 'start',
+    mayHide: true,
     startCommand: ({script}) => [script, 'start'],
     isScript: true,
     isToldName: true,
@@ -153,18 +162,32 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   },
   'container.lxc': {guardReach: 'always', encloses: true},
   'container.image': {guardReach: 'always', provides: () => null},
-  'app.simple': {guardReach: 'always', tracked: 'start', isToldName: true, isKnownByService: true},
+  'app.simple': {
+    guardReach: 'always',
+    tracked: 'start',
+    mayHide: true,
+    clientOf: ({start}) => clientInCommand(start),
+    isToldName: true,
+    isKnownByService: true,
+  },
   'app': {
     guardReach: 'cgroup',
     tracked: 'start',
+    mayHide: true,
     startCommand: ({start}) => start,
     isScript: true,
     isToldName: true,
     keepsCopy: ({keepsCopy}) => keepsCopy === true,
   },
-  'app.ocf': {guardReach: 'cgroup', tracked: 'start', isToldName: true, mayBreak: true},
+  'app.ocf': {
+    guardReach: 'cgroup',
+    tracked: 'start',
+    mayHide: true,
+    isToldName: true,
+    mayBreak: true,
+  },
   'app.systemd': {guardReach: 'measured', mayBreak: true, thing: ({unit}) => unit},
-  'app.rc': {guardReach: 'cgroup', tracked: 'start'},
+  'app.rc': {guardReach: 'cgroup', tracked: 'start', mayHide: true},
   'app.postgresql': {
     guardReach: 'cgroup',
     tracked: 'start',

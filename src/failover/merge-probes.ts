@@ -86,6 +86,11 @@ function isMixed(asked: readonly ResourceProbe[], held: ReadonlySet<ResourceId>)
   return asked.some((probe) => isIn(probe, 'up')) && asked.some(isDown);
 }
 
+/** True if a resource that says "down" may still run. */
+export function isUnproven({resources}: ServiceProbe): boolean {
+  return resources.some((one) => one.unproven === true && countsAtAll(one));
+}
+
 /** False if the resource does not matter for the state of the service. */
 export function countsAtAll({neutral, state}: ResourceProbe): boolean {
   return neutral !== true && state !== 'n/a';

@@ -20,7 +20,7 @@ export type OutcomeCode =
   | 'busy'
   /** Another host has it, or had it last. */
   | 'held-elsewhere'
-  /** Another node may have it, and nothing proves that this node is off. */
+  /** Nothing proves that another node which may have it is off, or that its work has ended. */
   | 'no-proof'
   /** The data here is older than that of another node, or may be. */
   | 'outdated'

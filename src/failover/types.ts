@@ -6,6 +6,7 @@
 
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
+import type {Client} from '../base/common/clients.ts';
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {Hint} from '../base/common/hint.ts';
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
@@ -193,6 +194,11 @@ export interface ProbeOutcome {
    * everything that uses the resource must be stopped.
    */
   readonly unfit?: true;
+  /**
+   * True if the state is `down`, but the program may still run: it has processes left, or we have
+   * not held them. Only a stop that succeeds can then confirm its end.
+   */
+  readonly unproven?: true;
   /** True if one of its processes hangs in the kernel. The state is then `unknown`. */
   readonly lingering?: true;
   /** True if parts were added to the resource since its start, such as launchers. */
@@ -272,6 +278,8 @@ export interface DriverContext extends Grounds {
   readonly deadlineMs: number;
   /** Fires when the action is cancelled, the call times out or the daemon shuts down. */
   readonly signal: AbortSignal;
+  /** Set if the process of the resource was seen to be only a client. */
+  readonly client?: Client;
   /** Writes a line to the service's log. The line length is limited. */
   readonly log: (line: string) => void;
 }

@@ -5,6 +5,7 @@
 
 import {leasedResources, reachOf} from '../config/times/guard.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
+import {traitsOf} from '../drivers/traits.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {canSuspend} from './suspension.ts';
 import type {KillTargets, GuardOrder, GuardReport, Term} from './types.ts';
@@ -163,8 +164,7 @@ function mayChange(resource: ResourceConfig, killTarget: KillTarget | undefined)
   // Processes that were not seen in a cgroup may be the next time, and can then be frozen.
   const isRough =
     killTarget?.suspend === undefined && killTarget?.processes?.some((set) => 'marks' in set);
-  return (
-    reach === 'measured' ||
-    (reach === 'always' && (killTarget?.isWhole !== true || isRough === true))
-  );
+  // A wrapper may become a client at any time.
+  const isOpen = isRough === true || traitsOf(resource).mayHide === true;
+  return reach === 'measured' || (reach === 'always' && (killTarget?.isWhole !== true || isOpen));
 }

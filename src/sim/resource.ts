@@ -95,7 +95,7 @@ export class Resource {
   #entered: Entered[] = [];
   #unaskableUntilMs = -Infinity;
   #stoppedMs = Infinity;
-  /** `survived`: a stop script has exited and left it up. `hidden`: a probe then said "down". */
+  /** `survived`: a stop script has succeeded and left it up. `hidden`: a probe then said "down". */
   #afterStop: 'survived' | 'hidden' | null = null;
 
   constructor(clock: VirtualClock, behaviour: Behaviour, onChange: () => void) {
@@ -363,7 +363,7 @@ export class Resource {
 
   #end(process: Running, onExit: (exit: Exit) => void, exit: Exit): void {
     this.#processes.delete(process);
-    if (process.action === 'stop' && exit !== 'killed' && this.#up) this.#afterStop ??= 'survived';
+    if (process.action === 'stop' && exit === 'ok' && this.#up) this.#afterStop ??= 'survived';
     if (process.action === 'stop' && exit === 'ok') this.#stoppedMs = this.#clock.nowMs();
     this.#onChange();
     onExit(exit);

@@ -62,6 +62,7 @@ export class SimScripts implements WorkDriver {
       verifiable: true,
       detail: `status says ${state}`,
       ...(isShared && {shared: true}),
+      ...(state === 'down' && resource.up && resource.stoppedMs === Infinity && {unproven: true}),
     };
   }
 

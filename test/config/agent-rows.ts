@@ -137,6 +137,11 @@ export const agentRows = [
   {code: 'HA_CONF_OCF_DEPRECATED', texts: ocf('old = 1\n'), facts: agent(), at},
   {code: 'HA_CONF_OCF_TIMEOUT', texts: ocf('start_timeout = 20s\n'), facts: agent(), at},
   {code: 'HA_CONF_OCF_PROMOTABLE', texts: ocf(''), facts: agent('', promotable), at},
+  {
+    code: 'HA_CONF_CLIENT',
+    texts: service('[app#1]\ntype = simple\nstart = env A=1 docker run web\n'),
+    at: 'web.conf:5',
+  },
   {code: 'HA_CONF_UNIT_MISSING', texts: unit(), facts: units({load: 'not-found'}), at},
   {code: 'HA_CONF_UNIT_MASKED', texts: unit(), facts: units({load: 'masked'}), at},
   {code: 'HA_CONF_UNIT_ENABLED', texts: unit(), facts: units({file: 'enabled'}), at},

@@ -102,7 +102,9 @@ test('a kill target that throws is none', async () => {
 test('a type that the configuration calls out of reach has no kill target', () => {
   const {driverFor} = registry();
   const types = Object.keys(resourceTypes) as ResourceConfig['type'][];
-  const all = types.map((type) => ({...ip('192.0.2.10'), type}) as ResourceConfig);
+  const all = types.map(
+    (type) => ({...ip('192.0.2.10'), start: ['/opt/web'], type}) as ResourceConfig,
+  );
   const targeted = all.filter((one) => driverFor(one).killTarget !== undefined);
   expect(targeted.filter((one) => reachOf(one) === 'never').map(({type}) => type)).toEqual([]);
 });

@@ -54,6 +54,14 @@ describe('a service of rc.d', () => {
     expect((await askReady(await driver(script), nginx)).word).toBe(word);
   });
 
+  test.each([
+    ['nginx not running? (check /var/run/nginx.pid).', 'done'],
+    ['nginx does not answer', 'failed'],
+  ])('whose stop fails with "%s" is %s', async (said, kind) => {
+    const own = await driver(`echo '${said}'; exit 1`);
+    expect((await own.stop(nginx, contextFor(nginx))).kind).toBe(kind);
+  });
+
   test('is called with the verbs that do not ask rc.conf', async () => {
     const own = await driver(`echo "$*" >>${folder.path}/said; [ "$2" != onestop ]`);
     expect((await own.start(nginx, contextFor(nginx))).kind).toBe('done');

@@ -20,7 +20,8 @@ export interface Launchers {
 
 /** The launchers, or an error message (`fault`) if the folder can not be read. */
 export type LaunchersRead =
-  {readonly ok: true; readonly launchers: Launchers} | {readonly ok: false; readonly fault: string};
+  | {readonly ok: true; readonly launchers: Launchers}
+  | {readonly ok: false; readonly fault: string; readonly missing?: true};
 
 /** Maximum number of entries in the folder. If there are more, it is probably the wrong folder. */
 const entriesMax = 256;
@@ -45,7 +46,8 @@ async function read(folder: string): Promise<LaunchersRead> {
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
     const why = code === 'ENOENT' ? 'no such folder' : (code ?? String(error));
-    return {ok: false, fault: `${folder}: the launchers can not be read: ${why}`};
+    const fault = `${folder}: the launchers can not be read: ${why}`;
+    return {ok: false, fault, ...(code === 'ENOENT' && {missing: true})};
   }
 }
 

@@ -148,7 +148,7 @@ async function runHere(options: RunOptions): Promise<RunResult> {
     // could not be killed.
     return finish({kind: deadline.state() ?? 'timed-out', began: true, ended: false});
   } catch (error) {
-    return finish({kind: 'spawn-failed', fault: faultOf(options.argv, error)});
+    return finish(notSpawned(options.argv, error));
   } finally {
     deadline.close();
   }
@@ -296,7 +296,7 @@ async function supervise(
   const error = child.exit()?.error ?? null;
   if (error !== null) {
     for (const output of outputs) output.drop();
-    return {kind: 'spawn-failed', fault: faultOf(options.argv, error)};
+    return notSpawned(options.argv, error);
   }
   const ended = ending === 'exit' || (await endChild(child, options, graceMs));
   // Let the daemon exit even if this child can not be killed.
@@ -311,7 +311,7 @@ async function supervise(
   const {code, signal} = child.exit() ?? {code: null, signal: null};
   const unexecuted = options.group === undefined ? null : execError(code, stderr ?? '');
   if (unexecuted !== null) {
-    return {kind: 'spawn-failed', fault: faultOf(options.argv, {code: unexecuted})};
+    return notSpawned(options.argv, {code: unexecuted});
   }
   return {
     kind: ending === 'exit' ? (code === null ? 'signalled' : 'exited') : ending,
@@ -366,6 +366,12 @@ async function drain(outputs: readonly Listened[]): Promise<void> {
     const after = outputs.reduce((sum, output) => sum + output.buffer.totalBytes, 0);
     quietTurns = after === before ? quietTurns + 1 : 0;
   }
+}
+
+/** The file may have gone since it was checked. */
+function notSpawned(argv: readonly string[], error: unknown) {
+  const missing = (error as NodeJS.ErrnoException).code === 'ENOENT' && {missing: true as const};
+  return {kind: 'spawn-failed' as const, fault: faultOf(argv, error), ...missing};
 }
 
 function faultOf(argv: readonly string[], error: unknown): string {

@@ -45,6 +45,13 @@ export const agentCodes = {
       'For a primary and standbys write promotable = yes. For a single instance that works ' +
       'without promotion, as pgsql and mysql do, write unpromoted = yes.',
   },
+  HA_CONF_CLIENT: {
+    severity: 'warning',
+    sentence: 'A program with type = simple only tells another manager what to run.',
+    remedy:
+      'Use a type such as [container#N]. Or add a "stop" that ends the work, and exits with 0 ' +
+      'also if none runs, and a "check" that looks for it.',
+  },
   HA_CONF_HAST_FILE: {
     severity: 'warning',
     sentence: 'hast.conf is invalid, or does not define the HAST resource for this host.',

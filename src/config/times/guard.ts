@@ -19,7 +19,9 @@ export function needsCgroup(resource: ResourceConfig): boolean {
 }
 
 export function reachOf(resource: ResourceConfig): Reach {
-  const reach = resource.leftovers === 'keep' ? undefined : traitsOf(resource).guardReach;
+  const traits = traitsOf(resource);
+  const isBeyond = resource.leftovers === 'keep' || Boolean(traits.clientOf?.(resource));
+  const reach = isBeyond ? undefined : traits.guardReach;
   return reach === 'cgroup' ? 'measured' : (reach ?? 'never');
 }
 

@@ -75,7 +75,8 @@ async function killEach(
 
 function ended(told: readonly ProcessFacts[], isKilled: boolean): Untimed {
   if (told.length > 0) {
-    return {kind: 'done', detail: `${processesText(told)} ${isKilled ? 'killed' : 'ended'}`};
+    const detail = `${processesText(told)} ${isKilled ? 'killed' : 'ended'}`;
+    return {kind: 'done', ...(isKilled && {code: 'signalled'}), detail};
   }
   const detail = "all of the program's processes have already exited";
   return {kind: 'done', code: 'nothing-to-do', detail};

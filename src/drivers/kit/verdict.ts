@@ -40,7 +40,8 @@ export function verdictOf(program: string, result: Ran, table: CodeTable): Probe
   if (result.kind !== 'exited' || code === null) return unanswered(result, text);
   if (code === 0) return answer('up', text);
   if (code === 126 || code === 127) {
-    return answer('unknown', `${text} (the command was not found or not executable)`, 'not-run');
+    const detail = `${text} (the command was not found or not executable)`;
+    return {...answer('unknown', detail, 'not-run'), ...(code === 127 && {missing: true})};
   }
   if (usagePattern.test(`${result.stdout}\n${result.stderr}`)) {
     return answer('unknown', `${text}: the script does not support status`, 'unsupported');
@@ -64,12 +65,13 @@ export function verdictByCodes(
   const {kind, code} = result;
   if (kind !== 'exited' || code === null) return unanswered(result, text);
   const state = code === 126 || code === 127 ? undefined : codes.get(code);
-  return state === undefined
-    ? answer('unknown', `${text}: exit code ${code} is not listed in the key "retcodes"`, 'exited')
-    : answer(state, text);
+  if (state !== undefined) return answer(state, text);
+  const detail = `${text}: exit code ${code} is not listed in the key "retcodes"`;
+  return {...answer('unknown', detail, 'exited'), ...(code === 127 && {missing: true})};
 }
 
-function unanswered(result: RunResult, text: string): ProbeOutcome {
+/** The result of a probe whose command has no exit code. */
+export function unanswered(result: RunResult, text: string): ProbeOutcome {
   const outcome = answer('unknown', text, codeOf(result));
   return result.missing === true ? {...outcome, missing: true} : outcome;
 }

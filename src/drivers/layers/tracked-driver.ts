@@ -68,6 +68,11 @@ export class TrackedDrivers {
     await this.#groups.move(from, to);
   }
 
+  /** True if the cgroup has all that the start has left there. It counts them at the call. */
+  holdsAll(order: Order): Promise<boolean> {
+    return this.#trees.hasAll(keyOf(order), this.#pidsOf(order));
+  }
+
   track(driver: Driver, config: ResourceConfig): Driver {
     const isLeftAlone = config.leftovers === 'keep' || config.tags.includes('noaction');
     if (!isTracked(config) || isLeftAlone) return driver;
@@ -201,7 +206,7 @@ export class TrackedDrivers {
 
   async #isOrWasHeld(order: Order): Promise<boolean> {
     const was = this.#stoppedWhole.get(keyOf(order));
-    return (await this.#trees.hasAll(keyOf(order), this.#pidsOf(order))) || (await was) === true;
+    return (await this.holdsAll(order)) || (await was) === true;
   }
 
   #pidsOf(order: Order): readonly number[] {

@@ -6,6 +6,7 @@
  */
 
 import type {Cause} from '../../base/common/words.ts';
+import {isUnproven} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import {cause} from '../../state/emit.ts';
 import type {FailedStop, ServiceRuntime} from '../../state/service.ts';
@@ -22,7 +23,8 @@ const probeMs = 2_000;
 
 /** Call this with each probe of a service that is STOP_FAILED, unless a stop is running. */
 export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
-  if (probe.verifiable && probe.state === 'down' && !isStopUnconfirmed(engine, service)) {
+  const isDown = probe.verifiable && probe.state === 'down' && !isUnproven(probe);
+  if (isDown && !isStopUnconfirmed(engine, service)) {
     return endFailedStop(
       engine,
       service,

@@ -5,6 +5,7 @@
  * interrupted start, or completes an interrupted stop.
  */
 
+import {isUnproven} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -102,8 +103,9 @@ export function waitsForLeftover(service: ServiceRuntime): Cause | null {
 }
 
 /**
- * True if the service must be stopped after an interrupted action. There are three cases:
+ * True if the service must be stopped after an interrupted action. There are four cases:
  * - Some of its resources are up, and others are down.
+ * - The action was a stop, and nothing proves that the program has ended.
  * - This daemon has killed the scripts of the action, and the service can not be probed.
  * - This daemon has killed the scripts of a stop, and all resources are still up.
  */
@@ -111,7 +113,7 @@ export function mustTakeDown(
   {kind, isCut}: NonNullable<ServiceRuntime['interrupted']>,
   probe: ServiceProbe,
 ): boolean {
-  if (probe.partial) return true;
+  if (probe.partial || (kind === 'stop' && isUnproven(probe))) return true;
   if (!isCut) return false;
   return !probe.verifiable || (kind === 'stop' && probe.state === 'up');
 }

@@ -204,8 +204,10 @@ function rememberOutcome(
   // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
   if (runs) service.replica.noteAhead(null);
   if (runs) service.holders.forgetLast();
-  if (!runs && (!rests || from === 'UNKNOWN')) return;
-  service.lastAction = runs ? 'started' : 'stopped';
+  // What a failed start has left is owed its stop like anything else that was started here.
+  const isLeft = to === 'STOP_FAILED' && from === 'STARTING';
+  if (!runs && !isLeft && (!rests || from === 'UNKNOWN')) return;
+  service.lastAction = rests ? 'stopped' : 'started';
   service.bootId = engine.bootId;
 }
 

@@ -9,7 +9,7 @@
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
-import {countsAtAll, mergeProbes} from '../../failover/merge-probes.ts';
+import {countsAtAll, isUnproven, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {noteCopies} from '../../ownership/copies.ts';
@@ -318,6 +318,10 @@ export function believe(
   probe: ServiceProbe,
 ): {readonly state: ProbeState; readonly cause: Cause} {
   if (probe.state === 'up') return {state: 'up', cause: cause('adopted', 'its resources are up')};
+  if (probe.state === 'down' && service.failed === 'stop' && isUnproven(probe)) {
+    const detail = 'its last stop failed, and nothing proves that it has ended';
+    return {state: 'unknown', cause: cause('stop-failed', detail)};
+  }
   if (probe.state === 'down') {
     return {state: 'down', cause: cause('found-stopped', 'its resources are down')};
   }

@@ -106,10 +106,10 @@ export function* startOnce(
 }
 
 /**
- * Stops the resource and probes it. If the probe reports down, the stop has succeeded, whatever the
- * exit code is. For example, `killall` fails if there is nothing to kill. If the resource can not
- * be probed, the exit code counts. A stop that timed out is not confirmed by a probe that said down
- * all along: the program may hang, and answer neither.
+ * Stops the resource and probes it. If the probe reports down, a stop that has failed counts too:
+ * `killall` fails if there is nothing to kill. But a program that hangs answers neither. So that
+ * "down" must not be `unproven`, and it does not confirm a stop that timed out if it was said all
+ * along. If the resource can not be probed, the exit code counts.
  *
  * What the resource still runs after that is ended, unless its stop has failed and it is not down.
  */
@@ -129,7 +129,9 @@ export function* stopOnce(
   const judge = (seen: ProbeOutcome): StepOutcome =>
     judgeStop(actor, limits, {acted, seen, begunMs});
   const judged = judge(first);
-  if (reserveMs === 0 || (judged.kind !== 'done' && acted.kind !== 'done')) return judged;
+  // The end of its processes may be the evidence that is lacking.
+  const mayClear = acted.kind === 'done' || judged.kind === 'done' || isUnproven(judged);
+  if (reserveMs === 0 || !mayClear) return judged;
   const restMs = Math.max(reserveMs, stopDueMs - actor.runtime.nowMs());
   // Without a probe, what is left may be the program itself, on its way down.
   const graceMs = tells(actor, first) ? leftoverGraceMs : actor.resource.settleMs;
@@ -155,6 +157,10 @@ export function* clearLeftovers(
   return outcome.kind === 'done' ? null : outcome;
 }
 
+function isUnproven({code, seen}: StepOutcome): boolean {
+  return code === 'no-proof' && seen?.state === 'down';
+}
+
 function judgeStop(
   actor: Actor,
   limits: StopLimits,
@@ -166,6 +172,10 @@ function judgeStop(
   if (acted.lingering === true) return {...acted, detail, durationMs};
   const isCut = limits.wasDown === true && acted.code === 'timed-out';
   if (isCut || !tells(actor, seen)) return {...acted, detail, durationMs, seen};
+  if (seen.unproven === true && acted.kind !== 'done') {
+    const why = `${detail}; nothing proves that the program has ended`;
+    return {kind: 'unknown', code: 'no-proof', detail: why, durationMs, seen};
+  }
   if (seen.state === 'down') return {kind: 'done', detail, durationMs, seen};
   const why = acted.kind === 'done' ? `${saidAndSeen(actor, seen)}: ${detail}` : detail;
   return {kind: seen.state === 'up' ? 'failed' : 'unknown', detail: why, durationMs, seen};

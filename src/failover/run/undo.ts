@@ -42,7 +42,7 @@ export interface BrokenStart {
 
 export class Undo {
   readonly #start: BrokenStart;
-  /** True if a stop has timed out, and only a probe that said "down" all along speaks for it. */
+  /** True if a stop has not succeeded although its probe says "down". */
   #isUnconfirmed = false;
 
   constructor(start: BrokenStart) {
@@ -120,7 +120,8 @@ export class Undo {
     if (touch === undefined) {
       const seen = yield* look(actor, step.probeMs, signal);
       const isQuiet = seen.state === 'n/a' || actor.resource.neutral;
-      if (seen.verifiable && seen.state === 'down') {
+      const isOwed = step.owesStop && seen.unproven === true;
+      if (seen.verifiable && seen.state === 'down' && !isOwed) {
         const budget = {deadlineMs: actor.resource.stopMs, signal};
         return (yield* clearLeftovers(actor, budget))?.detail ?? null;
       }

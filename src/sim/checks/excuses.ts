@@ -81,8 +81,8 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
   },
   {
     when:
-      'A stop command exits and leaves the program running outside the cgroup of the service, ' +
-      'and the check wrongly says "down".',
+      'A stop command exits with 0 and leaves the program running outside the cgroup of the ' +
+      'service, and the check wrongly says "down".',
     remedy: 'Let the check look for the process, or use `type = systemd` or `simple`.',
     covers: ({machine, service}) => machine.resourcesOf(service.name).some((one) => one.isHidden),
   },

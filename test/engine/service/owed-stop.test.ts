@@ -2,6 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {Command, ServiceFacts} from '../../../src/engine/index.ts';
+import {resourceId} from '../../../src/base/common/ids.ts';
 import {clusterConfig, Desk, freeze, startedHere, web} from '../rig.ts';
 
 function deskWith(facts: ServiceFacts | null, restarts = 0): Desk {
@@ -74,6 +75,32 @@ describe('a stop is owed', () => {
     const desk = new Desk(clusterConfig({}), {facts, nodeFacts});
     desk.probe('down');
     expect([desk.state(), steps(desk)]).toEqual(['STARTED', []]);
+  });
+});
+
+describe('a "down" that is unproven', () => {
+  const hidden = (desk: Desk): void => {
+    const seen = {state: 'down', verifiable: true} as const;
+    const resources = [{...seen, rid: resourceId('script'), detail: '', unproven: true} as const];
+    desk.give({type: 'probe-result', service: web, probe: {...seen, partial: false, resources}});
+  };
+
+  it('does not end STOP_FAILED', () => {
+    const desk = deskWith(startedHere);
+    desk.probe('up');
+    desk.command(stop);
+    desk.finish('failed', false);
+    hidden(desk);
+    hidden(desk);
+    expect(desk.state()).toBe('STOP_FAILED');
+    desk.probe('down');
+    expect(desk.state()).not.toBe('STOP_FAILED');
+  });
+
+  it('does not end it in the next daemon, which may not repeat the stop', () => {
+    const desk = deskWith({...startedHere, failed: 'stop', frozen: 'stop', freeze});
+    hidden(desk);
+    expect([desk.state(), steps(desk)]).toEqual(['STOP_FAILED', []]);
   });
 });
 

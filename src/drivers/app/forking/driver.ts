@@ -257,7 +257,9 @@ function ownPart(
  */
 async function probeLaunchers(act: AppAct, folder: string): Promise<ProbeOutcome> {
   const read = await readWithin(act);
-  if (!read.ok) return answer('unknown', read.fault, 'unreadable');
+  if (!read.ok) {
+    return {...answer('unknown', read.fault, 'unreadable'), ...(read.missing && {missing: true})};
+  }
   const {check, findings} = read.launchers;
   if (check.length === 0) {
     // The wording `no checkup scripts` is the same as in OpenSVC's status.
@@ -269,7 +271,8 @@ async function probeLaunchers(act: AppAct, folder: string): Promise<ProbeOutcome
     const result = await call({...act, action: 'status', argv});
     answers.push(verdictOf(name, result, 'launcher'));
   }
-  return answer(commonState(answers), [...answers.map(said), ...findings].join('; '));
+  const seen = answer(commonState(answers), [...answers.map(said), ...findings].join('; '));
+  return answers.some(({missing}) => missing) ? {...seen, missing: true} : seen;
 }
 
 function said(one: ProbeOutcome): string {

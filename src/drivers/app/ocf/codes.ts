@@ -7,8 +7,8 @@
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {formatDuration} from '../../../base/common/duration.ts';
 import {quotedOutput} from '../../../base/host/output.ts';
-import {codeOf, sentence, type Ran} from '../../kit/outcome.ts';
-import {answer} from '../../kit/verdict.ts';
+import {sentence, type Ran} from '../../kit/outcome.ts';
+import {answer, unanswered} from '../../kit/verdict.ts';
 
 interface OcfCode {
   readonly means: string;
@@ -78,7 +78,7 @@ export function ocfVerdict(
 ): ProbeOutcome {
   const text = ocfSentence(program, result);
   const {kind, code} = result;
-  if (kind !== 'exited' || code === null) return answer('unknown', text, codeOf(result));
+  if (kind !== 'exited' || code === null) return unanswered(result, text);
   if (code === ocfNotInstalled && !wasUp) return answer('down', text);
   const known = ocfCodes[code];
   if (known === undefined) return answer('unknown', text);

@@ -7,13 +7,13 @@
 import type {RcResource} from './type.ts';
 import type {ProbeOutcome, StepOutcome} from '../../../failover/types.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
-import {sentence} from '../../kit/outcome.ts';
+import {outcomeOf, sentence} from '../../kit/outcome.ts';
 import {answer, lastActionCounts, unverifiable, verdictOf} from '../../kit/verdict.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
-import {defineDriver, runStep, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 
 export function createRcDriver(host: DriverHost): DefinedDriver<RcResource> {
   return defineDriver(host, {
@@ -30,8 +30,15 @@ export function createRcDriver(host: DriverHost): DefinedDriver<RcResource> {
 async function change(act: Act<RcResource>, action: 'start' | 'stop'): Promise<StepOutcome> {
   const {service} = act.resource;
   const argv = [program(act), service, `one${action}`];
-  return runStep(act, action, argv, `service ${service} one${action}`);
+  const result = await call({...act, action, argv});
+  const outcome = outcomeOf(`service ${service} one${action}`, result);
+  const isGone =
+    outcome.code === 'exited' && gonePattern.test(`${result.stdout}\n${result.stderr}`);
+  return action === 'stop' && isGone ? {...outcome, kind: 'done'} : outcome;
 }
+
+/** With these words rc.subr(8) fails a stop for which it has found no process. */
+const gonePattern = /^\S+ not running\?/m;
 
 /**
  * Runs `onestatus`. Exit code 1 means down. But if the script does not exist or has no status
@@ -47,7 +54,7 @@ async function probe(act: Act<RcResource>): Promise<ProbeOutcome> {
   }
   const verdict = verdictOf(`service ${service}`, result, 'lsb');
   if (!absentPattern.test(said)) return verdict;
-  return answer('unknown', verdict.detail);
+  return {...answer('unknown', verdict.detail), missing: true};
 }
 
 const absentPattern = /does not exist in \S*rc\.d/;

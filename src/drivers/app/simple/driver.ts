@@ -6,7 +6,8 @@
  * variables that they were started with, or by their session id.
  *
  * The resource is up while its main process runs, unless the check command reports a problem. It is
- * down if the program has no process. With only other processes left, it has failed.
+ * down if the program has no process. With only other processes left, it has failed. If the program
+ * is only a client, its end says little: the stop command and the check speak for the work.
  */
 
 import {writeFile} from 'node:fs/promises';
@@ -129,27 +130,38 @@ async function probe(act: ProgramAct): Promise<ProbeOutcome> {
   const main = await findMain(act);
   if (!main.ok) return answer('unknown', main.error, 'unreadable');
   const pid = main.value;
-  if (typeof pid !== 'number') return pid;
   const {check} = act.resource;
+  const {client} = act.context;
+  if (typeof pid !== 'number') {
+    if (check === null || client === undefined || pid.state !== 'down') return pid;
+    const said = await ask(act, check);
+    if (typeof said === 'string') return answer('unknown', said);
+    const detail = `"${client.name}" has ended, but its work has not: ${said.detail}`;
+    return said.state === 'up' ? {...answer('unknown', detail, 'degraded'), broken: true} : said;
+  }
   if (check === null) return answer('up', `process ${pid}`);
+  const said = await ask(act, check);
+  if (typeof said === 'string') {
+    return {...answer('up', `process ${pid} runs, but ${said}`), impaired: true};
+  }
+  if (said.state !== 'down') return said;
+  // A process is still running, so report `unknown`, never `down`, whatever the check command says.
+  return {...answer('unknown', `process ${pid} runs, but ${said.detail}`), broken: true};
+}
+
+/** Runs the check command, or returns why it was skipped. */
+async function ask(act: ProgramAct, check: readonly string[]): Promise<ProbeOutcome | string> {
   const {retcodes, runAs} = act.resource;
   const stored = await storedVariables(act.resource, act.context);
-  if (stored.fault !== null) {
-    const detail = `process ${pid} runs, but the check command was skipped: ${stored.fault}`;
-    return {...answer('up', detail), impaired: true};
-  }
+  if (stored.fault !== null) return `the check command was skipped: ${stored.fault}`;
   const before = await wordsBefore(runAs, act.context);
   if (!before.ok) return answer('unknown', before.error);
   const own = {...withStored(runAs.environment, stored), before: before.value};
   const result = await call({...act, action: 'status', argv: check, ...own});
   const program = check[0] ?? '';
-  const said =
-    retcodes === null
-      ? verdictOf(program, result, 'lsb')
-      : verdictByCodes(program, result, retcodes);
-  if (said.state !== 'down') return said;
-  // A process is still running, so report `unknown`, never `down`, whatever the check command says.
-  return {...answer('unknown', `process ${pid} runs, but ${said.detail}`), broken: true};
+  return retcodes === null
+    ? verdictOf(program, result, 'lsb')
+    : verdictByCodes(program, result, retcodes);
 }
 
 async function begin(act: ProgramAct): Promise<Untimed> {
@@ -238,14 +250,16 @@ async function finish(act: ProgramAct): Promise<Untimed> {
   const {resource, context} = act;
   const command = resource.stop;
   const endAll = await prepareEnd(act);
-  if (command === null) return endAll();
+  if (command === null && resource.check !== null) return endAll();
+  const bySignals = async (): Promise<Untimed> => unlessClient(act, await endAll());
+  if (command === null) return bySignals();
   // Fall back to signals if the stop command can not be run. For example, the lookup of its user
   // account may fail while the network is down.
   const endWithout = (fault: string): Promise<Untimed> => {
     context.log(
       `the stop command ${command[0]} can not be run, so ha sends SIGTERM instead: ${fault}`,
     );
-    return endAll();
+    return bySignals();
   };
   const before = await wordsBefore(
     resource.runAs,
@@ -263,7 +277,16 @@ async function finish(act: ProgramAct): Promise<Untimed> {
   if (outcome.kind === 'done') return endAll();
   // A stop command usually fails if the main process has died. What that has left must still end.
   const main = outcome.lingering === true ? null : await findMain(act);
-  return main?.ok === true && typeof main.value !== 'number' ? endAll() : outcome;
+  return main?.ok === true && typeof main.value !== 'number' ? bySignals() : outcome;
+}
+
+/** Signals end the work of a client only if it passes them on, and then exits by itself. */
+function unlessClient({context: {client}}: ProgramAct, outcome: Untimed): Untimed {
+  if (client === undefined || outcome.kind !== 'done' || client.relays) return outcome;
+  const detail =
+    `"${client.name}" has ended, but it is only a client, and no stop command has ended what it ` +
+    'has started';
+  return {kind: 'unknown', code: 'no-proof', detail};
 }
 
 /**

@@ -1,5 +1,6 @@
 /** `[app#N]` with `type = simple`: a program in the foreground that the daemon supervises. */
 
+import {clientInCommand} from '../../../base/common/clients.ts';
 import type {RunAs} from '../../../base/common/run-as.ts';
 import {
   namesOf,
@@ -70,6 +71,13 @@ export const simpleAppKind: ResourceKind<SimpleAppResource> = defineType({
       const message = `[${values.name}] needs start = /path/program, because it has type = simple`;
       if (!isRefused) options.report('HA_CONF_NO_START', values.place, message);
       return null;
+    }
+    const client = clientInCommand(start);
+    if (client !== null && (others.stop === null || others.check === null)) {
+      const message =
+        `[${values.name}] starts "${client.name}", which is only a client: ` +
+        'if it dies or must be killed, ha can not tell whether the work has ended';
+      options.report('HA_CONF_CLIENT', values.placeOf('start'), message);
     }
     return {start, ...others, retcodes, kill, runAs, ...stored};
   },

@@ -10,6 +10,7 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
+import {findClient} from '../../kit/find-client.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {codeOf, outcomeOf, sentence, refused, type Ran, type Untimed} from '../../kit/outcome.ts';
 import {loadFault, readUnit, shownProperties, unitText, unitVerdict, type Unit} from './unit.ts';
@@ -244,7 +245,8 @@ async function isItsProcesses(unit: Unit, pids: readonly number[]): Promise<bool
   if (!/^(?:simple|exec|forking|notify|notify-reload|idle)$/.test(type)) return false;
   if (mainPid === 0 && remains && sub !== 'running') return false;
   const programs = await readEach(pids, (pid) => system.processes.factsOf(pid).catch(() => null));
-  return !programs.some(({name}) => clients.test(name));
+  if (programs.some(({name}) => clients.test(name))) return false;
+  return (await findClient(pids).catch(() => null)) === null;
 }
 
 // Sets the stop order for a system shutdown, so that systemd stops the ha daemon first, and only
