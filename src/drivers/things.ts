@@ -48,7 +48,7 @@ export interface Aliases {
 
 interface Row<Config> {
   /** The first one says what the resource is. */
-  holds(resource: Config): readonly Thing[];
+  readonly holds: (resource: Config) => readonly Thing[];
   /** Its own fields that take effect while it is up. `all`: a stop has nothing to find. */
   readonly live: 'all' | readonly Exclude<keyof Config, keyof ResourceBase>[];
 }

@@ -87,7 +87,8 @@ describe('of two services that would start at the same moment, one does', () => 
   test.each([
     ['on one node', 'node1 node2', 'node1 node2'],
     ['on two nodes', 'node1 node2', 'node2 node1'],
-    ['on nodes that they do not share', 'node2', 'node1 node3'],
+    ['on nodes that they do not share', 'node2', 'node1'],
+    ['if only one has another node to ask', 'node2', 'node1 node3'],
   ])('%s', (_where, ...nodes) => {
     const world = new World({nodes}).run(20_000);
     expect(world.actions).toHaveLength(1);

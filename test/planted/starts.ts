@@ -20,6 +20,20 @@ export const starts: readonly Defect[] = [
     by: {scenario: 'unfrozen-at-once'},
   },
   {
+    name: 'a service starts although another one holds the same thing on another node',
+    file: 'ownership/rival-services.ts',
+    find: 'peers: isWide ? peersOf(engine, other) : []',
+    replace: 'peers: isWide ? peersOf(engine, other).slice(0, 0) : []',
+    by: {test: 'test/engine/rival-services.test.ts', title: 'an order with force'},
+  },
+  {
+    name: 'of two rivals on different nodes, neither waits until the other has heard of its start',
+    file: 'fsm/service-machine.ts',
+    find: "'acknowledged', 'rivalsYield',",
+    replace: "'acknowledged',",
+    by: {test: 'test/engine/rival-services.test.ts', title: 'on nodes that they do not share'},
+  },
+  {
     name: 'the last owner is ignored',
     file: 'engine/placement/candidates.ts',
     find: 'const owner = lastOwner(engine, service);',

@@ -25,6 +25,13 @@ export const changes: Readonly<Record<string, Change>> = {
     ...service,
     resources: service.resources.map((one) => ({...one, type: 'disk.drbd'}) as ResourceConfig),
   })),
+  /** All services have the same resource of DRBD. */
+  'one-disk': services((service) => ({
+    ...service,
+    resources: service.resources.map(
+      (one) => ({...one, type: 'disk.drbd', name: 'r0'}) as ResourceConfig,
+    ),
+  })),
   /** The first resource is kept up on the other nodes, too. */
   'standby': services((service) => ({
     ...service,

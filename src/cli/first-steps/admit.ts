@@ -7,6 +7,7 @@ import {readFile, stat} from 'node:fs/promises';
 import {resolve} from 'node:path';
 import {messageOf} from '../../base/common/result.ts';
 import {addNode} from '../../config/edit/nodes.ts';
+import {isFatal} from '../../config/service/claims.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/files/carried.ts';
 import {partsOf} from '../../daemon/files/marks.ts';
@@ -135,7 +136,7 @@ async function withGuest(
   const added = addNode(files.texts, node);
   if (!added.ok) return `${node} can not be added: ${added.error.message}. ${added.error.hint}`;
   const {findings} = await reparse(files, added.value);
-  const error = findings.find(({severity}) => severity === 'error');
+  const error = findings.find(isFatal);
   if (error === undefined) return added.value;
   const {file, message, hint} = error;
   return `${node} can not be added to ${file}: ${message}. ${hint ?? ''}`.trim();

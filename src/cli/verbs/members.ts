@@ -1,5 +1,6 @@
 /** `ha node add`, `replace` and `remove`: a node and all that names it, on all nodes. */
 
+import {isFatal} from '../../config/service/claims.ts';
 import {resolve} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {setKey} from '../../config/edit/ini.ts';
@@ -189,7 +190,7 @@ function faultOf(
   changed: Texts,
   added: string | null,
 ): Refusal | null {
-  const errors = [...findings, ...after.findings].filter(({severity}) => severity === 'error');
+  const errors = [...findings, ...after.findings].filter(isFatal);
   // A section that lacks a key is left out, which causes further errors.
   const error = errors.find(({code}) => code === 'HA_CONF_MISSING_KEY') ?? errors[0];
   if (error === undefined) return foreignFile(findings, changed.keys());

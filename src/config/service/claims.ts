@@ -15,6 +15,11 @@ type Claimed = Pick<ClusterConfig, 'services' | 'aliases'>;
 /** The only error that leaves a configuration usable: files that are in force may have it. */
 export const claimedTwice = 'HA_CONF_CLAIMED_TWICE';
 
+/** For a change that need not mend a double claim, such as the removal of a dead node. */
+export function isFatal({severity, code}: Finding): boolean {
+  return severity === 'error' && code !== claimedTwice;
+}
+
 export function contestsIn(config: Claimed): Contests {
   const contests = new Map<ServiceConfig['name'], {own: Claim; all: readonly Claim[]}[]>();
   for (const all of groupsOf(config)) {
