@@ -7,7 +7,7 @@ interface Tagged {
 }
 
 /** `without` names keys that are left out, at any depth. */
-export function asText(settings: unknown, without: ReadonlySet<string> = new Set()): string {
+export function asText(settings: unknown, without: Pick<Set<string>, 'has'> = new Set()): string {
   return JSON.stringify(settings, (key, value: unknown) => {
     if (without.has(key)) return undefined;
     if (value instanceof Map) return {$map: [...value]};

@@ -9,7 +9,6 @@ import {guardedDriver} from './layers/guarded-driver.ts';
 import type {DriverHost} from './kit/call.ts';
 import {insideContainer} from './container/inside.ts';
 import {withCurrentName} from './layers/current-name.ts';
-import {ChangedResources} from './layers/changed-resource.ts';
 import type {storageLayers} from './storage/layers.ts';
 import {ResourceGroups, type Subject} from './kit/resource-groups.ts';
 import {serviceProcesses} from './service/processes.ts';
@@ -97,7 +96,6 @@ function wrapped(
       return failing(one.type, error);
     }
   };
-  const formers = new ChangedResources(ownDriver);
   const evidence = host.groups && tracked && new Evidence(host, host.groups, tracked);
   let storage: ReturnType<typeof storageLayers> | undefined;
   const onStorage = (one: ResourceConfig): Driver => {
@@ -111,7 +109,7 @@ function wrapped(
   return (resource: ResourceConfig): Driver => {
     const own = needsStorageCode(resource) ? onStorage(resource) : ownDriver(resource);
     const asking = withReadyAction(host, own, resource);
-    const driver = withTriggers(host, formers.watch(asking, resource), resource);
+    const driver = withTriggers(host, asking, resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);
     const held = tracked?.track(whole, resource) ?? whole;

@@ -47,6 +47,9 @@ import {Holders} from '../state/holders.ts';
 import {StartOrder} from '../state/start-order.ts';
 import {Stall} from '../state/stall.ts';
 import {Reprobe} from '../state/reprobe.ts';
+import {refreshHolds} from './inventory/holds.ts';
+import {emptyInventory} from './inventory/items.ts';
+import {followFile, openInventory, presumeHolds} from './inventory/new-files.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -76,6 +79,8 @@ export function buildEngine(options: EngineOptions): Engine {
     byName: new Map(),
     byHash: new Map(),
     byOldName: new Map(),
+    holds: [],
+    areHoldsStale: true,
     sequence: 0,
     nextBeatMs: nowMs,
     burst: [],
@@ -122,9 +127,12 @@ export function buildEngine(options: EngineOptions): Engine {
 /** Also adds the removed services that may still run, and catches up on renames. */
 function addFirstServices(engine: Engine, options: EngineOptions): void {
   const {config, before = config, proposed, guard = []} = options;
+  const former = new Map(before.services.map((one) => [one.name, one]));
   const add = (service: ServiceConfig): ServiceRuntime => {
     const facts = savedFacts(engine, service.name);
-    return addService(engine, {service, index: engine.services.length, facts});
+    const added = addService(engine, {service, index: engine.services.length, facts});
+    if (facts !== undefined) openInventory(engine, added, {facts, was: former.get(service.name)});
+    return added;
   };
   const renames = renamesBetween(before, config).filter(
     ({from, to}) => engine.storedFacts.get(from)?.renamedTo !== to,
@@ -136,7 +144,12 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
     else renameService(engine, add(old), service);
   }
   for (const service of savedRemoved(engine, before)) persistChanged(engine, add(service));
-  for (const service of engine.services) avoidTakenName(engine, service);
+  for (const service of engine.services) {
+    avoidTakenName(engine, service);
+    followFile(engine, service, {written: service.inventory.written, before});
+  }
+  presumeHolds(engine, before);
+  refreshHolds(engine);
   for (const {from, to} of renames) renameOrders(engine, from, to);
   chooseNames(engine);
   if (proposed !== undefined) followFolders(engine, proposed);
@@ -336,6 +349,7 @@ export function addService(
     index: entry.index,
     hash: hashName(entry.service.name),
     startedAs: facts.startedAs === undefined ? null : (fromText(facts.startedAs) as StartedAs),
+    inventory: emptyInventory(entry.service.resources),
     actor: createServiceActor({frozen: facts.frozen, failed: facts.failed}, engine.intents),
     state: 'UNKNOWN',
     sinceMs: engine.nowMs,
@@ -390,7 +404,8 @@ export function addService(
 
 function enter(engine: Engine, service: ServiceRuntime): void {
   // The settings of a removed service are saved anew, because the last daemon may not have.
-  if (service.config.removed !== true) service.persisted = JSON.stringify(factsOf(service));
+  if (service.config.removed !== true)
+    service.persisted = JSON.stringify(factsOf(service, engine.bootId));
   engine.services.push(service);
   engine.byName.set(service.config.name, service);
   engine.byHash.set(service.hash, service);

@@ -17,7 +17,7 @@ import {addPeer, addService, createMedia, createPeerView, savedFacts} from './cr
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
-import {asRemoved, mayStillRun, yieldAdopted} from './service/removed.ts';
+import {asRemoved, mayStillRun} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
@@ -28,6 +28,8 @@ import {saveConfirmations, awaitJoin} from '../ownership/endings.ts';
 import {noteInForce} from './change/change.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
 import {activeStates} from '../base/common/words.ts';
+import {refreshHolds} from './inventory/holds.ts';
+import {followFile, presumeHolds} from './inventory/new-files.ts';
 
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
@@ -56,9 +58,11 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   reloadPeers(engine, config);
   for (const peer of engine.peers.values()) planTests(engine, peer);
   renameServices(engine, before);
-  reloadServices(engine, config);
+  reloadServices(engine, before);
+  presumeHolds(engine, before);
   noteInForce(engine, before);
-  yieldAdopted(engine, before);
+  engine.areHoldsStale = true;
+  refreshHolds(engine);
   engine.claimsDigest = null;
   engine.announce = engine.guard.isStale = true;
   const why = cause('operator-order', `configuration reloaded, digest ${config.digest}`);
@@ -121,7 +125,8 @@ function renameServices(engine: Engine, before: ClusterConfig): void {
   }
 }
 
-function reloadServices(engine: Engine, config: ClusterConfig): void {
+function reloadServices(engine: Engine, old: ClusterConfig): void {
+  const {config} = engine;
   const wanted = new Map(config.services.map((entry) => [entry.name, entry]));
   for (const service of engine.services) {
     const next = wanted.get(service.config.name);
@@ -133,6 +138,7 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       const before = service.config;
       service.config = {...next, nodes};
       service.listed = next.nodes;
+      followFile(engine, service, {written: next.resources, before: old});
       // Of a former clone, only the node that still runs it is the owner.
       if (before.flex !== undefined && isDown(service.state)) cedeOwnership(service, service.epoch);
       if (before.removed === true) persistChanged(engine, service);
@@ -147,6 +153,7 @@ function reloadServices(engine: Engine, config: ClusterConfig): void {
       // The service was removed from the configuration, so no node may start it again. It is
       // forgotten when it has stopped, or when another service has adopted its resources.
       service.config = asRemoved(service.config);
+      followFile(engine, service, {written: service.inventory.written, before: old});
       persistChanged(engine, service);
       if (!activeStates.includes(service.state)) continue;
       const detail =
@@ -232,6 +239,7 @@ export function letGo(engine: Engine): void {
     service.index = index;
   });
   engine.rotation = 0;
+  engine.areHoldsStale = true;
   engine.claimsDigest = null;
   engine.announce = true;
 }
@@ -239,8 +247,9 @@ export function letGo(engine: Engine): void {
 /** Keeps the next daemon from looking for a service that this one has let go. */
 function forgetSettings(engine: Engine, service: ServiceName): void {
   const saved = engine.storedFacts.get(service);
-  if (saved === undefined || (saved.removed ?? saved.startedAs) === undefined) return;
-  const {removed: _settings, startedAs: _name, ...facts} = saved;
+  if (saved === undefined || (saved.removed ?? saved.startedAs ?? saved.inventory) === undefined)
+    return;
+  const {removed: _settings, startedAs: _name, inventory: _items, ...facts} = saved;
   engine.storedFacts.set(service, facts);
   engine.out.push({type: 'persist-service', service, facts});
 }

@@ -36,7 +36,8 @@ import {onProbeResult} from './turn/probes.ts';
 import {onCommandResult} from './service/role-commands.ts';
 import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
-import {yieldAdopted} from './service/removed.ts';
+import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
+import {handOn} from './resources/hand-on.ts';
 import {followFolders} from './service/renamed.ts';
 import {onReadyResult} from './readiness/ask.ts';
 import {expectDueMs, tendExpectation} from './readiness/expect.ts';
@@ -64,6 +65,7 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
     for (const late of engine.deferred.splice(0)) handle(engine, late);
   }
   handle(engine, input);
+  refreshHolds(engine);
   const isLast = input.hasMore !== true || engine.stall.isDraining;
   const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
   const touched = mayAct ? act(engine) : [];
@@ -199,7 +201,8 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.rights, {all: beat});
   }
-  yieldAdopted(engine);
+  dropEndedHolds(engine);
+  if (!isReviewing(engine)) handOn(engine);
   if (!isReviewing(engine)) tendPlannedMoves(engine);
   if (beat && !isReviewing(engine)) beginFailbacks(engine);
   const looked = lookAtDirty(engine, reading);
@@ -218,6 +221,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   tendWatchdog(engine, reading, beat);
   if (engine.fenced !== null) return [];
   tendChange(engine);
+  refreshHolds(engine);
   tendArbiter(engine, beat);
   if (sendDue(engine)) endLeave(engine);
   recordJudged(engine);

@@ -18,6 +18,7 @@ import {selectResources} from './selection.ts';
 import {stagesOf} from './stages.ts';
 import type {ActionPlan, PlanStep} from './types.ts';
 import {startRank, traitsOf} from '../drivers/traits.ts';
+import {isRetired} from '../config/service/as-started.ts';
 
 /** Maximum number of steps. A service with more resources must be split into several ones. */
 export const planStepsMax = 64;
@@ -62,8 +63,10 @@ export interface PlanIntent extends Grounds {
 export function buildPlan(service: ServiceConfig, intent: PlanIntent): Result<ActionPlan> {
   assert(Number.isInteger(intent.epoch) && intent.epoch >= 0, `plan: epoch ${intent.epoch}`);
   assert(Number.isInteger(intent.count) && intent.count >= 0, `plan: count ${intent.count}`);
+  const isStarted = (one: ResourceConfig): boolean =>
+    one.starts && (intent.resumes === true || !isRetired(one));
   const enabled = service.resources.filter(
-    ({disabled, starts}) => !disabled && (intent.kind === 'stop' || starts),
+    (one) => !one.disabled && (intent.kind === 'stop' || isStarted(one)),
   );
   const impossible = faultOf(service, enabled, intent.kind);
   if (impossible !== null) return err(impossible);
@@ -235,7 +238,7 @@ function faultOf(
       hint: 'add a script or an [app#1] section, or remove "disable" from a resource',
     });
   }
-  if (enabled.length > planStepsMax) {
+  if (enabled.filter((one) => one.older === undefined).length > planStepsMax) {
     return fault('HA_PLAN_STEPS', {
       message: `${where} has ${enabled.length} resources, but at most ${planStepsMax} are allowed`,
       hint: 'split it into several services',

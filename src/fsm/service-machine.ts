@@ -45,6 +45,7 @@ const startRules: readonly Rule[] = [
   'wanted',
   'probed',
   'fits',
+  'thingsFree',
   'peersOut',
   'informed',
   'unrivalled',
@@ -63,6 +64,7 @@ export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
   repair: [
     'configured',
     'unfrozen',
+    'thingsFree',
     'alone',
     'peersProbed',
     'vouched',
@@ -70,7 +72,7 @@ export const rulesOf: Readonly<Record<PermitScope, readonly Rule[]>> = {
     'entitled',
     'due',
   ],
-  part: ['configured', 'alone', 'vouched', 'unshared', 'entitled'],
+  part: ['configured', 'thingsFree', 'alone', 'vouched', 'unshared', 'entitled'],
   // Standby resources may be up on every node, so they need no ownership.
   standby: ['configured'],
 };

@@ -8,6 +8,7 @@ export type Rule =
   | 'allowed'
   | 'unfrozen'
   | 'probed'
+  | 'thingsFree'
   | 'peersOut'
   | 'informed'
   | 'unrivalled'

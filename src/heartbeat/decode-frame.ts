@@ -20,12 +20,11 @@ import {
   type Heard,
   type LookNumber,
   type ServiceClaim,
-  type OffWord,
-  type ProposalWord,
 } from './types.ts';
 import {readOff} from './off-words.ts';
 import {readOrders} from './orders-word.ts';
 import {readBids} from './bids.ts';
+import {readHeld} from './held-word.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -284,6 +283,10 @@ function readReach(view: DataView, start: number, index: number): Reach {
   return reachWords[(view.getUint8(start + (index >> 2)) >> (6 - 2 * (index & 3))) & 3]!;
 }
 
+type OfNode = {-readonly [Field in 'proposal' | 'off' | 'held']?: NonNullable<Frame[Field]>} & {
+  load: NodeLoad | null;
+};
+
 /**
  * Reads the extensions. An unknown extension is skipped if it is marked as optional. Otherwise the
  * whole heartbeat must be ignored.
@@ -291,7 +294,7 @@ function readReach(view: DataView, start: number, index: number): Reach {
 function readExtensions(
   view: DataView,
   {start, end, claimsCount}: {start: number; end: number; claimsCount: number},
-): (Extensions & {ofNode: Pick<Frame, 'load' | 'proposal' | 'off'>}) | DropReason {
+): (Extensions & {ofNode: OfNode}) | DropReason {
   let position = start;
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
@@ -299,9 +302,7 @@ function readExtensions(
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
   let looksAt: readonly number[] = noRows;
-  const ofNode: {load: NodeLoad | null; proposal?: ProposalWord; off?: readonly OffWord[]} = {
-    load: null,
-  };
+  const ofNode: OfNode = {load: null};
   let mandatory = false;
   while (position < end) {
     if (position + layout.extensionHeadBytes > end) return 'malformed';
@@ -317,6 +318,8 @@ function readExtensions(
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
+    else if (type === layout.extensionHeld && bytes > 0)
+      ofNode.held = readHeld(view, valueAt, bytes);
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;
     } else if (type === layout.extensionLooks && claimsCount > 0) {

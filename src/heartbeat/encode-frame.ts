@@ -17,6 +17,7 @@ import {proposalSteps} from './types.ts';
 import {bytesOfOff, writeOff} from './off-words.ts';
 import {bytesOfOrders, writeOrders} from './orders-word.ts';
 import {bytesOfBids, writeBids} from './bids.ts';
+import {bytesOfHeld, writeHeld} from './held-word.ts';
 
 export interface EncodeOptions {
   /**
@@ -93,6 +94,7 @@ function writeFrame(
   const {budgetBytes, auth, claimsFrom = 0} = options;
   const bytesOfNode =
     bytesOfOff(frame) +
+    bytesOfHeld(frame) +
     (frame.load === null ? 0 : layout.extensionHeadBytes + layout.loadBytes) +
     (frame.proposal === undefined ? 0 : layout.extensionHeadBytes + layout.proposalBytes);
   assert(
@@ -128,7 +130,7 @@ function writeFrame(
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);
   if (frame.proposal !== undefined) position = writeProposal(position, frame.proposal);
-  position = writeOff(view, position, frame);
+  position = writeHeld(view, writeOff(view, position, frame), frame);
   const orders = writeOrders(view, frame.orders, {
     start: position,
     end: budgetBytes - layout.tagBytes,

@@ -190,12 +190,21 @@ export interface Frame {
   readonly orders?: OrdersWord;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
   readonly off?: readonly OffWord[];
+  /** Absent if the sender holds no thing that its files give to another service. */
+  readonly held?: HeldWord;
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
   /** The load of the sender. Null if no service needs it. */
   readonly load: NodeLoad | null;
   readonly heard: readonly Heard[];
   readonly claims: readonly ServiceClaim[];
+}
+
+export interface HeldWord {
+  /** False if the sender has more than these. */
+  readonly isWhole: boolean;
+  /** hashName of the service that waits for a thing, and of the one that has it. */
+  readonly words: readonly {readonly heir: number; readonly holder: number}[];
 }
 
 export interface OffWord {

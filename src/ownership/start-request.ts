@@ -21,6 +21,7 @@ import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
 import {uninformed} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {unlearnedOrders} from './orders-rule.ts';
+import {heldThing} from './things-free.ts';
 
 /** The proposer's own conditions. One that is not given has no objection. */
 export type Preferences = {
@@ -34,6 +35,7 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   allowed: ({engine, service}) => forbidden(engine, service),
   unfrozen: ({engine, service}) => frozenBy(engine, service) ?? unlearnedOrders(engine),
   probed: ({service}) => owedLook(service),
+  thingsFree: heldThing,
   peersOut,
   informed: ({engine, service}) => uninformed(engine, service),
   unrivalled,

@@ -70,7 +70,7 @@ function isExpected(
  * output list after this call are carried out after the write.
  */
 export function persistChanged(engine: Engine, service: ServiceRuntime): void {
-  const facts = factsOf(service);
+  const facts = factsOf(service, engine.bootId);
   const text = JSON.stringify(facts);
   if (text === service.persisted) return;
   service.persisted = text;

@@ -6,8 +6,10 @@ import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
 import {activeStates} from '../base/common/words.ts';
+import {itemsText} from './inventory.ts';
 
-export function factsOf(service: ServiceRuntime): ServiceFacts {
+export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
+  const {items} = service.inventory;
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
   const ahead = service.replica.ahead === null ? {} : {ahead: service.replica.ahead};
   const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
@@ -26,6 +28,7 @@ export function factsOf(service: ServiceRuntime): ServiceFacts {
       suspended: true as const,
     }),
     ...(service.lease.isSpared && {spared: true as const}),
+    ...(items.length > 0 && {inventory: itemsText(items), inventoryBoot: bootId}),
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),
     ...(isLeftRunning(service) && {removed: asText(service.config)}),
     epoch: service.epoch,

@@ -20,10 +20,9 @@ const made = new WeakMap<ServiceConfig, ServiceConfig>();
 /** The configuration with which the resources of the service are probed and stopped. */
 export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig {
   if (startedAs === null) return config;
-  const {name, resources: own, triggers} = startedAs;
+  const {name, triggers} = startedAs;
   if (!made.has(config)) {
-    const resources = config.resources.map((one) => own.find(({rid}) => rid === one.rid) ?? one);
-    made.set(config, {...config, name, resources, ...(triggers && {triggers}), current: config});
+    made.set(config, {...config, name, ...(triggers && {triggers}), current: config});
   }
   return made.get(config)!;
 }

@@ -2,6 +2,7 @@
 
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
+import type {HoldElsewhere} from './inventory.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {
@@ -78,6 +79,9 @@ export interface ServiceFacts {
   readonly spared?: true;
   /** True from its suspension until its addresses are back. That outlasts the guard. */
   readonly suspended?: true;
+  /** The items of the inventory (`itemsText`), and the boot that they are of. Absent if none. */
+  readonly inventory?: string;
+  readonly inventoryBoot?: string;
   /** The `StartedAs` of a renamed service that may still run under its old name (`asText`). */
   readonly startedAs?: string;
   /** The settings of a service that was removed, but may still run here (`asText`). */
@@ -145,6 +149,8 @@ export interface NodeFacts {
   readonly skewed?: readonly NodeName[];
   /** The links of earlier configurations, which those nodes may still use. May be absent. */
   readonly formerLinks?: readonly OwnLink[];
+  /** The things that other nodes hold for the wrong service. May be absent. */
+  readonly holds?: readonly HoldElsewhere[];
   /** The record of orders. The three freezes above repeat what it says about this node. */
   readonly orders?: readonly OrderRow[];
 }

@@ -20,10 +20,11 @@ import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
 import type {StartOrder} from './start-order.ts';
 import type {Reprobe} from './reprobe.ts';
+import type {Inventory} from './inventory.ts';
 
 /** What a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
-  /** The resources whose settings follow from the name. */
+  /** Release 0.3 has kept here the resources whose settings follow from the name. Now empty. */
   readonly resources: ServiceConfig['resources'];
 }
 
@@ -32,7 +33,7 @@ export interface ServiceRuntime {
   downSinceMs: number | null;
   /**
    * The service's configuration. Its `nodes` also include removed nodes that may still run the
-   * service: see `former-nodes.ts`.
+   * service (`former-nodes.ts`), and its `resources` those of the `inventory` as they were started.
    */
   config: ServiceConfig;
   /** The nodes as configured, without removed ones. */
@@ -41,6 +42,7 @@ export interface ServiceRuntime {
   hash: number;
   /** Null if this host knows the service by its present name: see `host-names.ts`. */
   startedAs: StartedAs | null;
+  readonly inventory: Inventory;
   actor: ServiceActor;
   readonly state: ServiceState;
   sinceMs: number;

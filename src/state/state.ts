@@ -27,6 +27,7 @@ import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';
 import type {Stall} from './stall.ts';
+import type {Hold} from './inventory.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -135,6 +136,9 @@ export interface Engine {
   readonly byHash: Map<number, ServiceRuntime>;
   /** The renamed services, by the names that they have had. */
   readonly byOldName: Map<ServiceName, ServiceRuntime>;
+  /** What this node holds for the wrong service. It follows from the inventories, unless stale. */
+  holds: readonly Hold[];
+  areHoldsStale: boolean;
   sequence: number;
   nextBeatMs: number;
   /** The times of the additional heartbeats after a change, in ascending order. */

@@ -13,6 +13,7 @@ import type {AgedCheck, CopyOrigin, ReadyWord} from '../base/common/readiness.ts
 import type {Cause, ServiceState} from '../base/common/words.ts';
 import type {FaultKind} from './service.ts';
 import type {FreezeInfo, OrderKind} from './saved-state.ts';
+import type {ResourceBase} from '../config/declare/base.ts';
 
 export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
 /**
@@ -179,11 +180,19 @@ export interface LocalInstanceView {
   readonly tries?: number;
   /** Resources that an operator has stopped. Older daemons do not send this. */
   readonly held?: readonly ResourceId[];
+  /** The resources that differ from today's file. Absent if there are none. */
+  readonly older?: readonly OlderView[];
   /** Absent if the guard does not hold the service. */
   readonly hold?: HoldView;
   /** How long the current action has been running, and its time limit. */
   readonly planAgeMs: number | null;
   readonly planBudgetMs: number | null;
+}
+
+export interface OlderView {
+  readonly rid: ResourceId;
+  readonly why: NonNullable<ResourceBase['older']>;
+  readonly detail: string;
 }
 
 export interface ResourceFaultView {

@@ -171,12 +171,15 @@ export class Desk {
       guard?: readonly GuardReport[];
       /** How long the machine has been up when the daemon starts. Default 0. */
       nowMs?: number;
+      /** The files that the last daemon had in force. */
+      before?: ClusterConfig;
     } = {},
   ) {
     const node = options.node ?? node1;
     this.nowMs = options.nowMs ?? 0;
     const {engine, effects} = createEngine({
       config,
+      ...(options.before && {before: options.before}),
       node,
       incarnation: options.incarnation ?? 1,
       nonce: node === node1 ? 1 : 2,

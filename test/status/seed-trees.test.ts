@@ -67,7 +67,7 @@ function labelsOfGuide(): readonly ResourceLabel[] {
   const launcher = {[`${p26}.d/S10weblauncher`]: '', [`${p26}.d/C10weblauncher`]: ''};
   const texts = {'cluster.conf': twoLinks, [`${p26}.env`]: gettingStarted, ...launcher};
   const {driverFor} = createRegistry({node: nodeName('node1')});
-  return resourceLabels(accept(texts), (one) => driverFor(one).label(one))[p26] ?? [];
+  return resourceLabels(accept(texts).services, (one) => driverFor(one).label(one))[p26] ?? [];
 }
 
 function page(listing: Listing): string {

@@ -90,6 +90,7 @@ export const reasons = {
   'node-drained': 'this node is drained',
   'node-leaving': 'this daemon is shutting down',
   'service-removed': 'a service was removed from the configuration, and can only be stopped',
+  'thing-held': 'a node still holds a resource of the service for another service',
   'service-renamed': 'a service has got another name, and has kept its state',
   'not-a-member': "this node is not one of the service's nodes",
   'config-skew': 'the configuration differs between the nodes',

@@ -95,6 +95,11 @@ export interface ResourceBase {
   /** Commands that run before and after the actions of the resource. */
   readonly triggers: readonly Trigger[];
   readonly place: Place;
+  /**
+   * Set by the engine if the resource is up under an older definition, and says what has become of
+   * its section. `taken` marks the other side: a section whose thing such a resource still has.
+   */
+  readonly older?: 'changed' | 'renamed' | 'removed' | 'disabled' | 'taken';
 }
 
 /**

@@ -28,7 +28,10 @@ const usedKeys = {
     default: false,
     scoped: true,
   }),
-  disable: key.boolean('Yes: the resource is not started, stopped or probed.', off),
+  disable: key.boolean(
+    'Yes: the resource is not started or probed. If it is up, its next stop is the last.',
+    off,
+  ),
   tags: key.tags(
     'Words for `--tags`. `noaction`: never started or stopped. `nostatus`: not probed. ' +
       '`encap`: see that key. `zone` is refused.',

@@ -5,6 +5,17 @@ import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/ty
 import type {ServiceChange} from '../../operator/control/apply-types.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ApplyPorts} from '../files/ports.ts';
+import {
+  asStarted,
+  claimants,
+  givenUp,
+  isHolding,
+  isRetired,
+  overlap,
+  stopsAlone,
+  type Started,
+} from '../../config/service/as-started.ts';
+import {thingsOf} from '../../drivers/things.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 
@@ -28,7 +39,7 @@ export function serviceChanges(
       hasFile: roots.has(service.place.file),
       hasScripts: roots.has(`${name}.d`),
     };
-    return changeOf(was, service, running.get(name), files);
+    return changeOf({was, now: service, before, after}, running.get(name), files);
   };
   const alike = alikeBetween(before, after).filter(({next}) => !renamed.has(next.name));
   const endOf = (name: ServiceName): Effect => {
@@ -85,12 +96,19 @@ function removalOf(name: string, node: string | undefined, losesScripts: boolean
   return ['removed', text, true];
 }
 
+interface Edit {
+  readonly was: ServiceConfig;
+  readonly now: ServiceConfig;
+  readonly before: ClusterConfig;
+  readonly after: ClusterConfig;
+}
+
 function changeOf(
-  was: ServiceConfig,
-  now: ServiceConfig,
+  edit: Edit,
   node: NodeName | undefined,
   {hasFile, hasScripts}: {readonly hasFile: boolean; readonly hasScripts: boolean},
 ): Effect | null {
+  const {was, now} = edit;
   const {name} = now;
   const rids = changedResources(was.resources, now.resources);
   const isOwnFile = hasFile && now.origin === 'service';
@@ -102,31 +120,64 @@ function changeOf(
       `keeps running on ${node}, which it may no longer use. To move it: ha switch ${name}`,
     ];
   }
-  const dropped = rids.filter((rid) => now.resources.every((one) => one.rid !== rid));
-  if (dropped.length > 0) {
-    const text =
-      `${dropped.join(', ')}: removed, and not stopped on ${node}. ` +
-      `To avoid that, stop ${name} first`;
-    return ['needs-restart', text];
-  }
-  const missed = now.resources
-    .filter((one) => !one.disabled && !one.neutral)
-    .map(({rid}) => rid)
-    .filter((rid) => was.resources.every((one) => one.rid !== rid));
-  if (missed.length > 0) {
-    const text =
-      `${missed.join(', ')}: new. If a check on ${node} finds it down, that counts as a failure, ` +
-      `with a repair or a move. To start it now: ha restart ${name}`;
-    return ['needs-restart', text];
-  }
-  if (rids.length > 0) {
-    const text =
-      `${rids.join(', ')} changed; it keeps running on ${node}. ` +
-      `To use the change: ha restart ${name}`;
-    return ['needs-restart', text];
-  }
+  const fates = fatesOf(edit, node);
+  if (fates.length > 0) return ['needs-restart', fates.join('. ')];
   const scripts = hasScripts ? ', and its next action uses the new scripts' : '';
-  return ['changed', `keeps running on ${node}${scripts}`];
+  if (rids.length === 0) return ['changed', `keeps running on ${node}${scripts}`];
+  const text = `${rids.join(', ')} changed; it keeps running on ${node}${scripts}`;
+  return ['needs-restart', `${text}. What only a start sets needs: ha restart ${name}`];
+}
+
+/** What will be stopped, left running or started on the node that runs the service. */
+function fatesOf(edit: Edit, node: NodeName): readonly string[] {
+  const {was, now, before, after} = edit;
+  const on = (one: ServiceConfig) => one.variants?.get(node) ?? one.resources;
+  const running = on(was)
+    .filter(({disabled}) => !disabled)
+    .map((resource) => ({resource, things: thingsOf(resource, before)}));
+  const older = running
+    .filter(isHolding)
+    .map((one) => ({...one, resource: asStarted(one, on(now), after)}))
+    .filter(({resource}) => resource.older !== undefined);
+  const added = on(now)
+    .filter(
+      (one) => !one.disabled && !one.neutral && !older.some((old) => overlap(old, one, after)),
+    )
+    .filter(({rid}) => running.every(({resource}) => resource.rid !== rid));
+  const when = now.monitorMs === 0 ? `ha restart ${now.name}` : 'its next check';
+  const started = added.map(({rid, optional}) =>
+    optional
+      ? `${rid}: new and optional. To start it: ha start ${now.name} --rid ${rid}`
+      : `${rid}: new, and is started on ${node} by ${when}`,
+  );
+  return [...older.map((one) => olderFate(one, {edit, node, written: on(now)})), ...started];
+}
+
+function olderFate(
+  started: Started,
+  where: {
+    readonly edit: Edit;
+    readonly node: NodeName;
+    readonly written: readonly ResourceConfig[];
+  },
+): string {
+  const {edit, node, written} = where;
+  const {now, before, after} = edit;
+  const {resource} = started;
+  const heirs = givenUp(started, written, after).flatMap((thing) => {
+    const sharers = thing.scope === 'service' ? claimants(before, thing) : [];
+    return claimants(after, thing).filter((name) => !sharers.includes(name));
+  });
+  const names = [...new Set(heirs)].join(', ');
+  if (names !== '' && isRetired(resource) && stopsAlone(resource)) {
+    return `${resource.rid}: goes to ${names}, and is stopped on ${node} unless that runs there too`;
+  }
+  const how = isRetired(resource)
+    ? `${resource.older}, but keeps running`
+    : 'keeps running as it was started';
+  const waits = names === '' ? '' : `, and ${names} can not start meanwhile`;
+  const way = isRetired(resource) ? 'To stop it' : 'To use the change';
+  return `${resource.rid}: ${how} on ${node}${waits}. ${way}: ha restart ${now.name}`;
 }
 
 function changedResources(

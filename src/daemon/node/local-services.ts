@@ -120,8 +120,11 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       known.apply(next);
       labels = null;
     },
-    labels: () =>
-      (labels ??= resourceLabels(config(), (one) => registry.driverFor(one).label(one))),
+    labels() {
+      labels ??= labelsOf(registry, config().services);
+      const older = [...known.values()].filter(({resources}) => resources.some((one) => one.older));
+      return older.length === 0 ? labels : {...labels, ...labelsOf(registry, older)};
+    },
     adopt: (effect) => apart('adopting processes', () => passOn(effect, {registry, known})),
     expectStart: (effect) => expect(registry, known.get(effect.service), effect),
     lookAhead(plan) {
@@ -135,6 +138,10 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
       if (runner.counts().running > 0) await closeInTurn([runner]);
     },
   };
+}
+
+function labelsOf({driverFor}: DriverRegistry, services: readonly ServiceConfig[]): ResourceLabels {
+  return resourceLabels(services, (one) => driverFor(one).label(one));
 }
 
 function asStarted(registry: DriverRegistry, known: KnownServices): DriverRegistry {

@@ -1,6 +1,6 @@
 /** Builds the labels with which the status shows each configured resource. */
 
-import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceLabel} from '../../operator/control/daemon-view.ts';
 
 /** The resource labels of each service, keyed by service name. */
@@ -8,11 +8,11 @@ export type ResourceLabels = Readonly<Record<string, readonly ResourceLabel[]>>;
 
 /** Creates the labels of all resources. The driver of each resource supplies the text. */
 export function resourceLabels(
-  config: ClusterConfig,
+  services: Iterable<ServiceConfig>,
   labelOf: (resource: ResourceConfig) => string,
 ): ResourceLabels {
   const labels: Record<string, readonly ResourceLabel[]> = {};
-  for (const service of config.services) {
+  for (const service of services) {
     labels[service.name] = service.resources.map((resource) => ({
       rid: resource.rid,
       label: labelOf(resource),

@@ -13,6 +13,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
 import {loadCopies} from '../sync/lazy.ts';
+import {readItems} from '../../state/inventory.ts';
 
 /** Resolves to null if all is loaded. `saved` may have resources that no configuration has. */
 export async function loadCode(
@@ -37,9 +38,10 @@ async function loadParts(config: ClusterConfig): Promise<void> {
   await loadCopies(config);
 }
 
-/** What may still run of a service that was removed or renamed. */
-function formerResources({removed, startedAs}: ServiceFacts): ServiceConfig['resources'] {
-  return [removed, startedAs].flatMap((text) =>
+/** What may still run, whatever the files say. */
+function formerResources(facts: ServiceFacts): ServiceConfig['resources'] {
+  const ofServices = [facts.removed, facts.startedAs].flatMap((text) =>
     text === undefined ? [] : (fromText(text) as Pick<ServiceConfig, 'resources'>).resources,
   );
+  return [...ofServices, ...(readItems(facts.inventory) ?? []).map(({resource}) => resource)];
 }

@@ -118,6 +118,7 @@ export function parseFacts(text: string, clocks: BothClocks): Result<FactsSnapsh
 // A field that is damaged or missing gets the value that is safe, or its entry is left out. Only
 // the fields without `or` and `ifFits` make the whole invalid.
 const node = mapped(anyText, nodeName);
+const service = mapped(anyText, serviceName);
 const isSet = ifFits(choice([true]));
 const date = or(
   only(anyText, 'a date', (text) => Number.isFinite(Date.parse(text))),
@@ -156,9 +157,11 @@ const serviceFacts = object({
   marked: isSet,
   tries: ifFits(object({count: count(), pauses: count(), latched: isSet})),
   failback: ifFits(object({tries: count(), isChosen: or(flag, false)})),
+  inventory: ifFits(anyText),
+  inventoryBoot: ifFits(anyText),
   startedAs: ifFits(anyText),
   removed: ifFits(anyText),
-  renamedTo: ifFits(mapped(anyText, serviceName)),
+  renamedTo: ifFits(service),
 });
 
 const addresses = list(object({}));
@@ -180,6 +183,7 @@ const nodeFacts = object({
   stillSlots: ifFits(fitting(object({node, disk: mapped(anyText, diskId)}))),
   configDigest: ifFits(anyText),
   skewed: ifFits(list((name) => nodeName(String(name)))),
+  holds: ifFits(fitting(object({node, heir: service, holder: ifFits(service)}))),
   formerLinks: ifFits(fitting(expecting<OwnLink>('a link', isOwnLink))),
 });
 const author = object({cluster: anyText, node: anyText, incarnation: count()});

@@ -42,6 +42,8 @@ import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {setMark} from '../service/failed-start.ts';
 import {activeStates} from '../../base/common/words.ts';
+import {heldThing} from '../../ownership/things-free.ts';
+import {forgetRetired} from '../inventory/items.ts';
 
 export function onCommand(engine: Engine, command: Command, asked: Asked): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
@@ -214,7 +216,8 @@ function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
 function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   const refused = startRefusal(engine, service);
   if (refused !== null) return refused;
-  const passed = passOthers({engine, service, reading: new Reading(engine)});
+  const question = {engine, service, reading: new Reading(engine)};
+  const passed = heldThing(question) ?? passOthers(question);
   const unmet = unmetHere(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.
@@ -343,6 +346,7 @@ function clear(
   if (confirmStopped) {
     forgetSilentPeers(engine, service);
     confirmLooks(engine, service);
+    forgetRetired(engine, service);
   } else noteLift(engine, service);
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
   markDirty(engine, service);

@@ -11,7 +11,7 @@ import type {ServiceState} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
-import {isDead, isUnfit} from './dead-resources.ts';
+import {isDead, isUnfit, isWanted} from './dead-resources.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -44,6 +44,7 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
 function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
   const {state, held} = service;
   if (held.has(seen.rid) || !seen.verifiable) return null;
+  if (seen.state === 'down' && !isWanted(service, seen.rid)) return null;
   const isUnclear = countsAtAll(seen) && seen.state === 'unknown';
   // If it is unknown whether the service runs here, no other node starts the service. A resource
   // with an unclear probe result then blocks the service, so report that resource as a fault.

@@ -29,6 +29,9 @@ import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {lacksCopy} from '../../ownership/copies.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
+import {heldThing} from '../../ownership/things-free.ts';
+import {itemOf} from '../inventory/items.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -97,6 +100,12 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
     else waitFor(engine, service, why);
     return;
   }
+  // Neither here nor elsewhere could it start again, so it keeps what it has.
+  const held = heldThing({engine, service, reading: new Reading(engine)});
+  if (held !== null) {
+    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + otherMs);
+    return waitFor(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
+  }
   const dead = deadOf(engine, service, probe);
   const given = dead.filter(({optional, left}) => !optional && left === 0);
   if (given.length > 0) {
@@ -140,7 +149,7 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (answered.ok) {
     service.waiting = null;
-    for (const {rid} of tried) countRestart(engine, service, rid);
+    for (const {rid} of tried) if (!isNew(service, rid)) countRestart(engine, service, rid);
     const left = Math.min(...tried.map((one) => one.left - 1));
     const why = cause('restarting-resource', `${detail}; ${left} restarts left`);
     notice(engine, 'warning', service, why);
@@ -192,7 +201,15 @@ function deadOne(engine: Engine, service: ServiceRuntime, rid: ResourceId): Dead
   const written = resource?.restart ?? (optional ? 0 : service.config.restarts);
   const most = standby ? Math.max(standbyRestartsMin, written) : written;
   const dueMs = count === 0 ? engine.nowMs : atMs + restartDelayMs;
-  return {rid, optional, monitor, left: Math.max(0, most - count), dueMs};
+  const least = !optional && isNew(service, rid) ? 1 : 0;
+  return {rid, optional, monitor, left: Math.max(least, most - count), dueMs};
+}
+
+/** True for a section that was added to the running service. Its first start is no restart. */
+function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
+  const resource = service.config.resources.find((one) => one.rid === rid);
+  const holds = resource?.starts === true && !resource.standby && !resource.neutral;
+  return holds && traitsOf(resource).isCopy !== true && itemOf(service, rid) === undefined;
 }
 
 /**

@@ -17,6 +17,7 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {toldRoles} from '../../state/roles.ts';
+import {notePlan, prepareItems} from '../inventory/items.ts';
 
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
   readonly why: Cause;
@@ -41,6 +42,7 @@ export function beginSide(
 ): HaError | null {
   const {why, permit, stale = false, ...side} = order;
   service.planCount += 1;
+  prepareItems(engine, service);
   const built = buildPlan(service.config, {
     kind: side.kind,
     epoch: service.epoch,
@@ -59,6 +61,7 @@ export function beginSide(
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
   service.side = {...side, ...running};
+  if (side.purpose !== 'rest') notePlan(engine, service, plan);
   persistChanged(engine, service);
   runPlan(engine, service, {plan, permit, why, data: {purpose: side.purpose}});
   return null;

@@ -17,7 +17,7 @@ import {countRestart, restartsOf} from './repair.ts';
 import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
-import {isDead} from './dead-resources.ts';
+import {isDead, isWanted} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {Reading} from '../../ownership/evidence.ts';
@@ -33,13 +33,13 @@ const wellMs = 60_000;
  */
 export function keepStandby(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
-  const {probe, plan, side, probing, held} = service;
+  const {probe, plan, side, probing} = service;
   if (standby.length === 0 || probe === null || probing || plan !== null || side !== null) return;
   if (forbidden(engine, service) !== null) return;
   followActive(engine, service, standby);
   const due: ResourceId[] = [];
   for (const one of probe.resources) {
-    if (!standby.includes(one.rid) || held.has(one.rid)) continue;
+    if (!standby.includes(one.rid) || !isWanted(service, one.rid)) continue;
     if (one.state === 'up') forgetOld(engine, service, one.rid);
     if (!isDead(one)) continue;
     const dueMs = nextTryMs(engine, service, one.rid);

@@ -30,6 +30,7 @@ import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
+import {heldThing} from '../../ownership/things-free.ts';
 
 /**
  * Begins a planned move of the service to another node. `target` is that node's index in `nodes`.
@@ -202,6 +203,8 @@ function skewBarrier(engine: Engine, service: ServiceRuntime, target: NodeName):
 function barrierFor(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const why = skewBarrier(engine, service, target) ?? rivalFor(engine, service.config.name, target);
   if (why !== null) return why;
+  const held = heldThing({engine, service, reading: new Reading(engine), isElsewhere: true});
+  if (held !== null) return `${target} would refuse to start it: ${held.cause.detail}`;
   if (service.config.flex !== undefined) {
     const passed = passOthers({engine, service, reading: new Reading(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;

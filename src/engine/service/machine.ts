@@ -8,7 +8,7 @@ import {createActor} from 'xstate';
 import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
 import type {ServiceEvent, ServiceIntent, PermitScope, Proposal} from '../../fsm/types.ts';
-import type {Cause, ServiceState} from '../../base/common/words.ts';
+import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, persistChanged, recordTransition} from '../../state/emit.ts';
 import {beginStop} from './children-first.ts';
@@ -23,6 +23,7 @@ import {StartRequest} from '../../ownership/start-request.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {issuePermit, type Permit} from '../../ownership/permit.ts';
 import {followMachine} from '../../ownership/epoch.ts';
+import {noteState} from '../inventory/items.ts';
 
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
   return startActor(createActor(serviceMachine, {input}), intents);
@@ -134,6 +135,7 @@ function enter(
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
   rememberOutcome(engine, service, change);
+  noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);
   announceService(engine, service);
   wakeRelated(engine, service.config.name);

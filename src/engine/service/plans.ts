@@ -16,6 +16,7 @@ import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {toldRoles} from '../../state/roles.ts';
+import {notePlan, prepareItems} from '../inventory/items.ts';
 
 type Action =
   | {
@@ -39,6 +40,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     return;
   }
   abortSide(engine, service);
+  prepareItems(engine, service);
   const built = buildPlan(service.config, {
     kind: intent.type,
     epoch: service.epoch,
@@ -72,6 +74,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   // daemon is killed during the start.
   service.lastAction = 'started';
   service.bootId = engine.bootId;
+  notePlan(engine, service, plan);
   persistChanged(engine, service);
   runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair}});
 }

@@ -18,6 +18,8 @@ import {hostConfigOf} from '../../state/host-names.ts';
 import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noFacts} from '../../state/facts.ts';
+import {setInventory} from '../inventory/items.ts';
+import {followName} from '../inventory/new-files.ts';
 
 /** Makes `service` the service `next`, and saves that. Its orders need `renameOrders`. */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
@@ -30,6 +32,7 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   engine.byName.delete(from);
   engine.byHash.delete(service.hash);
   service.config = {...next, nodes: [...new Set([...next.nodes, ...service.config.nodes])]};
+  followName(engine, service, {from, next});
   service.hash = hashName(to);
   service.listed = next.nodes;
   service.said = null;
@@ -48,17 +51,12 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   announceService(engine, service);
 }
 
-/** Keeps the settings that the new name changes. Only the folder of the service has moved. */
+/** Keeps the triggers that the new name changes. Only the folder of the service has moved. */
 function startedAs(old: ServiceConfig, next: ServiceConfig, from: ServiceName): StartedAs {
   const names = {from, to: next.name};
-  const resources = old.resources.flatMap((resource) => {
-    const now = next.resources.find(({rid}) => rid === resource.rid);
-    const kept = now === undefined ? resource : withFolderMoved(resource, now, names);
-    return isSameSettings(kept, now) ? [] : [kept];
-  });
   const triggers = withFolderMoved(old.triggers ?? [], next.triggers ?? [], names);
   const isKept = !isSameSettings(triggers, next.triggers ?? []);
-  return {name: old.name, resources, ...(isKept && {triggers})};
+  return {name: old.name, resources: [], ...(isKept && {triggers})};
 }
 
 type Names = Pick<Rename, 'from' | 'to'>;
@@ -102,14 +100,14 @@ function renameWork(engine: Engine, {from, to}: Names): void {
  */
 export function followFolders(engine: Engine, proposed: ClusterConfig): void {
   const renames = new Map(renamesBetween(engine.config, proposed).map((one) => [one.from, one]));
-  for (const {name, resources: own, triggers} of engine.config.services) {
+  for (const {name, triggers} of engine.config.services) {
     const service = engine.byName.get(name)!;
     const rename = renames.get(name);
-    if (rename === undefined && service.config.resources === own) continue;
+    if (rename === undefined && service.inventory.moving === null) continue;
     const next = proposed.services.find((one) => one.name === rename?.to);
-    const settings = {resources: own, ...(triggers && {triggers})};
-    const moved = rename === undefined ? settings : withFolderMoved(settings, next!, rename);
-    service.config = {...service.config, ...moved};
+    const moved = triggers && (next ? withFolderMoved(triggers, next, rename!) : triggers);
+    service.config = {...service.config, ...(moved && {triggers: moved})};
+    setInventory(engine, service, {moving: next ? {to: next.name, next: next.resources} : null});
   }
 }
 

@@ -24,6 +24,7 @@ import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
+import {heirsOf, olderAlarm} from './inventory-view.ts';
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -112,6 +113,8 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     for (const alarm of [...healthAlarms(engine, service), ...roleAlarms(engine, service)]) {
       standing.set(`${alarm.code}/${service.config.name}`, alarm);
     }
+    const older = olderAlarm(engine, service);
+    if (older !== null) standing.set(`${older.code}/${service.config.name}`, older);
     const cutOff = reachAlarm(engine, service);
     if (cutOff !== null) standing.set(`clients/${service.config.name}`, cutOff);
   }
@@ -179,12 +182,14 @@ function duplicateAlarm(text: string): Alarm {
   return alarmOf('DUP_NODE', text, ['uname -n', 'ha check']);
 }
 
-function addOfService(standing: Map<string, Alarm>, {node}: Engine, service: ServiceRuntime): void {
+function addOfService(standing: Map<string, Alarm>, engine: Engine, service: ServiceRuntime): void {
+  const {node} = engine;
   const {name, removed} = service.config;
   if (removed === true && isUpState(service.state)) {
+    const heirs = heirsOf(engine, service).join(', ');
     const text =
-      `${name} is no longer configured, but still runs on ${node}; ` +
-      'it is neither repaired nor taken over';
+      `${name} is no longer configured, but still runs on ${node}; it is neither repaired nor ` +
+      `taken over${heirs === '' ? '' : `, and ${heirs} can not start until it stops`}`;
     const remedies = [`ha stop ${name} --node ${node}`, 'ha config rollback'];
     standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }

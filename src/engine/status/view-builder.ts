@@ -44,6 +44,7 @@ import type {ArbiterRow} from '../../arbitration/arbiter.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import type {ArbiterView} from '../../state/view.ts';
 import {preferredTo} from '../placement/preferred.ts';
+import {olderViews} from './inventory-view.ts';
 
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
@@ -295,6 +296,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
   const {nowMs} = engine;
   const {probe} = service;
   const plan = service.plan ?? service.side;
+  const older = olderViews(engine, service);
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
@@ -313,6 +315,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     ...(service.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
     ...triesView(service),
     held: [...service.held],
+    ...(older.length > 0 && {older}),
     ...holdView(engine, service),
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,

@@ -27,7 +27,8 @@ import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
 import {claimElected} from '../resources/elected.ts';
 import {keepRest} from '../resources/passive-copies.ts';
-import {hiddenByRemoved} from '../service/removed.ts';
+import {heldThing} from '../../ownership/things-free.ts';
+import {isAwaitingThing} from '../inventory/items.ts';
 import {settleName} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
@@ -67,7 +68,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   expireHandOver(engine, service);
   switch (service.state) {
     case 'UNKNOWN':
-      lookAtUnknown(engine, service);
+      lookAtUnknown(engine, service, reading);
       break;
     case 'STOPPED':
       resumeChild(engine, service, reading);
@@ -130,11 +131,12 @@ function isAtRest({state}: ServiceRuntime): boolean {
   return state === 'STOPPED' || state === 'START_FAILED';
 }
 
-function lookAtUnknown(engine: Engine, service: ServiceRuntime): void {
+function lookAtUnknown(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   if (service.probe === null) requestProbe(engine, service);
   probeDue(engine, service);
   const {interrupted, probe} = service;
-  const hidden = probe === null ? null : hiddenByRemoved(engine, service, probe);
+  const isHidden = probe !== null && isAwaitingThing(engine, service, probe);
+  const hidden = isHidden ? heldThing({engine, service, reading})!.cause : null;
   const left = waitsForLeftover(service) ?? hidden;
   if (left !== null) return wait(service, left, null);
   const detail =

@@ -22,6 +22,7 @@ import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalWord} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
+import {heldWord} from '../inventory/holds.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -220,6 +221,7 @@ function frameOf(
     claims,
     ...guardWord(engine),
     ...proposalWord(engine),
+    ...heldWord(engine),
   };
 }
 

@@ -36,6 +36,7 @@ import {hearConfig, noteGreeting} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/tell.ts';
 import {hearBid} from '../readiness/bid.ts';
+import {hearHolds} from '../inventory/holds.ts';
 
 export function onPacket(
   engine: Engine,
@@ -132,6 +133,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (frame.off !== undefined && isNow(word)) hearOff(engine, peer, frame);
   applyFlags(engine, peer, word);
   applyClaims(engine, peer, word);
+  hearHolds(engine, peer, {frame, isCurrent: isNow(word)});
 }
 
 /**
@@ -299,6 +301,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const lasts = holders.hearOutlasting(report, outlives);
     const isMoved = holders.hearOutlives(node, outlives, isCurrent) || isNewHolder || lasts;
     const known = peer.claims.get(service.config.name);
+    engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     if (known !== undefined && isSameSaid(known, claim) && known.unable === claim.unable) {
       if (isMoved) persistChanged(engine, service);
       continue;

@@ -16,6 +16,7 @@ import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {noteEnded} from '../service/failed-start.ts';
+import {notePlanEnd} from '../inventory/items.ts';
 
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);
@@ -69,6 +70,7 @@ export function onPlanResult(
   input: {readonly plan: string; readonly service: ServiceName; readonly outcome: PlanOutcome},
 ): void {
   const service = engine.byName.get(input.service);
+  if (service !== undefined) notePlanEnd(engine, service, input);
   if (service?.side?.id === input.plan) {
     const ended = {side: service.side, outcome: input.outcome};
     if (service.side.purpose === 'part') partEnded(engine, service, ended);

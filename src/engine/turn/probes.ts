@@ -24,7 +24,7 @@ import {deadIn, isUnfit} from '../resources/dead-resources.ts';
 import {passPeers} from '../../ownership/pass-peers.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
-import {hiddenByRemoved, withoutAdopted} from '../service/removed.ts';
+import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
 import {heldCause} from '../resources/parts.ts';
 import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../service/moved-by-hand.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
@@ -72,8 +72,15 @@ export function onProbeResult(
     service.nextProbeMs = engine.nowMs;
     return;
   }
-  const {held, config} = service;
-  const own = withoutAdopted(service, input.probe);
+  const wasTry = service.inventory.tried.length > 0;
+  const counts = noteProbe(engine, service, input.probe);
+  const {held, config, inventory} = service;
+  if (!wasTry && inventory.tried.length > 0) requestProbe(engine, service);
+  if (!counts) {
+    service.nextProbeMs = engine.nowMs + Math.max(unclearProbeMs, config.monitorMs);
+    return markDirty(engine, service);
+  }
+  const own = input.probe;
   const probe = held.size === 0 ? own : mergeProbes(own.resources, config.resources, held);
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
@@ -123,7 +130,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
   switch (service.state) {
     case 'UNKNOWN':
       if (service.leftover !== null) return;
-      if (hiddenByRemoved(engine, service, probe) !== null) return;
+      if (isAwaitingThing(engine, service, probe)) return;
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
       if (takeStray(engine, service)) return;

@@ -155,6 +155,7 @@ function knownInstanceJson(view: DaemonView, instance: InstanceView) {
           resources: local.probe?.resources ?? null,
           faults: local.faults ?? [],
           hold: local.hold ?? null,
+          older: local.older ?? [],
         }),
   };
 }

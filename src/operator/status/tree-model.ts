@@ -150,7 +150,9 @@ function leafOf(label: ResourceLabel, seen: Seen): Leaf {
     label.standby === true ? 'S' : '.',
     isHeld(label, seen) ? 'X' : '.',
   ].join('');
-  const {state, logs} = stateOf(label, seen);
+  const {state, logs: own} = stateOf(label, seen);
+  const older = seen.local.older?.find(({rid}) => rid === label.rid);
+  const logs = older === undefined ? own : [...(label.disabled ? [] : own), older.detail];
   // "stdby" beside the instance of a primary would be read as its role.
   const isPromoted =
     seen.running && seen.labels.some(({rid}) => rid === primaryRid(label.rid as ResourceId));

@@ -1,25 +1,48 @@
-/** What `ha apply` says about a section that is added to a running service. */
+/** What `ha apply` says about the sections of a running service. */
 
 import {expect, test} from 'vitest';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import {serviceChanges} from '../../../src/daemon/apply/service-changes.ts';
+import {naming} from '../../naming.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 
-const web = '[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\n';
-const configWith = (more: string) => accept({'cluster.conf': twoLinks, 'web.conf': web + more});
+const app = '[app#1]\nstart = /opt/web start\nstop = /opt/web stop\n';
+const ip = (last: number): string => `[ip#1]\nipname = 192.0.2.${last}\nipdev = eth0\n`;
+const fs = '[fs#1]\ntype = ext4\ndev = /dev/sdq\nmnt = /srv/q\n';
+const head = '[DEFAULT]\nnodes = node1 node2\nmonitor = 5s\n';
+const configOf = (web: string, batch = '') =>
+  accept({'cluster.conf': twoLinks, 'web.conf': head + web, 'batch.conf': head + ip(9) + batch});
 
-test.each([
-  ['[ip#1]\nipname = 192.0.2.7\nipdev = eth0\n', true],
-  ['[ip#1]\nipname = 192.0.2.7\nipdev = eth0\ndisable = yes\n', false],
-  ['[task#1]\ncommand = /bin/true\n', false],
-])('a repair is announced only for what a check can miss (%#)', (section, isAnnounced) => {
+function said(before: string, web: string, batch?: string): string {
   const ports = {
-    config: () => configWith(''),
+    config: () => configOf(before),
     running: () => new Map([[serviceName('web'), nodeName('node1')]]),
     frozen: () => new Set<never>(),
   };
-  const changes = serviceChanges(ports, configWith(section), ['web.conf']);
-  expect(changes.map(({change, text}) => [change, text.includes('repair')])).toEqual([
-    ['needs-restart', isAnnounced],
-  ]);
+  const changes = serviceChanges(ports, configOf(web, batch), ['web.conf']);
+  const own = changes.find(({service}) => service === 'web')!;
+  expect(own.change).toBe('needs-restart');
+  return own.text;
+}
+
+test.each([
+  [ip(7), true],
+  [`${ip(7)}disable = yes\n`, false],
+  ['[task#1]\ncommand = /bin/true\n', false],
+])('a start is announced only for what a check can miss (%#)', (section, isAnnounced) => {
+  expect(said(app, app + section).includes('is started on node1')).toBe(isAnnounced);
+});
+
+test('it says what keeps running, and what ends it', () => {
+  const way = 'ha restart web';
+  expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'as it was started on node1', way));
+  expect(said(app + ip(1), ip(1))).toEqual(naming('app#1: removed, but keeps running', way));
+  expect(said(ip(1) + app, `${ip(1) + app}disable = yes\n`)).toEqual(
+    naming('app#1: disabled', way),
+  );
+});
+
+test('it says what is stopped for another service, and what that must wait for', () => {
+  expect(said(app + ip(1), ip(1), app)).toEqual(naming('goes to batch', 'stopped on node1'));
+  expect(said(app + fs, app, fs)).toEqual(naming('fs#1', 'keeps running', 'batch can not start'));
 });

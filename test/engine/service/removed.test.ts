@@ -126,6 +126,8 @@ describe('a service that is removed while it runs', () => {
   it('leaves a resource to the running service into whose file it was moved', () => {
     const one = node(service('web', [a]), service('shop', [b]));
     one.reload(service('shop', [a, b]));
+    one.see('shop', 'ab');
+    one.see('shop', 'ab');
     expect(one.states()).toBe('shop STARTED');
     expect(one.plans()).toEqual([]);
   });
@@ -142,7 +144,7 @@ describe('a service that is removed while it runs', () => {
     one.reload(service('shop', [{...a, monitor: !a.monitor}]));
     one.see('shop', '', false);
     expect(one.states()).toBe('web STARTED, shop UNKNOWN');
-    expect(one.desk.engine.byName.get(shop)!.waiting?.reason).toBe('service-removed');
+    expect(one.desk.engine.byName.get(shop)!.waiting?.reason).toBe('thing-held');
     one.desk.command({verb: 'stop', service: web});
     expect(one.plans()).toEqual(['stop web a']);
     one.see('shop', '', false);

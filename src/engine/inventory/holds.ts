@@ -1,0 +1,120 @@
+/**
+ * The things that a node holds for one service, although today's files give them to another. Each
+ * node tells its own in its heartbeats, and `ownership/things-free.ts` holds the heirs back.
+ */
+
+import {hashName} from '../../base/common/hash.ts';
+import {claimants, givenUp} from '../../config/service/as-started.ts';
+import {heldWordsMax} from '../../heartbeat/layout.ts';
+import type {Frame} from '../../heartbeat/types.ts';
+import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
+import {isOff, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markAllDirty, type Engine} from '../../state/state.ts';
+import {probeAnew, setInventory} from './items.ts';
+import {addHoldsElsewhere} from './new-files.ts';
+
+/** Call it before anything is decided, and before a heartbeat is sent. */
+export function refreshHolds(engine: Engine): void {
+  if (!engine.areHoldsStale && engine.holds.length === 0) return;
+  const known = new Map(engine.holds.map((hold) => [keyOf(hold), hold]));
+  const found = engine.areHoldsStale
+    ? engine.services.flatMap((one) => holdsOf(engine, one))
+    : engine.holds;
+  const heirs = new Set([...engine.holds, ...found].map(({heir}) => heir));
+  engine.holds = found.map((hold) => known.get(keyOf(hold)) ?? hold);
+  const isNews = found.length !== known.size || found.some((hold) => !known.has(keyOf(hold)));
+  for (const name of heirs) {
+    const heir = engine.byName.get(name);
+    if (heir === undefined) continue;
+    const hidden = hiddenOf(heir);
+    if (isNews || engine.areHoldsStale) setInventory(engine, heir, {});
+    if (isNews || hidden !== hiddenOf(heir)) probeAnew(engine, heir);
+  }
+  engine.announce ||= isNews;
+  engine.areHoldsStale = false;
+}
+
+function hiddenOf({config}: ServiceRuntime): string {
+  return config.resources.flatMap(({rid, older}) => (older === 'taken' ? rid : [])).join();
+}
+
+function keyOf({holder, rid, thing, heir}: Hold): string {
+  return `${holder} ${rid} ${heir} ${thing.id}`;
+}
+
+function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
+  const {name: holder, removed} = service.config;
+  const {items, written} = service.inventory;
+  return items.flatMap((item) => {
+    const {resource, sharers = []} = item;
+    if (resource.older === undefined && removed !== true) return [];
+    return givenUp(item, removed === true ? [] : written, config).flatMap((thing) =>
+      claimants(config, thing)
+        .filter((heir) => heir !== holder && !(thing.scope === 'service' && sharers.includes(heir)))
+        .map((heir) => ({holder, rid: resource.rid, thing, heir})),
+    );
+  });
+}
+
+/** What our heartbeats say. If there are too many, each heartbeat has another part of them. */
+export function heldWord({holds, sequence}: Engine): Pick<Frame, 'held'> {
+  if (holds.length === 0) return {};
+  const told = holds.filter(({thing}) => thing.scope !== 'node');
+  const pairs = [...new Map(told.map((one) => [`${one.heir} ${one.holder}`, one])).values()];
+  if (pairs.length === 0) return {};
+  const isWhole = pairs.length <= heldWordsMax;
+  const from = isWhole ? 0 : hashName(`${sequence}`) % pairs.length;
+  const words = [...pairs.slice(from), ...pairs.slice(0, from)]
+    .slice(0, heldWordsMax)
+    .map(({heir, holder}) => ({heir: hashName(heir), holder: hashName(holder)}));
+  return {held: {isWhole, words}};
+}
+
+/**
+ * Any heartbeat can add a hold. Only a new one under our own files takes one back, and not while
+ * the holder is frozen or unknown there: that node may have lost its inventory.
+ */
+export function hearHolds(
+  engine: Engine,
+  peer: PeerRuntime,
+  {frame, isCurrent}: {readonly frame: Frame; readonly isCurrent: boolean},
+): void {
+  if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
+  const {isWhole = true, words = []} = frame.held ?? {};
+  const said = words.flatMap((word): readonly HoldElsewhere[] => {
+    const [heir, holder] = [word.heir, word.holder].map(
+      (hash) => engine.byHash.get(hash)?.config.name,
+    );
+    return heir === undefined ? [] : [{node: peer.name, heir, ...(holder && {holder})}];
+  });
+  const isFinal = isWhole && isCurrent && peer.configDigest === engine.config.digest;
+  const isOver = ({node, holder}: HoldElsewhere): boolean => {
+    const state = holder === undefined ? undefined : peer.claims.get(holder)?.state;
+    const isDoubtful = state === 'FROZEN_START' || state === 'UNKNOWN';
+    return (
+      node === peer.name &&
+      isFinal &&
+      !(isDoubtful && engine.config.services.some(({name}) => name === holder))
+    );
+  };
+  if (addHoldsElsewhere(engine, said, isOver)) wakeHeirs(engine);
+}
+
+/** A node that is off, or has left the cluster, holds nothing. */
+export function dropEndedHolds(engine: Engine): void {
+  if ((engine.facts.holds ?? []).length === 0) return;
+  const isOver = ({node}: HoldElsewhere): boolean => {
+    const peer = engine.peers.get(node);
+    return peer === undefined || isOff(peer);
+  };
+  if (addHoldsElsewhere(engine, [], isOver)) wakeHeirs(engine);
+}
+
+/** A running heir starts what it has gained after its next probe. */
+function wakeHeirs(engine: Engine): void {
+  markAllDirty(engine);
+  for (const service of engine.services) {
+    if (service.waiting?.reason === 'thing-held') service.nextProbeMs = engine.nowMs;
+  }
+}

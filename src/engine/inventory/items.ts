@@ -1,0 +1,259 @@
+/**
+ * Keeps the inventory of a service. A resource enters it before its start, or when it is adopted,
+ * and leaves it with its stop. Meanwhile `config.resources` has it as it was started, so that plans,
+ * probes and the guard need not know of edits.
+ */
+
+import type {ResourceId} from '../../base/common/ids.ts';
+import {activeStates} from '../../base/common/words.ts';
+import {asStarted, isHolding, isRetired, overlap} from '../../config/service/as-started.ts';
+import {withFolderMoved} from '../../config/service/renames.ts';
+import type {ResourceConfig} from '../../config/types.ts';
+import {thingsOf} from '../../drivers/things.ts';
+import {traitsOf} from '../../drivers/traits.ts';
+import type {ActionPlan, PlanOutcome, ServiceProbe} from '../../failover/types.ts';
+import {isDown} from '../../state/claims.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import type {Hold, Inventory, Item} from '../../state/inventory.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+
+export function emptyInventory(written: readonly ResourceConfig[]): Inventory {
+  return {written, items: [], ending: null, tried: [], moving: null};
+}
+
+export function itemOf({inventory}: ServiceRuntime, rid: ResourceId): Item | undefined {
+  return inventory.items.find(({resource}) => resource.rid === rid);
+}
+
+/** Changes the inventory, and lets the configuration of the service follow. The caller saves. */
+export function setInventory(
+  engine: Engine,
+  service: ServiceRuntime,
+  change: Partial<Inventory>,
+): void {
+  const before = service.inventory;
+  Object.assign(service, {inventory: {...before, ...change}});
+  const isOlder = ({resource}: Item): boolean => resource.older !== undefined;
+  const concernsOthers = service.config.removed === true || engine.holds.length > 0;
+  engine.areHoldsStale ||=
+    concernsOthers || [before, service.inventory].some(({items}) => items.some(isOlder));
+  const resources = resourcesOf(engine, service);
+  const old = service.config.resources;
+  if (resources === old) return;
+  service.config = {...service.config, resources};
+  engine.guard.isStale = true;
+}
+
+/** Today's resources, with each item in place of the section that stands for it. */
+function resourcesOf(engine: Engine, service: ServiceRuntime): readonly ResourceConfig[] {
+  const {written, items, tried, moving} = service.inventory;
+  const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
+  const kept = engine.holds.filter((hold) => isKeptFrom(engine, service, hold));
+  if (older.length === 0 && kept.length === 0 && moving === null) return written;
+  const taken = {things: [...older.flatMap(({things}) => things), ...kept.map(({thing}) => thing)]};
+  const all = written.map((one) => {
+    const own = itemOf(service, one.rid);
+    if (own !== undefined) return older.includes(own) ? inForce(own) : one;
+    return overlap(taken, one, engine.config)
+      ? {...one, disabled: true, older: 'taken' as const}
+      : one;
+  });
+  for (const item of older.filter(({resource}) => all.every(({rid}) => rid !== resource.rid))) {
+    const after = items[items.indexOf(item) - 1]?.resource.rid;
+    all.splice(all.findIndex(({rid}) => rid === after) + 1, 0, inForce(item));
+  }
+  if (moving === null) return all;
+  return withFolderMoved(all, moving.next, {from: service.config.name, to: moving.to});
+}
+
+/** The service does not depend on what is retired. */
+function inForce({resource}: Item): ResourceConfig {
+  return isRetired(resource) ? {...resource, optional: true, monitor: false} : resource;
+}
+
+/**
+ * False if the heir may adopt the thing: its holder has no more use for it, and no other node runs
+ * the heir. Otherwise the heir must neither see the thing here nor stop it.
+ */
+export function isKeptFrom({byName}: Engine, heir: ServiceRuntime, hold: Hold): boolean {
+  const holder = byName.get(hold.holder);
+  const item = holder && itemOf(holder, hold.rid);
+  if (hold.heir !== heir.config.name || item === undefined) return false;
+  const isSpare = holder!.config.removed === true || isRetired(item.resource);
+  const isSeen = traitsOf(item.resource).isKnownByService !== true;
+  return !isSpare || !isSeen || heir.holders.last !== null;
+}
+
+/**
+ * True if the first probe of a new service says nothing yet, because another service has its thing
+ * here. The service stays UNKNOWN, which also keeps a node of release 0.3 from starting it.
+ */
+export function isAwaitingThing(
+  {holds}: Engine,
+  {config, epoch}: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
+  const isHeld = holds.some(({heir, thing}) => heir === config.name && thing.scope !== 'node');
+  return isHeld && epoch === 0 && probe.state !== 'up';
+}
+
+/** The probe under way, and the last one, have looked for something else. */
+export function probeAnew(engine: Engine, service: ServiceRuntime): void {
+  service.looksAnew ||= service.probing;
+  service.nextProbeMs = engine.nowMs;
+  markDirty(engine, service);
+}
+
+/** Enters the resources with these ids, unless they are in the inventory. */
+export function take(engine: Engine, service: ServiceRuntime, rids: readonly ResourceId[]): void {
+  const {written, items} = service.inventory;
+  const isOn = (rid: ResourceId): boolean =>
+    service.config.resources.some((one) => one.rid === rid && !one.disabled);
+  const added = written
+    .filter(({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isOn(rid))
+    .map((resource) => ({resource, things: thingsOf(resource, engine.config)}))
+    .filter(isHolding);
+  if (added.length === 0) return;
+  const order = service.config.resources.map(({rid}) => rid);
+  const placeOf = ({resource}: Item): number => order.indexOf(resource.rid);
+  const all = [...items, ...added].toSorted((one, other) => placeOf(one) - placeOf(other));
+  setInventory(engine, service, {items: all});
+}
+
+/** Call it only with evidence that these resources have ended, or belong to another service. */
+export function release(
+  engine: Engine,
+  service: ServiceRuntime,
+  isOver: (item: Item) => boolean,
+): void {
+  const {items, written} = service.inventory;
+  const gone = items.filter(isOver);
+  if (gone.length === 0) return;
+  const left = items.filter((item) => !gone.includes(item));
+  const isLeft = ({rid}: ResourceConfig): boolean =>
+    gone.every(({resource}) => resource.rid !== rid);
+  const isRemoved = service.config.removed === true && activeStates.includes(service.state);
+  setInventory(engine, service, {items: left, ...(isRemoved && {written: written.filter(isLeft)})});
+  if (gone.some(({resource}) => resource.older !== undefined)) probeAnew(engine, service);
+}
+
+/** An operator confirms the end of what is retired, unless the last probe has found it up. */
+export function forgetRetired(engine: Engine, service: ServiceRuntime): void {
+  const isUp = (rid: ResourceId): boolean =>
+    service.probe?.resources.some((one) => one.rid === rid && one.state === 'up') === true;
+  release(engine, service, ({resource}) => isRetired(resource) && !isUp(resource.rid));
+}
+
+/** Call it before a plan leaves the engine. What it starts is saved first. */
+export function notePlan(engine: Engine, service: ServiceRuntime, plan: ActionPlan): void {
+  const rids = plan.steps.map(({rid}) => rid);
+  if (plan.kind === 'stop') setInventory(engine, service, {ending: {plan: plan.id, rids}});
+  else take(engine, service, rids);
+}
+
+export function notePlanEnd(
+  engine: Engine,
+  service: ServiceRuntime,
+  {plan, outcome}: {readonly plan: string; readonly outcome: PlanOutcome},
+): void {
+  const {ending} = service.inventory;
+  if (ending?.plan !== plan || outcome.kind !== 'done') return;
+  release(engine, service, ({resource}) => ending.rids.includes(resource.rid));
+}
+
+/** Call it when the state has changed. A service is adopted as a whole, and is down as a whole. */
+export function noteState(engine: Engine, service: ServiceRuntime, wasActive: boolean): void {
+  const {state, inventory, held} = service;
+  if (isDown(state)) return release(engine, service, ({resource}) => !resource.standby);
+  const isFound = !wasActive && state !== 'STARTING' && activeStates.includes(state);
+  if (!isFound || inventory.items.some(({resource}) => !resource.standby)) return;
+  const meant = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
+  take(
+    engine,
+    service,
+    meant.map(({rid}) => rid),
+  );
+}
+
+/**
+ * Call it with each probe. Returns false if the probe was a try of today's definition that has
+ * failed, and says nothing about the service.
+ */
+export function noteProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  if (service.plan !== null || service.side !== null) return true;
+  const before = service.inventory;
+  const runs = activeStates.includes(service.state);
+  const isOwn = (rid: ResourceId): boolean =>
+    runs || before.written.some((one) => one.rid === rid && one.standby);
+  const found = probe.resources.filter(
+    ({rid, state, verifiable}) =>
+      itemOf(service, rid) === undefined &&
+      (verifiable ? state === 'up' : runs && !service.held.has(rid)) &&
+      isOwn(rid),
+  );
+  if (found.length > 0)
+    take(
+      engine,
+      service,
+      found.map(({rid}) => rid),
+    );
+  const counts = followScripts(engine, service, probe);
+  if (service.inventory !== before) persistChanged(engine, service);
+  return counts;
+}
+
+/**
+ * A script that is gone may only have moved. If today's definition finds the resource up, it is the
+ * same program, and that definition replaces the old one.
+ */
+function followScripts(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+  const {items, written, tried} = service.inventory;
+  const seen = (rid: ResourceId) => probe.resources.find((one) => one.rid === rid);
+  const todayOf = ({resource: {rid, type}}: Item) =>
+    written.find((one) => one.rid === rid && one.type === type && !one.disabled);
+  if (tried.length > 0) {
+    const moved = tried.filter((rid) => seen(rid)?.state === 'up');
+    const next = items.map((item) => {
+      const resource = moved.includes(item.resource.rid) ? todayOf(item) : undefined;
+      return resource === undefined ? item : {resource, things: thingsOf(resource, engine.config)};
+    });
+    setInventory(engine, service, {items: next, tried: []});
+    for (const rid of moved) {
+      const detail = `the old script of ${rid} is gone, and today's definition finds it up`;
+      notice(engine, 'info', service, cause('adopted', detail));
+    }
+    return moved.length === tried.length;
+  }
+  const isGone = (item: Item): boolean =>
+    item.resource.older !== undefined &&
+    seen(item.resource.rid)?.missing === true &&
+    todayOf(item) !== undefined &&
+    engine.holds.every(({holder}) => holder !== service.config.name);
+  const gone = items.filter(isGone).map(({resource}) => resource.rid);
+  if (gone.length > 0) setInventory(engine, service, {tried: gone});
+  return true;
+}
+
+/**
+ * Call it before a plan is built. No plan uses a definition that is only being tried. After a
+ * failed stop, a stop command that was corrected in the file counts.
+ */
+export function prepareItems(engine: Engine, service: ServiceRuntime): void {
+  const {items, written, tried} = service.inventory;
+  if (tried.length > 0) {
+    setInventory(engine, service, {tried: []});
+    probeAnew(engine, service);
+  }
+  if (service.state !== 'STOP_FAILED' || items.every(({resource}) => !resource.older)) return;
+  const corrected = items.map((item) => {
+    const today = written.find(
+      ({rid, type}) => rid === item.resource.rid && type === item.resource.type,
+    );
+    if (today === undefined || !('stop' in today) || !overlap(item, today, engine.config))
+      return item;
+    const resource = {...item.resource, stop: today.stop} as ResourceConfig;
+    return {...item, resource: asStarted({...item, resource}, written, engine.config)};
+  });
+  setInventory(engine, service, {items: corrected});
+}

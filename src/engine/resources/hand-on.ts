@@ -1,0 +1,75 @@
+/**
+ * Passes a thing on to the service that has its section now. A service that runs on this node
+ * adopts it. Otherwise this node stops the resource, unless others may stand on it.
+ */
+
+import {isRetired, stopsAlone} from '../../config/service/as-started.ts';
+import {cause, notice, persistChanged} from '../../state/emit.ts';
+import type {Hold} from '../../state/inventory.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {refreshHolds} from '../inventory/holds.ts';
+import {isKeptFrom, itemOf, release} from '../inventory/items.ts';
+import {isUpState} from '../placement/relations.ts';
+import {sendEvent} from '../service/machine.ts';
+import {isHandsOff} from '../service/moved-by-hand.ts';
+import {beginSide} from './resource-plans.ts';
+
+export function handOn(engine: Engine): void {
+  refreshHolds(engine);
+  if (engine.holds.length === 0) return;
+  for (const hold of engine.holds) {
+    const [holder, heir] = [engine.byName.get(hold.holder)!, engine.byName.get(hold.heir)!];
+    const isBusy = holder.plan !== null || holder.side !== null || holder.state === 'UNKNOWN';
+    if (isBusy || itemOf(holder, hold.rid) === undefined) continue;
+    const mayAdopt = !isKeptFrom(engine, heir, hold);
+    if (mayAdopt && adopt(engine, hold, {holder, heir})) continue;
+    const looks =
+      heir.probing || heir.probe === null || (heir.nextProbeMs ?? Infinity) <= engine.nowMs;
+    if (!mayAdopt || !looks) stopFor(engine, holder, hold);
+  }
+  refreshHolds(engine);
+}
+
+/** A removed service that keeps nothing counts as stopped, without a stop. */
+function adopt(
+  engine: Engine,
+  {rid, thing}: Hold,
+  {holder, heir}: {readonly holder: ServiceRuntime; readonly heir: ServiceRuntime},
+): boolean {
+  const own = heir.inventory.items.find(({things}) => things.some(({id}) => id === thing.id));
+  if (own === undefined || !isUpState(heir.state)) return false;
+  const to = {service: heir.config.name, rid: own.resource.rid};
+  engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});
+  release(engine, holder, ({resource}) => resource.rid === rid);
+  persistChanged(engine, holder);
+  const why = cause('adopted', `${to.service} adopted ${rid}`);
+  notice(engine, 'info', holder, why);
+  const isEmpty = holder.inventory.items.every(({resource}) => resource.standby);
+  if (holder.config.removed === true && isEmpty) {
+    sendEvent(engine, holder, {type: 'declare', running: false, cause: why});
+  }
+  return true;
+}
+
+function stopFor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
+  const {rid, heir, thing, isStopped} = hold;
+  const {resource} = itemOf(holder, rid)!;
+  if (isStopped === true || thing.scope === 'node' || !isRetired(resource) || !stopsAlone(resource))
+    return;
+  const isFree = engine.leaving === 'no' && engine.storageFault === null;
+  if (holder.state !== 'STARTED' || isHandsOff(engine, holder) || !isFree) return;
+  engine.holds = engine.holds.map((one) =>
+    one.holder === hold.holder && one.rid === rid ? {...one, isStopped: true} : one,
+  );
+  const why = cause('thing-held', `stopping ${rid}, because ${heir} has ${thing.text} now`);
+  notice(engine, 'info', holder, why);
+  beginSide(engine, holder, {
+    kind: 'stop',
+    purpose: 'part',
+    rids: [rid],
+    order: null,
+    next: null,
+    why,
+  });
+}

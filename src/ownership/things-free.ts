@@ -1,0 +1,77 @@
+/**
+ * A service starts nothing while a node holds one of its things for another service: under an older
+ * definition, or for a service that was removed.
+ */
+
+import {exitCodes} from '../base/common/exit-codes.ts';
+import {serviceClasses} from '../config/types.ts';
+import {cause} from '../state/emit.ts';
+import type {HoldElsewhere} from '../state/inventory.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import type {Reading} from './evidence.ts';
+import {passPeer, wayIfOff} from './pass-peers.ts';
+import {ours, type Refusal} from './refusal.ts';
+
+interface Question {
+  readonly engine: Engine;
+  readonly service: ServiceRuntime;
+  readonly reading: Reading;
+  /** True for a start on another node, where a port that is held here is not in the way. */
+  readonly isElsewhere?: boolean;
+}
+
+export function heldThing(question: Question): Refusal | null {
+  const {engine, service, isElsewhere = false} = question;
+  const {name} = service.config;
+  const here = engine.holds.find(
+    ({heir, thing}) => heir === name && !(isElsewhere && thing.scope === 'node'),
+  );
+  if (here !== undefined) {
+    const {holder, rid, thing} = here;
+    return held(
+      `${engine.node} still has ${thing.text} as ${rid} of ${holder}: ha status ${holder}`,
+    );
+  }
+  for (const hold of engine.facts.holds ?? []) {
+    const peer = engine.peers.get(hold.node);
+    if (peer === undefined || serviceOf(engine, hold.heir) !== service) continue;
+    if (hasEnded(question, peer, hold)) continue;
+    const way = isAlive(peer) ? `to see which, type on ${peer.name}: ha status` : wayIfOff(peer);
+    const holder = hold.holder ?? 'a removed service';
+    return held(`${peer.name} may still run a resource of ${name} as part of ${holder}; ${way}`);
+  }
+  return null;
+}
+
+/** A lease ends the thing only with its holder, so the holder's class must be strong enough. */
+function hasEnded(
+  {engine, service, reading}: Question,
+  peer: PeerRuntime,
+  hold: HoldElsewhere,
+): boolean {
+  if (isAlive(peer) || isOff(peer)) return isOff(peer);
+  const holder = serviceOf(engine, hold.holder);
+  if (holder === undefined || holder.config.removed === true) return false;
+  const [own, needed] = [holder, service].map(({config}) =>
+    serviceClasses.indexOf(config.serviceClass),
+  );
+  return own! >= needed! && passPeer({engine, service: holder, peer, reading}).ok;
+}
+
+function serviceOf(
+  {byName, byOldName}: Engine,
+  name: HoldElsewhere['holder'],
+): ServiceRuntime | undefined {
+  return name && (byName.get(name) ?? byOldName.get(name));
+}
+
+function held(detail: string): Refusal {
+  return ours({
+    ok: false,
+    cause: cause('thing-held', detail),
+    waitMs: null,
+    exit: exitCodes.unsafe,
+  });
+}
