@@ -1,7 +1,6 @@
 /**
- * Saves and loads the input of a takeover decision, which the code calls a "question". The journal
- * stores this input so that `ha replay` can repeat the decision. Saving adds a format version.
- * Loading rejects another version, and any missing or invalid field.
+ * Reads a question that the journal has kept. It rejects another version of the format, and any
+ * missing or invalid field.
  */
 
 import {serviceClassNames} from '../base/common/proof.ts';
@@ -28,20 +27,7 @@ import {
   type Field,
   type Table,
 } from '../base/common/fields.ts';
-
-/**
- * Increase this number whenever a field of the question is removed, or changes its meaning. A new
- * field must be optional, so that the decisions of earlier releases can still be replayed.
- */
-export const questionVersion = 3;
-
-export interface KeptQuestion extends JudgeQuestion {
-  readonly version: number;
-}
-
-export function keepQuestion(question: JudgeQuestion): KeptQuestion {
-  return {version: questionVersion, ...question};
-}
+import {questionVersion, type KeptQuestion} from './kept-question.ts';
 
 /** The compiler reports a field of `Value` that the table lacks. */
 const fields = <Value>(table: Record<keyof Value, Table[string]>): Field<unknown> => object(table);

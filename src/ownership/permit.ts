@@ -14,7 +14,7 @@ import type {Verdict} from '../judge/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
-import {keepQuestion} from '../arbitration/question.ts';
+import {keepQuestion} from '../arbitration/kept-question.ts';
 import {lastOwner, takeOwnership} from './epoch.ts';
 import {markOf} from './arbiter-right.ts';
 import {proofRank} from '../base/common/proof.ts';

@@ -1,7 +1,8 @@
 /** A question as the journal kept it: what fits is judged again, and nothing else. */
 
 import {describe, expect, it} from 'vitest';
-import {keepQuestion, parseQuestion, questionVersion} from '../../src/arbitration/question.ts';
+import {keepQuestion, questionVersion} from '../../src/arbitration/kept-question.ts';
+import {parseQuestion} from '../../src/arbitration/question.ts';
 import type {JudgeQuestion} from '../../src/judge/types.ts';
 import {naming} from '../naming.ts';
 import {expiredDisk, questionOf, silentLink} from './question.ts';

@@ -2,7 +2,7 @@
 
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {judge} from '../../src/judge/judge.ts';
-import {keepQuestion} from '../../src/arbitration/question.ts';
+import {keepQuestion} from '../../src/arbitration/kept-question.ts';
 import {chainOrigin, linkRecord} from '../../src/journal/chain.ts';
 import {sha256Text} from '../../src/journal/io/journal-directory.ts';
 import type {JournalEntry} from '../../src/journal/types.ts';

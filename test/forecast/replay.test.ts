@@ -1,5 +1,5 @@
 import {describe, expect, it} from 'vitest';
-import {questionVersion} from '../../src/arbitration/question.ts';
+import {questionVersion} from '../../src/arbitration/kept-question.ts';
 import {replayVerdict} from '../../src/operator/forecast/replay.ts';
 import type {VerdictRecord} from '../../src/operator/forecast/replay.ts';
 import {serviceClasses} from '../../src/config/types.ts';

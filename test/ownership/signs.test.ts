@@ -1,7 +1,8 @@
 /** Every sign of life against every proof. */
 
 import {describe, expect, it} from 'vitest';
-import {keepQuestion, parseQuestion} from '../../src/arbitration/question.ts';
+import {keepQuestion} from '../../src/arbitration/kept-question.ts';
+import {parseQuestion} from '../../src/arbitration/question.ts';
 import type {PeerEvidence} from '../../src/judge/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {arbiter, ask, expiredDisk, questionOf, silentLink} from '../arbitration/question.ts';

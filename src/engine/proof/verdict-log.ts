@@ -5,7 +5,7 @@
  * records are counted.
  */
 
-import {keepQuestion} from '../../arbitration/question.ts';
+import {keepQuestion} from '../../arbitration/kept-question.ts';
 import type {Verdict} from '../../judge/types.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {judgedBurst, judgedEveryMs, judgedNamesMax} from '../../base/common/limits.ts';
