@@ -101,7 +101,7 @@ export const extensionOff = 0x800b;
 export const offWordBytes = 14;
 export const offWordsMax = 8;
 
-/** Extension `held`: 1 if the list is whole (1 byte), then for each entry heir and holder (4 each). */
+/** Extension `held`: 1 if the list is whole (1 byte), then pairs of heir and holder (4 each). */
 export const extensionHeld = 0x800c;
 export const heldWordBytes = 8;
 export const heldWordsMax = 12;

@@ -4,7 +4,7 @@
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
-import {serviceClasses} from '../config/types.ts';
+import {proofNeeded, proofRank} from '../judge/types.ts';
 import {cause} from '../state/emit.ts';
 import type {HoldElsewhere} from '../state/inventory.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
@@ -45,7 +45,10 @@ export function heldThing(question: Question): Refusal | null {
   return null;
 }
 
-/** A lease ends the thing only with its holder, so the holder's class must be strong enough. */
+/**
+ * A lease ends the thing only with its holder, so the holder's class must be strong enough. And
+ * only the holder's own nodes can rely on that lease.
+ */
 function hasEnded(
   {engine, service, reading}: Question,
   peer: PeerRuntime,
@@ -53,9 +56,9 @@ function hasEnded(
 ): boolean {
   if (isAlive(peer) || isOff(peer)) return isOff(peer);
   const holder = serviceOf(engine, hold.holder);
-  if (holder === undefined || holder.config.removed === true) return false;
+  if (holder?.config.nodes.includes(engine.node) !== true || holder.config.removed) return false;
   const [own, needed] = [holder, service].map(({config}) =>
-    serviceClasses.indexOf(config.serviceClass),
+    proofRank(proofNeeded[config.serviceClass]),
   );
   return own! >= needed! && passPeer({engine, service: holder, peer, reading}).ok;
 }

@@ -6,7 +6,6 @@
 import {familyOf} from '../../base/common/families.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {liveFields, thingsOf, type Thing} from '../../drivers/things.ts';
-import {traitsOf} from '../../drivers/traits.ts';
 import {asText} from '../as-text.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
 
@@ -16,9 +15,15 @@ export interface Started {
   readonly things: readonly Thing[];
 }
 
-/** False for a task or a scheduled copy. It holds nothing, and always follows today's file. */
-export function isHolding({resource, things}: Started): boolean {
-  return things.length > 0 || !(resource.neutral || traitsOf(resource).isCopy === true);
+/** Leaves out what holds nothing, as a task. That always follows today's file. */
+export function startedOf(
+  resources: readonly ResourceConfig[],
+  config: ClusterConfig,
+): readonly Started[] {
+  return resources
+    .filter(({disabled}) => !disabled)
+    .map((resource) => ({resource, things: thingsOf(resource, config)}))
+    .filter(({things}) => things.length > 0);
 }
 
 /** True if no section of its service stands for it any more. It only waits for its stop. */
@@ -77,18 +82,18 @@ export function overlap(
   resource: ResourceConfig,
   config: ClusterConfig,
 ): boolean {
-  return thingsOf(resource, config).some(({id}) => things.some((one) => one.id === id));
+  return thingsOf(resource, config).some((other) => things.some((one) => meet(one, other)));
 }
 
-/** The things of a resource that is up, which its service does not claim any more. */
-export function givenUp(
-  {things}: Started,
-  written: readonly ResourceConfig[],
-  config: ClusterConfig,
-): readonly Thing[] {
-  const enabled = written.filter(({disabled}) => !disabled);
-  const own = new Set(enabled.flatMap((one) => thingsOf(one, config)).map(({id}) => id));
-  return things.filter(({id}) => !own.has(id));
+/** True if the two are one thing, under whichever names, or one contains the other. */
+export function meet(one: Thing, other: Thing): boolean {
+  const names = namesOf(other);
+  const isPart = names.includes(one.within ?? '') || namesOf(one).includes(other.within ?? '');
+  return isPart || namesOf(one).some((name) => names.includes(name));
+}
+
+function namesOf({id, aliases = []}: Thing): readonly string[] {
+  return [id, ...aliases];
 }
 
 /** False for storage, because a stop would end the programs that still use it. */
@@ -96,24 +101,62 @@ export function stopsAlone({type}: ResourceConfig): boolean {
   return !['sync', 'volume', 'disk', 'fs'].includes(familyOf(type));
 }
 
-const indexes = new WeakMap<ClusterConfig, ReadonlyMap<string, ReadonlySet<ServiceName>>>();
+interface Claim {
+  readonly service: ServiceConfig;
+  readonly thing: Thing;
+}
+
+const indexes = new WeakMap<ClusterConfig, ReadonlyMap<string, readonly Claim[]>>();
 
 /** The services that claim the thing on any of their nodes. */
-export function claimants(config: ClusterConfig, {id}: Thing): readonly ServiceName[] {
-  if (!indexes.has(config)) {
-    const index = new Map<string, Set<ServiceName>>();
-    for (const service of config.services) {
-      for (const thing of thingsAnywhere(service, config)) {
-        index.set(thing.id, (index.get(thing.id) ?? new Set()).add(service.name));
+export function claimants(config: ClusterConfig, thing: Thing): readonly ServiceConfig[] {
+  if (!indexes.has(config)) indexes.set(config, indexOf(config));
+  const found = [...namesOf(thing), thing.within ?? ''].flatMap(
+    (name) => indexes.get(config)!.get(name) ?? [],
+  );
+  return [...new Set(found.filter((one) => meet(one.thing, thing)).map(({service}) => service))];
+}
+
+function indexOf(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
+  const index = new Map<string, Claim[]>();
+  for (const service of config.services) {
+    for (const thing of thingsAnywhere(service, config)) {
+      for (const name of [...namesOf(thing), ...(thing.within ? [thing.within] : [])]) {
+        if (!index.get(name)?.push({service, thing})) index.set(name, [{service, thing}]);
       }
     }
-    indexes.set(config, index);
   }
-  return [...(indexes.get(config)!.get(id) ?? [])];
+  return index;
 }
 
 export function thingsAnywhere(service: ServiceConfig, config: ClusterConfig): readonly Thing[] {
-  return [service.resources, ...(service.variants?.values() ?? [])]
-    .flat()
-    .flatMap((one) => (one.disabled ? [] : thingsOf(one, config)));
+  const resources = [service.resources, ...(service.variants?.values() ?? [])].flat();
+  const things = startedOf(resources, config).flatMap((one) => one.things);
+  return [...new Map(things.map((thing) => [thing.id, thing])).values()];
+}
+
+/** A service that must wait for a thing. With the scope `node` it waits only where that is up. */
+export interface Heir {
+  readonly heir: ServiceName;
+  readonly thing: Thing;
+}
+
+/**
+ * The services to which `config` gives a thing that `holder` has up, but claims no more. `sharers`
+ * have claimed it beside the holder. They keep what they rightly had: a script, a unit on another
+ * node, or the `/dev/sdb` of other machines.
+ */
+export function heirsOf(
+  thing: Thing,
+  holder: Pick<ServiceConfig, 'name' | 'nodes'>,
+  {config, sharers}: {readonly config: ClusterConfig; readonly sharers: () => readonly string[]},
+): readonly Heir[] {
+  const next = claimants(config, thing);
+  if (next.some(({name}) => name === holder.name)) return [];
+  return next.flatMap(({name: heir, nodes}): readonly Heir[] => {
+    if (!sharers().includes(heir)) return [{heir, thing}];
+    const isApart = thing.isUnique !== true && !nodes.some((node) => holder.nodes.includes(node));
+    if (thing.scope === 'service' || thing.sharedAs !== undefined || isApart) return [];
+    return [{heir, thing: thing.isOfNode === true ? {...thing, scope: 'node'} : thing}];
+  });
 }

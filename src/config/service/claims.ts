@@ -33,11 +33,11 @@ export function contestsIn(config: Claimed): Contests {
   return contests;
 }
 
-/** The paths and host names that the reader should resolve. A single service has no rival. */
+/** The paths and host names that the reader should resolve. One service needs no name server. */
 export function namesToResolve({services}: Claimed): readonly string[] {
-  if (services.length < 2) return [];
   const things = services.flatMap((service) => claimsOf(service, {})).map(({thing}) => thing);
-  return [...new Set(things.flatMap(({name}) => name ?? []))];
+  const names = [...new Set(things.flatMap(({name}) => name ?? []))];
+  return services.length < 2 ? names.filter((name) => name.startsWith('/')) : names;
 }
 
 /** Reports each section that claims what an earlier one has. */

@@ -8,14 +8,13 @@ import type {ApplyPorts} from '../files/ports.ts';
 import {
   asStarted,
   claimants,
-  givenUp,
-  isHolding,
+  heirsOf,
+  startedOf,
   isRetired,
   overlap,
   stopsAlone,
   type Started,
 } from '../../config/service/as-started.ts';
-import {thingsOf} from '../../drivers/things.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 
@@ -132,45 +131,32 @@ function changeOf(
 function fatesOf(edit: Edit, node: NodeName): readonly string[] {
   const {was, now, before, after} = edit;
   const on = (one: ServiceConfig) => one.variants?.get(node) ?? one.resources;
-  const running = on(was)
-    .filter(({disabled}) => !disabled)
-    .map((resource) => ({resource, things: thingsOf(resource, before)}));
-  const older = running
-    .filter(isHolding)
+  const older = startedOf(on(was), before)
     .map((one) => ({...one, resource: asStarted(one, on(now), after)}))
     .filter(({resource}) => resource.older !== undefined);
   const added = on(now)
     .filter(
       (one) => !one.disabled && !one.neutral && !older.some((old) => overlap(old, one, after)),
     )
-    .filter(({rid}) => running.every(({resource}) => resource.rid !== rid));
+    .filter(({rid}) => on(was).every((one) => one.disabled || one.rid !== rid));
   const when = now.monitorMs === 0 ? `ha restart ${now.name}` : 'its next check';
   const started = added.map(({rid, optional}) =>
     optional
       ? `${rid}: new and optional. To start it: ha start ${now.name} --rid ${rid}`
       : `${rid}: new, and is started on ${node} by ${when}`,
   );
-  return [...older.map((one) => olderFate(one, {edit, node, written: on(now)})), ...started];
+  return [...older.map((one) => olderFate(one, edit, node)), ...started];
 }
 
-function olderFate(
-  started: Started,
-  where: {
-    readonly edit: Edit;
-    readonly node: NodeName;
-    readonly written: readonly ResourceConfig[];
-  },
-): string {
-  const {edit, node, written} = where;
-  const {now, before, after} = edit;
-  const {resource} = started;
-  const heirs = givenUp(started, written, after).flatMap((thing) => {
-    const sharers = thing.scope === 'service' ? claimants(before, thing) : [];
-    return claimants(after, thing).filter((name) => !sharers.includes(name));
+function olderFate({resource, things}: Started, {now, before, after}: Edit, node: string): string {
+  const heirs = things.flatMap((thing) => {
+    const sharers = () => claimants(before, thing).map(({name}) => name);
+    return heirsOf(thing, now, {config: after, sharers});
   });
-  const names = [...new Set(heirs)].join(', ');
+  const names = [...new Set(heirs.map(({heir}) => heir))].join(', ');
   if (names !== '' && isRetired(resource) && stopsAlone(resource)) {
-    return `${resource.rid}: goes to ${names}, and is stopped on ${node} unless that runs there too`;
+    const stop = `is stopped on ${node}, unless ${names} runs there too`;
+    return `${resource.rid}: goes to ${names}, and ${stop}`;
   }
   const how = isRetired(resource)
     ? `${resource.older}, but keeps running`

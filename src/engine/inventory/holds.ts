@@ -4,7 +4,7 @@
  */
 
 import {hashName} from '../../base/common/hash.ts';
-import {claimants, givenUp} from '../../config/service/as-started.ts';
+import {heirsOf} from '../../config/service/as-started.ts';
 import {heldWordsMax} from '../../heartbeat/layout.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
@@ -45,15 +45,11 @@ function keyOf({holder, rid, thing, heir}: Hold): string {
 
 function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
   const {name: holder, removed} = service.config;
-  const {items, written} = service.inventory;
-  return items.flatMap((item) => {
-    const {resource, sharers = []} = item;
+  return service.inventory.items.flatMap(({resource, things, sharers = []}) => {
     if (resource.older === undefined && removed !== true) return [];
-    return givenUp(item, removed === true ? [] : written, config).flatMap((thing) =>
-      claimants(config, thing)
-        .filter((heir) => heir !== holder && !(thing.scope === 'service' && sharers.includes(heir)))
-        .map((heir) => ({holder, rid: resource.rid, thing, heir})),
-    );
+    return things
+      .flatMap((thing) => heirsOf(thing, service.config, {config, sharers: () => sharers}))
+      .map((one) => ({holder, rid: resource.rid, ...one}));
   });
 }
 

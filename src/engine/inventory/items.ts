@@ -1,12 +1,12 @@
 /**
  * Keeps the inventory of a service. A resource enters it before its start, or when it is adopted,
- * and leaves it with its stop. Meanwhile `config.resources` has it as it was started, so that plans,
- * probes and the guard need not know of edits.
+ * and leaves it with its stop. Meanwhile `config.resources` has it as it was started, so that
+ * plans, probes and the guard need not know of edits.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {asStarted, isHolding, isRetired, overlap} from '../../config/service/as-started.ts';
+import {asStarted, isRetired, overlap, startedOf} from '../../config/service/as-started.ts';
 import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
@@ -110,10 +110,10 @@ export function take(engine: Engine, service: ServiceRuntime, rids: readonly Res
   const {written, items} = service.inventory;
   const isOn = (rid: ResourceId): boolean =>
     service.config.resources.some((one) => one.rid === rid && !one.disabled);
-  const added = written
-    .filter(({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isOn(rid))
-    .map((resource) => ({resource, things: thingsOf(resource, engine.config)}))
-    .filter(isHolding);
+  const meant = written.filter(
+    ({rid}) => rids.includes(rid) && itemOf(service, rid) === undefined && isOn(rid),
+  );
+  const added = startedOf(meant, engine.config);
   if (added.length === 0) return;
   const order = service.config.resources.map(({rid}) => rid);
   const placeOf = ({resource}: Item): number => order.indexOf(resource.rid);

@@ -1,7 +1,13 @@
 /** Carries the inventories over to other files: at a reload, and when a daemon starts. */
 
 import type {ServiceName} from '../../base/common/ids.ts';
-import {asStarted, claimants, isHolding, thingsAnywhere} from '../../config/service/as-started.ts';
+import {
+  asStarted,
+  claimants,
+  heirsOf,
+  startedOf,
+  thingsAnywhere,
+} from '../../config/service/as-started.ts';
 import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
@@ -9,7 +15,7 @@ import {remember} from '../../ownership/epoch.ts';
 import {isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {readItems, type HoldElsewhere, type Item} from '../../state/inventory.ts';
-import {isAlive, isOff} from '../../state/peer.ts';
+import {isOff} from '../../state/peer.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -27,16 +33,14 @@ export function openInventory(
   const saved = facts.inventoryBoot === engine.bootId ? readItems(facts.inventory) : null;
   const {startedAs, config, held} = service;
   const hasRun = facts.bootId === engine.bootId && facts.lastAction === 'started';
-  const items = (hasRun && saved === null ? (was ?? config).resources : [])
-    .filter(({rid, disabled}) => !disabled && !held.has(rid))
+  const resources = (hasRun && saved === null ? (was ?? config).resources : [])
+    .filter(({rid}) => !held.has(rid))
     .map((one): ResourceConfig => {
       const own = startedAs?.resources.find(({rid}) => rid === one.rid);
       return own === undefined ? one : {...own, older: 'renamed'};
-    })
-    .map((resource) => ({resource, things: thingsOf(resource, engine.config)}))
-    .filter(isHolding);
+    });
   service.startedAs &&= {...service.startedAs, resources: []};
-  setInventory(engine, service, {items: saved ?? items});
+  setInventory(engine, service, {items: saved ?? startedOf(resources, engine.config)});
 }
 
 /** The service has the resources `written` from now on. `before` was in force until now. */
@@ -59,7 +63,7 @@ export function followFile(
   }
 }
 
-/** While the files gave the script to its service, whoever else named it had a right to. */
+/** While the files gave a thing to its service, these services have claimed it too. */
 function sharersOf(
   {byOldName}: Engine,
   {things, sharers = []}: Item,
@@ -67,8 +71,7 @@ function sharersOf(
 ): readonly ServiceName[] {
   const now = (name: ServiceName): ServiceName => byOldName.get(name)?.config.name ?? name;
   const named = things
-    .filter(({scope}) => scope === 'service')
-    .map((thing) => claimants(before, thing).map(now))
+    .map((thing) => claimants(before, thing).map(({name}) => now(name)))
     .filter((names) => names.includes(service.config.name));
   return [...new Set(named.length > 0 ? named.flat() : sharers.map(now))];
 }
@@ -97,18 +100,18 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   const now = (name: ServiceName): ServiceName => engine.byOldName.get(name)?.config.name ?? name;
   const holds = before.services.flatMap((old) => {
     const holder = now(old.name);
-    const heirs = thingsAnywhere(old, before).flatMap((thing) => {
-      const next = claimants(engine.config, thing);
-      if (thing.scope === 'node' || next.includes(holder)) return [];
-      const earlier = thing.scope === 'service' ? claimants(before, thing).map(now) : [];
-      return next.filter((name) => !earlier.includes(name));
-    });
+    const heirs = thingsAnywhere(old, before)
+      .flatMap((thing) => {
+        const sharers = () => claimants(before, thing).map(({name}) => now(name));
+        return heirsOf(thing, {...old, name: holder}, {config: engine.config, sharers});
+      })
+      .flatMap(({heir, thing}) => (thing.scope === 'node' ? [] : heir));
     return [...new Set(heirs)].flatMap((heir) =>
       old.nodes.flatMap((node): readonly HoldElsewhere[] => {
         const peer = engine.peers.get(node);
         if (peer === undefined || isOff(peer)) return [];
         const isIdle = isDown(peer.claims.get(holder)?.state);
-        return peer.left && isIdle && !isAlive(peer) ? [] : [{node, heir, holder}];
+        return peer.left && isIdle ? [] : [{node, heir, holder}];
       }),
     );
   });

@@ -3,7 +3,7 @@
  * adopts it. Otherwise this node stops the resource, unless others may stand on it.
  */
 
-import {isRetired, stopsAlone} from '../../config/service/as-started.ts';
+import {isRetired, meet, stopsAlone} from '../../config/service/as-started.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {Hold} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -37,7 +37,7 @@ function adopt(
   {rid, thing}: Hold,
   {holder, heir}: {readonly holder: ServiceRuntime; readonly heir: ServiceRuntime},
 ): boolean {
-  const own = heir.inventory.items.find(({things}) => things.some(({id}) => id === thing.id));
+  const own = heir.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
   if (own === undefined || !isUpState(heir.state)) return false;
   const to = {service: heir.config.name, rid: own.resource.rid};
   engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});

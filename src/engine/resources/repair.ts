@@ -31,7 +31,7 @@ import {lacksCopy} from '../../ownership/copies.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {heldThing} from '../../ownership/things-free.ts';
 import {itemOf} from '../inventory/items.ts';
-import {traitsOf} from '../../drivers/traits.ts';
+import {thingsOf} from '../../drivers/things.ts';
 
 /**
  * How many times the resource may still be restarted here, and when the next restart is allowed.
@@ -209,7 +209,7 @@ function deadOne(engine: Engine, service: ServiceRuntime, rid: ResourceId): Dead
 function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
   const resource = service.config.resources.find((one) => one.rid === rid);
   const holds = resource?.starts === true && !resource.standby && !resource.neutral;
-  return holds && traitsOf(resource).isCopy !== true && itemOf(service, rid) === undefined;
+  return holds && itemOf(service, rid) === undefined && thingsOf(resource, {}).length > 0;
 }
 
 /**

@@ -35,14 +35,14 @@ test.each([
 
 test('it says what keeps running, and what ends it', () => {
   const way = 'ha restart web';
-  expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'as it was started on node1', way));
-  expect(said(app + ip(1), ip(1))).toEqual(naming('app#1: removed, but keeps running', way));
+  expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'started', 'node1', way));
+  expect(said(app + ip(1), ip(1))).toEqual(naming('app#1: removed', 'running', way));
   expect(said(ip(1) + app, `${ip(1) + app}disable = yes\n`)).toEqual(
     naming('app#1: disabled', way),
   );
 });
 
 test('it says what is stopped for another service, and what that must wait for', () => {
-  expect(said(app + ip(1), ip(1), app)).toEqual(naming('goes to batch', 'stopped on node1'));
-  expect(said(app + fs, app, fs)).toEqual(naming('fs#1', 'keeps running', 'batch can not start'));
+  expect(said(app + ip(1), ip(1), app)).toEqual(naming('batch', 'stopped', 'node1'));
+  expect(said(app + fs, app, fs)).toEqual(naming('fs#1', 'running', 'batch can'));
 });

@@ -146,7 +146,7 @@ describe('a section that goes to another service', () => {
   it('stays if it is storage, and the other service neither starts it nor is stopped', () => {
     const pair = new Pair(two(mount(1), '')).apply(two('', mount(1)));
     expect(pair.things).toBe('.1 mount | .2');
-    expect(pair.one.alarms).toEqual([naming('fs#1', 'batch can not start', '[ha restart shop]')]);
+    expect(pair.one.alarms).toEqual([naming('fs#1', 'batch', '[ha restart shop]')]);
     pair.two.type(restart, 'batch');
     pair.two.type(move, 'batch');
     expect(pair.run().two.answers).toEqual([naming('part of shop'), naming('part of shop')]);
@@ -169,7 +169,7 @@ describe('a section that goes to another service', () => {
     const pair = new Pair(files({shop: ip(1, 1), batch: ip(1, 2)}));
     pair.apply(files({shop: ip(1, 2), batch: ip(1, 1)})).run();
     expect([pair.things, pair.one.done, pair.two.done]).toEqual(['.1 | .2', [], []]);
-    expect(pair.one.alarms).toEqual([naming('batch can not start', '[ha stop shop]')]);
+    expect(pair.one.alarms).toEqual([naming('batch', '[ha stop shop]')]);
     pair.one.type({verb: 'stop'}, 'shop');
     pair.run().two.type(restart, 'batch');
     expect([pair.run().things, pair.twice]).toEqual(['| .1 .2', new Set()]);
