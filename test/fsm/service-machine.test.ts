@@ -346,6 +346,7 @@ describe('the service machine', () => {
     ['STARTED', 'repair', 'repair', [...ofPart, 'unfrozen', 'peersProbed', 'due']],
     ['STARTED', 'start.part', 'part', ofPart],
     ['FROZEN_START', 'start.part', 'part', ofPart],
+    ['UNKNOWN', 'resume', 'resume', ['untaken', 'renewed', 'unchanged', 'unshared']],
     ['STOPPED', 'start.standby', 'standby', ['configured']],
   ] as const)('in %s permits %s only if each rule holds', (state, type, scope, rules) => {
     const {snapshot} = walk(ways[state]);

@@ -123,7 +123,7 @@ export const starts: readonly Defect[] = [
   {
     name: 'what died is restarted beside the node that it was moved to',
     file: 'fsm/service-machine.ts',
-    find: "'alone', 'peersProbed',",
+    find: "'alone',\n    'peersProbed',",
     replace: "'configured',",
     by: {scenario: 'moved-while-drained'},
   },
