@@ -38,7 +38,6 @@ import {onInterfaces, tendReach} from './placement/reach.ts';
 import {letGo, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {handOn} from './resources/hand-on.ts';
-import {followFolders} from './service/renamed.ts';
 import {onReadyResult} from './readiness/ask.ts';
 import {expectDueMs, tendExpectation} from './readiness/expect.ts';
 import {tendProofs} from './readiness/proofs.ts';
@@ -52,7 +51,7 @@ import type {Effect, Input} from '../state/types.ts';
 import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {noteSlotsRead} from '../ownership/slot-trust.ts';
-import {onPacketBeside, onPropose, onTurnedAway, tendChange} from './change/change.ts';
+import {onChangeNews, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
@@ -81,10 +80,6 @@ function handle(engine: Engine, input: Input): void {
   switch (input.type) {
     case 'packet':
       return onPacket(engine, input);
-    case 'packet-beside':
-      return onPacketBeside(engine, input.bytes);
-    case 'turned-away':
-      return onTurnedAway(engine, input.node);
     case 'slot':
       return onSlot(engine, input);
     case 'link-state':
@@ -141,8 +136,9 @@ function handle(engine: Engine, input: Input): void {
     case 'storage-state':
       return onStorageState(engine, input);
     case 'propose':
-      followFolders(engine, input.config);
-      return onPropose(engine, input.config);
+    case 'packet-beside':
+    case 'turned-away':
+      return onChangeNews(engine, input);
     case 'reload':
       return onReload(engine, input.config);
     default:

@@ -169,6 +169,7 @@ export class Desk {
       incarnation?: number;
       fences?: readonly FenceFact[];
       guard?: readonly GuardReport[];
+      proposed?: ClusterConfig;
       /** How long the machine has been up when the daemon starts. Default 0. */
       nowMs?: number;
       /** The files that the last daemon had in force. */
@@ -190,6 +191,7 @@ export class Desk {
       },
       leftovers: options.leftovers ?? new Map(),
       guard: options.guard ?? [],
+      ...(options.proposed && {proposed: options.proposed}),
       auth: keyedChecksum('desk', [{id: 1, seed: 77}]),
       wallOffsetMs: Date.UTC(2026, 0, 1),
       nowMs: this.nowMs,

@@ -20,7 +20,7 @@ export const long: readonly string[] = [
   'daemon/process/boundary*',
   'daemon/{unit-file,guard-unit,replicas,large-cluster,key-change,copies,data-copies,array-copies}',
   'daemon/{daemon,two-daemons,launcher,bad-input,refused-files,state-directory,foreign-writer}',
-  'daemon/{tasks/tasks,files/former-files}',
+  'daemon/{tasks/tasks,files/former-files,removed-node}',
   'drivers/zfs/{copy,host-id,origin,zpool}',
   'drivers/sync/{btrfs-copy,relocation,rsync-snap,snapshots,zfs-faults}',
   'drivers/{container-image,container-lxc,pause-container,task-container,ip/container-address}',

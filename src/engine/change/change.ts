@@ -17,6 +17,8 @@ import type {Proposal} from '../../state/change.ts';
 import {digestOf, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {EngineOptions} from '../../state/ports.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Input} from '../../state/types.ts';
+import {followFolders} from '../service/renamed.ts';
 import {admit} from './admit.ts';
 import {awaited, stepOf} from './agreement.ts';
 import {activeStates} from '../../base/common/words.ts';
@@ -24,8 +26,18 @@ import {activeStates} from '../../base/common/words.ts';
 /** The pause before the daemon is asked again to put a configuration in force, ms. */
 const askAgainMs = 2_000;
 
+export function onChangeNews(
+  engine: Engine,
+  input: Input & {readonly type: 'propose' | 'packet-beside' | 'turned-away'},
+): void {
+  if (input.type === 'packet-beside') return onPacketBeside(engine, input.bytes);
+  if (input.type === 'turned-away') return onTurnedAway(engine, input.node);
+  followFolders(engine, input.config);
+  onPropose(engine, input.config);
+}
+
 /** Files with the digest of the present proposal continue it. */
-export function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} = {}): void {
+function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} = {}): void {
   const {change, nowMs} = engine;
   change.former = null;
   if (change.proposal?.config.digest === config.digest) {
@@ -173,7 +185,7 @@ export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
 }
 
 /** A node that was removed gets no heartbeats on unicast links, and learns it only in this way. */
-export function onTurnedAway(engine: Engine, node: NodeName): void {
+function onTurnedAway(engine: Engine, node: NodeName): void {
   const peer = engine.peers.get(node);
   if (peer?.greeting !== null || isAlive(peer)) return;
   peer.greeting = 'turned-away';
@@ -181,7 +193,7 @@ export function onTurnedAway(engine: Engine, node: NodeName): void {
 }
 
 /** Such a packet shows that the peer is not off, but it renews no promise and ends no silence. */
-export function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
+function onPacketBeside(engine: Engine, bytes: Uint8Array): void {
   const decoded = decodeFrame(bytes, engine.auth);
   const peer = decoded.ok ? engine.peersByHash.get(decoded.value.sender) : undefined;
   if (!decoded.ok || peer === undefined) return;

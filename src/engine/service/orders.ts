@@ -85,7 +85,7 @@ export function withdrawStart(service: ServiceRuntime): void {
 }
 
 /** The obstacles that end by themselves soon, so that an operator's start waits for that. */
-const passing: readonly ReasonCode[] = [
+const briefWaits: readonly ReasonCode[] = [
   'stalled',
   'waiting-for-probe',
   'waiting-for-command',
@@ -166,7 +166,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, order: Order): An
   }
   if (state !== 'STOPPED' || service.waiting === null) return null;
   const {reason} = service.waiting;
-  if (passing.includes(reason)) return null;
+  if (briefWaits.includes(reason)) return null;
   // If the service was just added to the configuration, a peer does not know its state until it has
   // probed it. So wait up to `reportMsMax` for the peer's report, instead of failing at once.
   const reportMs = order.startedMs + reportMsMax;
@@ -295,7 +295,7 @@ function comeBack(engine: Engine, service: ServiceRuntime, order: Order): Answer
     markDirty(engine, service);
     return null;
   }
-  if (waiting === null || passing.includes(waiting.reason)) return null;
+  if (waiting === null || briefWaits.includes(waiting.reason)) return null;
   withdrawStart(service);
   const target = order.target ?? 'another node';
   const text = `${order.service} did not start on ${target}, and can not be restarted here`;

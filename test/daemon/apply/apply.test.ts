@@ -358,6 +358,20 @@ describe('ha apply', {timeout: 120_000}, () => {
     expect(services).toMatchObject([{change: 'added', text: naming('ha unfreeze lazy')}]);
   });
 
+  test('names a lost protection, and asks only on a terminal', async () => {
+    const before = one.read('app.conf')!;
+    one.write('app.conf', before.replace('class = none', 'class = none\nmonitor = 0'));
+    const loss = naming('less protection for app');
+    expect(await one.ha('apply', {terminal: true, answer: 'no'})).toMatchObject({
+      exit: 107,
+      stderr: loss,
+    });
+    expect(two.read('app.conf')).toBe(before);
+    expect(await one.ha('apply')).toMatchObject({exit: 0, stdout: loss});
+    expect((await one.ha('config rollback', {terminal: true, answer: 'no'})).exit).toBe(0);
+    expect(two.read('app.conf')).toBe(before);
+  });
+
   test('asks before it removes a service that runs', async () => {
     renameSync(one.path('app.conf'), one.path('app.conf.old'));
     one.remove('app.d');
