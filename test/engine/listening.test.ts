@@ -74,7 +74,7 @@ it('nothing waits in a cluster of one node, or once the other has the same files
   expect(hasStarted(desk)).toBe(true);
 });
 
-it('a node that is heard late with other files keeps the service down, also when it is gone', () => {
+it('a node that is heard late with other files keeps the service down, even once gone', () => {
   const desk = booted();
   desk.runUntil(30_000);
   run([desk, new Desk(newer, {node: node2, nowMs: 30_000})], 2_000);
