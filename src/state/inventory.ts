@@ -26,7 +26,7 @@ export interface Item {
   /** As it was started. `older` says whether today's file differs. */
   readonly resource: ResourceConfig;
   readonly things: readonly Thing[];
-  /** The services that claimed one of its things too, when its own service last did. Absent if none. */
+  /** The services that claimed one of its things too, when its own service last did. */
   readonly sharers?: readonly ServiceName[];
 }
 
