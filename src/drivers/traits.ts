@@ -68,11 +68,6 @@ interface CopyTraits<Config> {
 }
 
 interface GeneralTraits<Config> {
-  /**
-   * Names what the resource is on the host, such as an address, whichever service it belongs to.
-   * Absent if the settings alone do not tell.
-   */
-  thing?(resource: Config): string;
   /** Its place in the start order, if that is behind all others of a family. */
   readonly startsAfter?: ResourceFamily;
   /** What its start makes for later resources, if that is unusual for its family. */
@@ -104,7 +99,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isScript: true,
     isToldName: true,
   },
-  'ip': {guardReach: 'always', thing: ({address, name}) => address?.text ?? name},
+  'ip': {guardReach: 'always'},
   'ip.carp': {guardReach: 'always'},
   'ip.netns': {guardReach: 'measured', startsAfter: 'container'},
   'sync.hp3par': {isCopy: true},
@@ -141,7 +136,6 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
       isBind: fsType === 'bind',
       isReadOnly: options.includes('ro'),
     }),
-    thing: ({device, mountPoint}) => `${device} ${mountPoint}`,
     provides: ({mountPoint}) => ({folder: mountPoint}),
   },
   'fs.origin': {guardReach: 'always', isCopy: true, needsOrder: ({autoTakeover}) => !autoTakeover},
@@ -186,14 +180,13 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isToldName: true,
     mayBreak: true,
   },
-  'app.systemd': {guardReach: 'measured', mayBreak: true, thing: ({unit}) => unit},
+  'app.systemd': {guardReach: 'measured', mayBreak: true},
   'app.rc': {guardReach: 'cgroup', tracked: 'start', mayHide: true},
   'app.postgresql': {
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,
     keepsCopy: ({part}) => part === 'primary',
-    thing: ({data}) => data,
   },
   'task': {guardReach: 'always', tracked: 'run'},
   'task.rsync': {guardReach: 'always', isCopy: true},
