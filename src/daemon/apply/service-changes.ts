@@ -44,7 +44,9 @@ export function serviceChanges(
   const endOf = (name: ServiceName): Effect => {
     const [rename, node] = [renames.get(name), running.get(name)];
     if (rename !== undefined) return renameOf(rename, node);
-    const removal = removalOf(name, node, roots.has(`${name}.d`));
+    const was = old.get(name)!;
+    const heirs = waitingFor(startedOf(was.resources, before), {was, before, after});
+    const removal = removalOf(name, node, {losesScripts: roots.has(`${name}.d`), heirs});
     const twin = alike.find((pair) => pair.old.name === name)?.next.name;
     if (twin === undefined) return removal;
     const doubt =
@@ -84,10 +86,15 @@ function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): 
   return ['renamed', [renamed, `it keeps running on ${node}`, ...warnings].join('; ')];
 }
 
-function removalOf(name: string, node: string | undefined, losesScripts: boolean): Effect {
+function removalOf(
+  name: string,
+  node: string | undefined,
+  {losesScripts, heirs}: {readonly losesScripts: boolean; readonly heirs: string},
+): Effect {
   if (node === undefined) return ['removed', 'removed; it does not run'];
   const text =
     `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
+    (heirs === '' ? '' : `What ${heirs} can not adopt there, it can not start meanwhile. `) +
     (losesScripts
       ? `Without its scripts it can not be stopped, so first type: ha stop ${name}. ` +
         'To get them back afterwards: ha config rollback'
@@ -148,12 +155,20 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
   return [...older.map((one) => olderFate(one, edit, node)), ...started];
 }
 
-function olderFate({resource, things}: Started, {now, before, after}: Edit, node: string): string {
-  const heirs = things.flatMap((thing) => {
-    const sharers = () => claimants(before, thing).map(({name}) => name);
-    return heirsOf(thing, now, {config: after, sharers});
-  });
-  const names = [...new Set(heirs.map(({heir}) => heir))].join(', ');
+/** The names of the services that get one of these things. */
+function waitingFor(started: readonly Started[], {was, before, after}: Omit<Edit, 'now'>): string {
+  const heirs = started
+    .flatMap(({things}) => things)
+    .flatMap((thing) => {
+      const sharers = () => claimants(before, thing).map(({name}) => name);
+      return heirsOf(thing, was, {config: after, sharers});
+    });
+  return [...new Set(heirs.map(({heir}) => heir))].join(', ');
+}
+
+function olderFate(started: Started, edit: Edit, node: string): string {
+  const [{resource}, {now}] = [started, edit];
+  const names = waitingFor([started], edit);
   if (names !== '' && isRetired(resource) && stopsAlone(resource)) {
     const stop = `is stopped on ${node}, unless ${names} runs there too`;
     return `${resource.rid}: goes to ${names}, and ${stop}`;

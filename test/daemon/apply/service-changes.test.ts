@@ -13,13 +13,14 @@ const head = '[DEFAULT]\nnodes = node1 node2\nmonitor = 5s\n';
 const configOf = (web: string, batch = '') =>
   accept({'cluster.conf': twoLinks, 'web.conf': head + web, 'batch.conf': head + ip(9) + batch});
 
+const portsOf = (before: string) => ({
+  config: () => configOf(before),
+  running: () => new Map([[serviceName('web'), nodeName('node1')]]),
+  frozen: () => new Set<never>(),
+});
+
 function said(before: string, web: string, batch?: string): string {
-  const ports = {
-    config: () => configOf(before),
-    running: () => new Map([[serviceName('web'), nodeName('node1')]]),
-    frozen: () => new Set<never>(),
-  };
-  const changes = serviceChanges(ports, configOf(web, batch), ['web.conf']);
+  const changes = serviceChanges(portsOf(before), configOf(web, batch), ['web.conf']);
   const own = changes.find(({service}) => service === 'web')!;
   expect(own.change).toBe('needs-restart');
   return own.text;
@@ -40,6 +41,12 @@ test('it says what keeps running, and what ends it', () => {
   expect(said(ip(1) + app, `${ip(1) + app}disable = yes\n`)).toEqual(
     naming('app#1: disabled', way),
   );
+});
+
+test('it says which service waits for one that is removed while it runs', () => {
+  const after = accept({'cluster.conf': twoLinks, 'batch.conf': head + ip(9) + app});
+  const changes = serviceChanges(portsOf(app + ip(1)), after, ['web.conf']);
+  expect(changes[0]).toMatchObject({change: 'removed', text: naming('batch', 'ha stop web')});
 });
 
 test('it says what is stopped for another service, and what that must wait for', () => {
