@@ -101,6 +101,24 @@ function besideNeighbour(): void {
 
   describe('a node that is too old', besideTooOld);
 
+  pairTest('what the old one has started ends, although its section is gone', {}, async (pair) => {
+    await Promise.all([start(pair, 'node1', 'old'), start(pair, 'node2', 'new')]);
+    await pair.untilRuns('node1', 'node2');
+    await order(pair, 'node1', 'old', 'daemon', 'stop', '--keep', '--yes');
+    await pair.daemon('node1').ended;
+    const file = `${serviceName}.conf`;
+    const edited = pair.files()[file]!.replace(/\[app#1\][^]*/, '[fs#1]\ntype = flag\n');
+    for (const node of ['node1', 'node2']) pair.node(node).configure({[file]: edited});
+    await start(pair, 'node1', 'new');
+    await order(pair, 'node2', 'new', 'daemon', 'reload');
+    await waitFor('the new files are in force', async () =>
+      (await pair.status('node1')).codes.includes('RESTART_PENDING'),
+    );
+    expect(await pair.runsOn('node1')).toBe(true);
+    await order(pair, 'node1', 'new', 'restart', serviceName);
+    expect(await pair.runsOn('node1')).toBe(false);
+  });
+
   describe('an owner that has lost network and disk', () => {
     cutOffOwner('new', 'old');
     cutOffOwner('old', 'new');
