@@ -111,14 +111,18 @@ export type Action =
 
 /** What an operator does to the files and machines of the cluster. */
 export type Maintenance =
-  /** Edits the newest files of the cluster, and reloads them on this node alone. */
-  | {readonly verb: 'edit'; readonly node: string; readonly edit: Edit}
+  /**
+   * `write` edits files on this node: its own service files, or else the newest files of the
+   * cluster. They are the newest from then on. `edit` also reloads them, on this node alone.
+   */
+  | {readonly verb: 'edit' | 'write'; readonly node: string; readonly edit: Edit}
   /**
    * `reload`: the node gets the newest files, and reloads them. `reinstall`: a node without power
    * gets an empty state directory and the newest files. `copy-disks`: the node continues on copies
-   * of the shared disks, as after a move of its machine to other storage.
+   * of the shared disks, as after a move of its machine to other storage. `apply`: all nodes that
+   * run get the files of this one, unless one of them is silent or refuses.
    */
-  | {readonly verb: 'reload' | 'reinstall' | 'copy-disks'; readonly node: string}
+  | {readonly verb: 'reload' | 'apply' | 'reinstall' | 'copy-disks'; readonly node: string}
   /** A node without power gets the state directory and the files that it had `ageMs` ago. */
   | {readonly verb: 'restore'; readonly node: string; readonly ageMs: number}
   /**
@@ -183,7 +187,8 @@ export function formatAction(action: Action): string {
     case 'restore':
       return `${action.verb} ${action.node} ${action.ageMs}`;
     case 'edit':
-      return `edit ${action.node} ${formatEdit(action.edit)}`;
+    case 'write':
+      return `${action.verb} ${action.node} ${formatEdit(action.edit)}`;
     case 'guard':
       return `guard ${action.node} ${action.fault}`;
     case 'speaks':

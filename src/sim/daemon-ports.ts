@@ -21,7 +21,9 @@ export type StepFunction = (engine: Engine, input: Input, nowMs: number) => read
 export interface DaemonPorts {
   readonly clock: VirtualClock;
   readonly machine: Machine;
+  /** The configuration at the start, and the one of now. */
   readonly config: ClusterConfig;
+  readonly inForce: () => ClusterConfig;
   /** See `EngineOptions.former`. */
   readonly former?: ClusterConfig;
   /** See `EngineOptions.before`. */

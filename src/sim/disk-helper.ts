@@ -27,7 +27,7 @@ export interface HelperPorts {
   readonly life: Life;
   readonly disk: SharedDisk;
   readonly node: NodeName;
-  readonly peers: readonly NodeName[];
+  readonly peers: () => readonly NodeName[];
   readonly chance: Chance;
   /** The monotonic clock of the machine. */
   readonly nowMs: () => number;
@@ -127,7 +127,7 @@ export class Helper {
     const {disk, node, peers, life} = this.#ports;
     const looked = (): null => null;
     disk.access(node, looked, (error) => {
-      const slots = error === null ? peers.map((peer) => ({peer, ...disk.slot(peer, node)})) : [];
+      const slots = error === null ? peers().map((peer) => ({peer, ...disk.slot(peer, node)})) : [];
       life.event(() => {
         for (const {peer, bytes, writtenMs} of slots) this.#handOver(peer, bytes, writtenMs);
         this.#tell(round, 'read', error);

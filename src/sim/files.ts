@@ -4,6 +4,9 @@ import {serviceClasses} from '../config/types.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.ts';
 import {digestText} from '../base/common/hash.ts';
 import {serviceName} from '../base/common/ids.ts';
+import {isRewrite, rewritten} from './texts/rewrite.ts';
+import {hasTexts, readTexts, textsOf, type Texts} from './texts/texts.ts';
+import {configOf, type ClusterShape} from './shape.ts';
 import {withTimesScaled} from './skew.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 
@@ -13,6 +16,9 @@ export interface Files {
   readonly ports: number;
   /** How often the shared disks were replaced by empty ones. */
   readonly disks: number;
+  /** The service files, if the cluster has any, and the files before the last edit of these. */
+  readonly texts?: Texts;
+  readonly earlier?: Files;
 }
 
 export type Edit =
@@ -21,17 +27,23 @@ export type Edit =
   | {readonly key: 'times'; readonly factor: number}
   | {readonly key: 'class'; readonly service: string; readonly to: ServiceClass}
   | {readonly key: 'rename'; readonly service: string; readonly to: string}
+  /** An edit of the service files (texts/rewrite.ts), or `rollback`. */
+  | {readonly key: 'text'; readonly words: readonly string[]}
   /** `timeout` adds a second to the start timeout. */
   | {readonly key: 'timeout' | 'remove'; readonly service: string};
 
 export function formatEdit(edit: Edit): string {
+  if (edit.key === 'text') return edit.words.join(' ');
   if (edit.key === 'times') return `times ${edit.factor}`;
   if (!('service' in edit)) return edit.key;
   return `${edit.key} ${edit.service}${'to' in edit ? ` ${edit.to}` : ''}`;
 }
 
 /** Reads the words that `formatEdit` writes. Returns null if they are no edit. */
-export function parseEdit([key, first = '', second = '']: readonly string[]): Edit | null {
+export function parseEdit(words: readonly string[]): Edit | null {
+  const [key = '', first = '', second = ''] = words;
+  const isOfService = key === 'remove' || key === 'rename';
+  if ((isRewrite(key) && !isOfService) || key === 'rollback') return {key: 'text', words};
   if (key === 'ports' || key === 'disks') return {key};
   if (key === 'times') return Number(first) > 0 ? {key, factor: Number(first)} : null;
   if (first === '') return null;
@@ -41,7 +53,28 @@ export function parseEdit([key, first = '', second = '']: readonly string[]): Ed
   return key === 'class' && to !== undefined ? {key, service: first, to} : null;
 }
 
+/** Throws if the reader refuses the service files. */
+export function firstFiles(shape: ClusterShape): Files {
+  const files = {config: configOf(shape), ports: 0, disks: 0};
+  if (!hasTexts(shape)) return files;
+  const texts = textsOf(shape, files.config.nodes);
+  const read = readTexts(texts, files.config);
+  if (!read.ok) throw new Error(read.error);
+  return {...files, config: read.value, texts};
+}
+
+/** The operator takes back an edit of service files that changes nothing, or that is refused. */
+function withTextsEdited(files: Files, before: Texts, words: readonly string[]): Files {
+  const {earlier, config} = files;
+  if (words[0] === 'rollback') return earlier === undefined ? files : {...earlier, earlier: files};
+  const texts = rewritten(before, words, config);
+  if (JSON.stringify(texts) === JSON.stringify(before)) return files;
+  const read = readTexts(texts, config);
+  return read.ok ? {...files, config: read.value, texts, earlier: files} : files;
+}
+
 export function edited(files: Files, edit: Edit): Files {
+  if (files.texts) return withTextsEdited(files, files.texts, formatEdit(edit).split(' '));
   const ports = files.ports + (edit.key === 'ports' ? 1 : 0);
   const disks = files.disks + (edit.key === 'disks' ? 1 : 0);
   const digest = digestText(`${files.config.digest} ${formatEdit(edit)}`);

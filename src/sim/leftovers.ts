@@ -8,7 +8,7 @@
 import type {ClusterConfig} from '../config/types.ts';
 import type {Input} from '../state/types.ts';
 import {killGraceMs, unkillableMs} from '../base/common/ending.ts';
-import {resourceId, serviceName, type ServiceName} from '../base/common/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import {wait, type Work} from '../base/common/work.ts';
 import type {Machine} from './machine.ts';
 import type {Resource} from './resource.ts';
@@ -40,11 +40,14 @@ export class SimLeftovers {
 
   constructor(ports: LeftoverPorts) {
     this.#ports = ports;
-    for (const {name, resources} of ports.config.services) {
-      const left = ports.machine.resourcesOf(name).filter((one) => one.entered !== null);
+    const {config, machine} = ports;
+    for (const name of machine.holdings.users(config)) {
+      const resources = config.services.find((one) => one.name === name)?.resources ?? [];
+      const left = machine.resourcesOf(name).filter((one) => one.entered !== null);
       if (left.length === 0) continue;
       const kind = left.every((one) => one.entered === 'stop') ? 'stop' : 'start';
       const graceMs = Math.max(
+        0,
         ...resources.map((one) => killGraceMs(Math.max(one.startMs, one.stopMs))),
       );
       this.#remains.set(name, {left, kind, graceMs, wasCut: false, isSettled: false});
@@ -58,8 +61,7 @@ export class SimLeftovers {
   /** True if a script of the resource may be left. `key` is `SERVICE/RID`. */
   has(key: string): boolean {
     if (this.#remains.size === 0) return false;
-    const [service = '', rid = ''] = key.split('/');
-    const resource = this.#ports.machine.resource(serviceName(service), resourceId(rid));
+    const resource = this.#ports.machine.holdings.at(key)!;
     return [...this.#remains.values()].some(({left}) => left.includes(resource));
   }
 

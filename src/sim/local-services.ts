@@ -38,7 +38,7 @@ export class LocalServices {
     this.#process = process;
     const scripts = new SimScripts({
       life: process,
-      resource: (service, rid) => machine.resource(service, rid),
+      holdings: machine.holdings,
       onScript: (service, action, rid) => {
         const plan = this.#running.get(service)!;
         observer.onScript({node: machine.node, plan, action, rid, atMs: clock.nowMs()});

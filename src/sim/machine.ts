@@ -3,28 +3,23 @@
  * The daemon on it can be started and killed.
  */
 
-import type {ClusterConfig} from '../config/types.ts';
 import type {Chance} from '../base/common/chance.ts';
 import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import {nodeLoad} from '../base/common/node-load.ts';
-import {primaryRid} from '../base/common/roles.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
-import {Resource, type Behaviour} from './resource.ts';
+import {ByName, ByThing, type Holdings, type HoldingsPorts} from './holdings.ts';
+import type {Resource} from './resource.ts';
 import {StateDirectory} from './storage.ts';
 import {SimWatchdog, type WatchdogKind} from './watchdog.ts';
 
-export interface MachineOptions {
+export interface MachineOptions extends HoldingsPorts {
   readonly node: NodeName;
   readonly isClone: boolean;
-  readonly config: ClusterConfig;
-  /** The name that a service has in `config`. A renamed service keeps its resources. */
-  readonly firstName: (service: ServiceName) => ServiceName;
-  readonly clock: VirtualClock;
+  /** True if the operator edits resources. */
+  readonly knowsThings: boolean;
   readonly chance: Chance;
   /** The speed of the clock: 1.0005 is too fast by 500 ppm. */
   readonly rate: number;
-  readonly behaviour: (service: ServiceName, index: number) => Behaviour;
-  readonly onTruth: (service: ServiceName) => void;
   /** True if the watchdog stops when the machine is suspended. */
   readonly isVirtual: boolean;
   readonly watchdogKind: WatchdogKind;
@@ -45,11 +40,9 @@ export class Machine {
   hasClients = true;
   load = nodeLoad({average: 0, memoryFree: 1, swapFree: 1});
   readonly watchdog: SimWatchdog;
+  readonly holdings: Holdings;
   readonly #clock: VirtualClock;
   readonly #chance: Chance;
-  readonly #firstName: (service: ServiceName) => ServiceName;
-  readonly #resources = new Map<string, Resource>();
-  readonly #services: ReadonlyMap<ServiceName, readonly Resource[]>;
   #rate: number;
   /**
    * The reference point for converting between simulated time and this machine's clock: the moment
@@ -65,7 +58,6 @@ export class Machine {
     const {node, config, clock, chance, rate} = options;
     this.node = node;
     this.isClone = options.isClone;
-    this.#firstName = options.firstName;
     this.#rate = rate;
     this.#clock = clock;
     this.#chance = chance;
@@ -78,21 +70,7 @@ export class Machine {
     });
     const mine = config.services.filter(({nodes}) => nodes.includes(node)).map(({name}) => name);
     this.storage = new StateDirectory(chance.fork(), clock, mine);
-    const services = new Map<ServiceName, readonly Resource[]>();
-    for (const {name, resources} of config.services) {
-      const own = resources.map(({rid}, index) => {
-        const behaviour = options.behaviour(name, index);
-        const resource = new Resource(clock, behaviour, () => options.onTruth(name));
-        this.#resources.set(`${name}/${rid}`, resource);
-        return resource;
-      });
-      for (const {rid} of resources.filter(({part}) => part === 'instance')) {
-        const instance = this.#resources.get(`${name}/${rid}`)!;
-        this.#resources.get(`${name}/${primaryRid(rid)}`)!.promotes(instance);
-      }
-      services.set(name, own);
-    }
-    this.#services = services;
+    this.holdings = options.knowsThings ? new ByThing(options) : new ByName(options);
   }
 
   get powered(): boolean {
@@ -142,15 +120,15 @@ export class Machine {
   powerOff(): void {
     this.#powered = false;
     this.watchdog.release();
-    for (const resource of this.#resources.values()) resource.powerOff();
+    for (const resource of this.holdings.all) resource.powerOff();
   }
 
   resource(service: ServiceName, rid: ResourceId): Resource {
-    return this.#resources.get(`${this.#firstName(service)}/${rid}`)!;
+    return this.holdings.at(`${service}/${rid}`)!;
   }
 
   resourcesOf(service: ServiceName): readonly Resource[] {
-    return this.#services.get(this.#firstName(service)) ?? [];
+    return this.holdings.of(service);
   }
 
   /** True if a promotable instance is down here, so that there is nothing to promote. */
@@ -166,6 +144,6 @@ export class Machine {
 
   /** True if any resource of the service runs here, apart from a mere standby. */
   isActive(service: ServiceName): boolean {
-    return this.resourcesOf(service).some((resource) => resource.active && !resource.isInstance);
+    return this.holdings.isActive(service);
   }
 }

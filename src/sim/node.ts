@@ -23,10 +23,8 @@ import {Machine} from './machine.ts';
 import type {Packet, Sender} from './network.ts';
 import type {DaemonEvent, Observer} from './observer.ts';
 import {asVersion, isReadable, type Version} from './other-version.ts';
-import type {Behaviour} from './resource.ts';
-import {natureOf} from './shape-resources.ts';
 import type {SlotNews} from './disk-helper.ts';
-import {defaultService, type ClusterShape} from './shape.ts';
+import {behaviourOf, type ClusterShape} from './shape.ts';
 import {skewed, type SkewKind} from './skew.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import {admit, type Admission} from '../engine/index.ts';
@@ -97,13 +95,14 @@ export class SimNode {
       node: name,
       isClone: ports.isClone,
       config,
+      knowsThings: ports.files.texts !== undefined,
       firstName: ports.firstName,
       clock,
       chance: chance.fork(),
       rate: 1 + ppm / 1e6,
       isVirtual: shape.virtual === true,
       watchdogKind: shape.watchdogKind ?? 'magic-close',
-      behaviour: (service, index) => this.#behaviour(service, index),
+      behaviour: (service, resource, index) => behaviourOf(shape, service, resource, index),
       onTruth: (service) => ports.observer().onTruth(name, service, clock.nowMs()),
       onExpire: () => this.#reset(),
     });
@@ -125,6 +124,11 @@ export class SimNode {
 
   get files(): Files {
     return this.#history.at(-1)!.files;
+  }
+
+  /** What the daemon has read last. It may not be in force yet. */
+  get loaded(): Files {
+    return this.#loaded;
   }
 
   /** The configuration in force on this node, and when it was last changed. */
@@ -162,9 +166,7 @@ export class SimNode {
     this.#daemon.kill();
     this.#daemon = null;
     this.machine.watchdog.close();
-    for (const {name} of this.#ports.config.services) {
-      for (const resource of this.machine.resourcesOf(name)) resource.noteDaemonEnd();
-    }
+    for (const resource of this.machine.holdings.all) resource.noteDaemonEnd();
     this.#report('down');
   }
 
@@ -187,6 +189,7 @@ export class SimNode {
         clock,
         machine,
         config: this.#inForce.config,
+        inForce: () => this.#inForce.config,
         ...(first === 'try' && {former: this.#other!.config}),
         ...(first === 'propose' && {proposed: this.#loaded.config}),
         ...(before && {before}),
@@ -236,6 +239,7 @@ export class SimNode {
 
   #chooseFiles(): Admission['way'] {
     const {storage, bootId} = this.machine;
+    if (this.files.texts) this.#loaded = this.files;
     const files = this.#loaded;
     const accepted = storage.accepted ?? files;
     const {way} = admit(files.config, {config: accepted.config, saved: storage.facts(), bootId});
@@ -266,15 +270,23 @@ export class SimNode {
     this.#tellUnplugged();
   }
 
+  /** Why the daemon would not load these files, and what to do. */
+  refusal({config}: Files): readonly string[] | null {
+    const admission = this.#daemon && admit(config, this.#daemon.engine);
+    return admission?.way === 'refuse' ? admission.lines : null;
+  }
+
   /** What `ha daemon reload` does. */
   #load(files: Files): void {
     const {config} = files;
+    if (files.texts && this.refusal(files) !== null) return;
     const wasProposed = this.#other !== null && this.#other === this.#loaded;
     this.#loaded = files;
     if (this.#daemon === null) return;
-    if (admit(config, this.#daemon.engine).way === 'refuse') return;
+    if (this.refusal(files) !== null) return;
     if (config.digest === this.#inForce.config.digest) {
-      if (wasProposed) this.#use(files);
+      // The digest leaves out many keys of a service file.
+      if (wasProposed || (files.texts && config !== this.#inForce.config)) this.#use(files);
     } else {
       this.#other = files;
       this.#daemon.give({type: 'propose', config});
@@ -323,9 +335,14 @@ export class SimNode {
     this.install(this.#history.findLast(({sinceMs}) => sinceMs <= dueMs)!.files);
   }
 
-  /** Puts these files on the node, and reloads them. */
+  /** Puts these files on the node, unless they do not list it. */
+  write(files: Files): void {
+    if (files === this.files || !files.config.nodes.includes(this.name)) return;
+    this.#history.push({files, sinceMs: this.#ports.clock.nowMs()});
+  }
+
   install(files: Files): void {
-    if (files !== this.files) this.#history.push({files, sinceMs: this.#ports.clock.nowMs()});
+    this.write(files);
     this.reload(null);
   }
 
@@ -402,17 +419,6 @@ export class SimNode {
       hasLink: (from) =>
         link === undefined || (!isCut(link, from, name) && !isCut(link, name, from)),
     });
-  }
-
-  #behaviour(service: ServiceName, index: number): Behaviour {
-    const shape = this.#ports.shape.services.find((one) => one.name === service) ?? defaultService;
-    const {startMs, stopMs, weak} = shape;
-    const isSpared = weak?.includes(index + 1) === false;
-    const {type} = this.#ports.config.services.find(({name}) => name === service)!.resources[
-      index
-    ]!;
-    const nature = type === 'ip' ? 'address' : natureOf(shape, index + 1);
-    return {nature, start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
   }
 
   /** Simulates a reset by the watchdog, the guard or the daemon: off, and then on again. */

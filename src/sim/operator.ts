@@ -9,6 +9,7 @@ import type {Daemon} from './daemon.ts';
 import type {Answer, Command, Scope} from '../state/types.ts';
 import {assert} from '../base/common/assert.ts';
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
+import type {Selection} from '../base/common/selection.ts';
 import type {VirtualClock} from '../base/common/virtual-clock.ts';
 import type {Observer} from './observer.ts';
 import type {FreezeInfo} from '../state/saved-state.ts';
@@ -145,6 +146,7 @@ export function parseCommand(text: string): Command | null {
     case 'start':
     case 'stop':
     case 'restart':
+      return {verb, service, ...partOf(rest)};
     case 'takeover':
     case 'probe':
       return {verb, service};
@@ -182,11 +184,23 @@ export function parseCommand(text: string): Command | null {
 
 /** The order for all nodes that `ha` makes of a command. Null if it makes none. */
 function forAll(command: Command): Command | null {
-  if (command.verb === 'stop')
-    return {verb: 'freeze-stop', service: command.service, freeze, on: '*'};
+  if (command.verb === 'stop') {
+    const {service, force} = command;
+    return {verb: 'freeze-stop', service, freeze, ...(force && {force}), on: '*'};
+  }
   if (command.verb === 'confirm-dead') return {...command, on: '*'};
   if (command.verb !== 'freeze' && command.verb !== 'unfreeze') return null;
   return command.scope.kind === 'node' ? null : {...command, on: '*'};
+}
+
+function partOf(words: readonly string[]): {readonly select?: Selection; readonly force?: true} {
+  const at = words.indexOf('--rid');
+  return {
+    ...(at >= 0 && {
+      select: {rid: words[at + 1] ?? '', tags: null, subset: null, upto: null, downto: null},
+    }),
+    ...(words.includes('--force') && {force: true}),
+  };
 }
 
 function scopeOf(words: readonly string[]): Scope {

@@ -23,6 +23,7 @@ const nodeVerbs = [
   'state-tear',
   'unskew',
   'reload',
+  'apply',
   'reinstall',
   'copy-disks',
   'clone',
@@ -62,8 +63,9 @@ export function parseAction(line: string): Action | null {
       return {verb, node: first, ageMs: Number(second)};
     case 'rollback':
       return {verb, disk: first, ageMs: Number(second)};
-    case 'edit': {
-      const edit = parseEdit([second, third, fourth]);
+    case 'edit':
+    case 'write': {
+      const edit = parseEdit(line.trim().split(/\s+/).slice(2));
       return edit === null ? null : {verb, node: first, edit};
     }
     case 'ha':

@@ -9,13 +9,14 @@ import type {DriverContext, ProbeOutcome, StepOutcome, TriggerCall} from '../fai
 import type {ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {Readiness} from '../base/common/readiness.ts';
 import {sleep, wait, type Work} from '../base/common/work.ts';
+import type {Holdings} from './holdings.ts';
 import type {Life} from './life.ts';
 import type {Exit, Resource, ScriptProcess} from './resource.ts';
 import {actionMsMax} from '../base/common/ending.ts';
 
 export interface ScriptPorts {
   readonly life: Life;
-  resource(service: ServiceName, rid: ResourceId): Resource;
+  readonly holdings: Holdings;
   /** Called before a start or stop script runs. */
   onScript(service: ServiceName, action: 'start' | 'stop', rid: ResourceId): void;
   failsTrigger(): boolean;
@@ -26,6 +27,7 @@ export interface ScriptPorts {
 /** The duration of one call of a status script, and of one trigger, ms. */
 const lookTakesMs = 15;
 const triggerTakesMs = 40;
+const idle = 'tasks and copies do nothing here';
 
 export class SimScripts implements WorkDriver {
   readonly startsAgain = true;
@@ -42,10 +44,11 @@ export class SimScripts implements WorkDriver {
   }
 
   *probe(config: ResourceConfig, {service, deadlineMs}: DriverContext): Work<ProbeOutcome> {
+    if (config.neutral) return {state: 'n/a', verifiable: true, detail: idle};
     if (config.type === 'script' && config.probe === 'none') {
       return {state: 'unknown', verifiable: false, detail: 'it has no status command'};
     }
-    const resource = this.#ports.resource(service.name, config.rid);
+    const resource = this.#ports.holdings.find(service.name, config);
     const mode = resource.behaviour.probe;
     yield* sleep(this.#ports.life, mode === 'hang' ? deadlineMs : lookTakesMs);
     if (mode === 'lost' && resource.up) {
@@ -56,7 +59,7 @@ export class SimScripts implements WorkDriver {
     }
     const state = resource.ask(mode);
     // No data is simulated, so a standby lacks nothing.
-    const isShared = state === 'up' && config.part === 'primary';
+    const isShared = state === 'up' && (config.part === 'primary' || 'keepsCopy' in config);
     return {
       state,
       verifiable: true,
@@ -66,17 +69,17 @@ export class SimScripts implements WorkDriver {
     };
   }
 
-  start({rid}: ResourceConfig, context: DriverContext): Work<StepOutcome> {
-    return this.#call('start', rid, context);
+  start(config: ResourceConfig, context: DriverContext): Work<StepOutcome> {
+    return this.#call('start', config, context);
   }
 
-  stop({rid}: ResourceConfig, context: DriverContext): Work<StepOutcome> {
-    return this.#call('stop', rid, context);
+  stop(config: ResourceConfig, context: DriverContext): Work<StepOutcome> {
+    return this.#call('stop', config, context);
   }
 
-  *ready({rid}: ResourceConfig, {service}: DriverContext): Work<Readiness> {
+  *ready(config: ResourceConfig, {service}: DriverContext): Work<Readiness> {
     yield* sleep(this.#ports.life, lookTakesMs);
-    return this.#ports.resource(service.name, rid).refusesStart
+    return this.#ports.holdings.find(service.name, config).refusesStart
       ? {word: 'not-ready', detail: refusal}
       : {word: 'ready', detail: 'its script is there'};
   }
@@ -88,12 +91,17 @@ export class SimScripts implements WorkDriver {
     return outcomeOf('trigger', 'failed', triggerTakesMs);
   }
 
-  *#call(action: 'start' | 'stop', rid: ResourceId, context: DriverContext): Work<StepOutcome> {
+  *#call(
+    action: 'start' | 'stop',
+    config: ResourceConfig,
+    context: DriverContext,
+  ): Work<StepOutcome> {
     const {life, isRecorded} = this.#ports;
     const {service, deadlineMs, signal} = context;
+    if (config.neutral) return {kind: 'done', detail: idle, durationMs: 0};
     const begunMs = life.nowMs();
-    this.#ports.onScript(service.name, action, rid);
-    const resource = this.#ports.resource(service.name, rid);
+    this.#ports.onScript(service.name, action, config.rid);
+    const resource = this.#ports.holdings.find(service.name, config, action);
     let process: ScriptProcess;
     const ended = yield* wait<Ending>((resume) => {
       process = callScript({life, resource, action, deadlineMs, signal, isRecorded}, resume);

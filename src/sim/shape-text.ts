@@ -7,6 +7,7 @@ import {formatDuration, parseDuration} from '../base/common/duration.ts';
 import {plansParallelMax} from '../base/common/limits.ts';
 import {placementPolicies} from '../config/options/placement.ts';
 import {serviceClasses} from '../config/types.ts';
+import {isSample} from './texts/texts.ts';
 import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {resourceLists} from './shape-resources.ts';
 import {watchdogKinds} from './watchdog.ts';
@@ -45,6 +46,7 @@ function formatService(service: ServiceShape): string {
     origin: [service.origin, standard.origin],
     nodes: [service.nodes.join('+'), ''],
     drp: [service.drp?.join('+') ?? '', ''],
+    has: [service.has?.join('+') ?? '', ''],
     resources: [service.resources, standard.resources],
     ...Object.fromEntries(
       resourceLists.map((name) => [name, [service[name]?.join('+') ?? '', ''] as const]),
@@ -132,7 +134,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 }
 
 const serviceFields = (
-  'class orchestrate origin nodes drp resources optional parallel requires weak ' +
+  'class orchestrate origin nodes drp has resources optional parallel requires weak ' +
   'addresses loose unkillable triggers probe start stop failback flex promotable soft suspend ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
 ).split(' ');
@@ -165,7 +167,15 @@ export function parseService(text: string, faults: string[]): ServiceShape {
     ...arrangement(given),
     ...relations(given),
     ...instances(given, faults),
+    ...sections(given, faults),
   };
+}
+
+function sections(given: Fields, faults: string[]): Partial<ServiceShape> {
+  const has = given['has']?.split('+');
+  const wrong = has?.find((one) => !isSample(one));
+  if (wrong !== undefined) faults.push(`expected has=TYPE:NUMBER, found ${wrong}`);
+  return has === undefined ? {} : {has};
 }
 
 function instances({flex, promotable, resources}: Fields, faults: string[]): Partial<ServiceShape> {

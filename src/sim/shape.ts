@@ -18,13 +18,15 @@ import type {
   Flex,
   LinkConfig,
   QuorumConfig,
+  ResourceConfig,
   ServiceClass,
   ServiceConfig,
   Timing,
 } from '../config/types.ts';
 import {digestText} from '../base/common/hash.ts';
 import {diskId, linkId, nodeName, serviceName, type NodeName} from '../base/common/ids.ts';
-import {arrange, everyTrigger, type ResourcesShape} from './shape-resources.ts';
+import type {Behaviour} from './resource.ts';
+import {arrange, everyTrigger, natureOf, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
 import {clusterKeys, clusterSettings} from '../config/options/cluster-keys.ts';
 
@@ -44,6 +46,8 @@ export interface ServiceShape extends ResourcesShape {
    * if there are none.
    */
   readonly drp?: readonly number[];
+  /** The sections of its file, such as `disk.vg:2` (texts/samples.ts). Else it has scripts. */
+  readonly has?: readonly string[];
   /** False if the script of the service has no status command. */
   readonly probe: boolean;
   readonly startMs: number;
@@ -180,6 +184,20 @@ export const nodeNamed = (number: number): NodeName => nodeName(`node${number}`)
 
 /** The name of every simulated cluster. It is used in heartbeat signatures. */
 export const simClusterName = 'sim';
+
+/** How the resource at `index` of a service behaves until a fault hits it. */
+export function behaviourOf(
+  {services}: ClusterShape,
+  service: string,
+  {type}: ResourceConfig,
+  index: number,
+): Behaviour {
+  const shape = services.find((one) => one.name === service) ?? defaultService;
+  const {startMs, stopMs, weak} = shape;
+  const isSpared = weak?.includes(index + 1) === false;
+  const nature = type === 'ip' ? 'address' : natureOf(shape, index + 1);
+  return {nature, start: 'ok', stop: 'ok', probe: 'ok', startMs, stopMs, isSpared};
+}
 
 /**
  * Creates the cluster configuration. The `hb#N` numbers go to the links first, then to the disks.

@@ -240,13 +240,13 @@ export class SimShell {
   }
 
   #createHelper(disk: SharedDisk): Helper {
-    const {machine, config} = this.#ports;
+    const {machine, inForce} = this.#ports;
     const bootId = this.#bootId;
     return new Helper({
       life: this.#process,
       disk,
       node: machine.node,
-      peers: config.nodes.filter((node) => node !== machine.node),
+      peers: () => inForce().nodes.filter((node) => node !== machine.node),
       isPowered: () => machine.powered && machine.bootId === bootId,
       chance: disk.chance,
       nowMs: () => machine.localMs(),
@@ -259,11 +259,11 @@ export class SimShell {
   }
 
   #createFencer(): SimFencer {
-    const {machine, config, observer, clock, bmc} = this.#ports;
+    const {machine, inForce, observer, clock, bmc} = this.#ports;
     return new SimFencer({
       life: this.#process,
       node: machine.node,
-      fences: (node) => config.fences.filter((fence) => fence.node === node),
+      fences: (node) => inForce().fences.filter((fence) => fence.node === node),
       bmc,
       onReport: (node, report) => observer.onFenceEnd(machine.node, node, report, clock.nowMs()),
       onReadOff: (node) => observer.onReadOff(machine.node, node, clock.nowMs()),

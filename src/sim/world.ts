@@ -11,14 +11,15 @@ import {assert} from '../base/common/assert.ts';
 import {Chance} from '../base/common/chance.ts';
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../base/common/ids.ts';
 import {VirtualClock} from '../base/common/virtual-clock.ts';
-import type {Action, Maintenance} from './actions.ts';
+import {formatAction, type Action, type Maintenance} from './actions.ts';
 import {SimEtcd} from './arbiter.ts';
 import type {SimBmc} from './bmc.ts';
 import {Clones} from './clones.ts';
 import type {Daemon} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';
 import {SharedDisk} from './disk.ts';
-import {edited, type Edit, type Files} from './files.ts';
+import {applyFrom, stepsLeft} from './finish-edits.ts';
+import {edited, firstFiles, formatEdit, type Edit, type Files} from './files.ts';
 import {forge} from './forgery.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {Machine} from './machine.ts';
@@ -30,7 +31,7 @@ import {SimOperator} from './operator.ts';
 import type {Version} from './other-version.ts';
 import {Pace, paceLimits, type PaceLimits} from './pace.ts';
 import {combine} from './observers.ts';
-import {configOf, simClusterName, type ClusterShape} from './shape.ts';
+import {simClusterName, type ClusterShape} from './shape.ts';
 import {applyToService, canHappen} from './service-actions.ts';
 
 export interface WorldOptions {
@@ -65,6 +66,8 @@ export class World {
   readonly #clones: Clones;
   /** For each renamed service, the name that it has in `firstConfig`. */
   readonly #firstNames = new Map<ServiceName, ServiceName>();
+  /** The advice that the operator has followed. What was tried least recently comes next. */
+  readonly #followed: string[] = [];
   /** The files with all edits so far. */
   #files: Files;
   #isRough: boolean;
@@ -73,8 +76,8 @@ export class World {
     const {shape, seed, noise} = options;
     this.shape = shape;
     this.#isRough = shape.rough === true;
-    this.firstConfig = options.config ?? configOf(shape);
-    this.#files = {config: this.firstConfig, ports: 0, disks: 0};
+    this.#files = options.config ? {config: options.config, ports: 0, disks: 0} : firstFiles(shape);
+    this.firstConfig = this.#files.config;
     this.#pace = new Pace(options.limits ?? paceLimits);
     this.#chance = new Chance(seed);
     const {nodes, links, disks} = this.config;
@@ -149,8 +152,9 @@ export class World {
     return [...this.#nodes.values(), ...this.#clones.all].map(({machine}) => machine);
   }
 
+  /** Also those that the newest files do not list. */
   get nodes(): readonly NodeName[] {
-    return this.config.nodes;
+    return this.firstConfig.nodes;
   }
 
   machine(node: NodeName): Machine {
@@ -234,7 +238,7 @@ export class World {
       case 'cut':
       case 'heal':
       case 'weather':
-        return applyToNetwork(this.network, this.config, action);
+        return applyToNetwork(this.network, this.firstConfig, action);
       case 'unplug':
       case 'plug':
         return this.#plug(nodeName(action.node), action.link, action.verb === 'plug');
@@ -266,8 +270,14 @@ export class World {
     const node = this.#nodeOf(action);
     switch (action.verb) {
       case 'edit':
-        this.#edit(action.edit);
+        this.#edit(node, action.edit);
         return node.install(this.#files);
+      case 'write':
+        this.#edit(node, action.edit);
+        return node.write(this.#files);
+      case 'apply':
+        if (applyFrom(node, this.#nodes)) this.#files = node.files;
+        return;
       case 'reload':
         return node.install(this.#files);
       case 'reinstall':
@@ -286,11 +296,26 @@ export class World {
     }
   }
 
-  #edit(edit: Edit): void {
-    if (edit.key === 'rename') {
-      this.#firstNames.set(serviceName(edit.to), this.firstName(serviceName(edit.service)));
-    }
-    this.#files = edited(this.#files, edit);
+  #edit(node: SimNode, edit: Edit): void {
+    const [verb, from = '', to = ''] = formatEdit(edit).split(' ');
+    if (verb === 'rename') this.#firstNames.set(serviceName(to), this.firstName(serviceName(from)));
+    this.#files = edited(node.files.texts ? node.files : this.#files, edit);
+  }
+
+  /**
+   * The operator takes one step to finish the edits: repairs what is off, or types a command that
+   * the status or a refusal names. Returns that step, or null if there is none.
+   */
+  followAdvice(): string | null {
+    const members = this.config.nodes.map((name) => this.#node(name));
+    const isWhole = members.every(({daemon}) => daemon !== null);
+    const steps = isWhole ? stepsLeft(members, this.#files) : [{verb: 'repair-all'} as const];
+    const triedAt = (step: Action): number => this.#followed.lastIndexOf(formatAction(step));
+    const [step] = steps.toSorted((one, other) => triedAt(one) - triedAt(other));
+    if (step === undefined) return null;
+    this.#followed.push(formatAction(step));
+    this.apply(step);
+    return formatAction(step);
   }
 
   #applyToNodes(action: Action & {readonly verb: 'bmc' | 'ping' | 'clients'}): void {
@@ -331,6 +356,7 @@ export class World {
 
   #repairAll(): void {
     this.#isRough = false;
+    if (this.#files.texts) this.#files = edited(this.#files, {key: 'text', words: ['untangle']});
     this.network.heal();
     this.etcd?.setMajority(true);
     const verbs = ['etcd', 'bmc', 'ping', 'clients'] as const;
@@ -342,13 +368,11 @@ export class World {
         disk.attach(name, this.#files.disks);
         disk.setMode(name, 'ok');
       }
-      for (const service of this.firstConfig.services) {
-        for (const resource of node.machine.resourcesOf(service.name)) {
-          Object.assign(resource.behaviour, {start: 'ok', stop: 'ok'});
-          resource.unstick();
-          resource.block(false);
-          resource.setProbe('ok');
-        }
+      for (const resource of node.machine.holdings.all) {
+        Object.assign(resource.behaviour, {start: 'ok', stop: 'ok'});
+        resource.unstick();
+        resource.block(false);
+        resource.setProbe('ok');
       }
       node.version = 'same';
       node.guards.apply('ok');
@@ -357,7 +381,8 @@ export class World {
       node.install(this.#files);
       this.#plug(name, '*', true);
       node.suspend(false);
-      node.revive();
+      if (this.config.nodes.includes(name)) node.revive();
+      else node.discard();
     }
   }
 

@@ -19,6 +19,7 @@ import {programs} from './shell/programs.ts';
 import {requests} from './shell/requests.ts';
 import {resources} from './shell/resources.ts';
 import {starts} from './starts.ts';
+import {things} from './things.ts';
 import {verdicts} from './verdicts.ts';
 import {words} from './words.ts';
 
@@ -34,6 +35,7 @@ export const catalogue: readonly Defect[] = [
   ...rollback,
   ...endings,
   ...relatives,
+  ...things,
   ...files,
   ...growth,
   ...healthSlips,

@@ -17,9 +17,12 @@ async function load<T>(path: string): Promise<T> {
 
 async function swarm(from: number, seeds: number): Promise<Outcome> {
   const {drawSchedule} = await load<typeof import('../../src/sim/swarm.ts')>('sim/swarm.ts');
+  const {drawEdits, isEditSeed} =
+    await load<typeof import('../../src/sim/edits/draw.ts')>('sim/edits/draw.ts');
   const {runSchedule} = await load<typeof import('../../src/sim/explore.ts')>('sim/explore.ts');
   for (let seed = from; seed < from + seeds; seed += 1) {
-    const violation = runSchedule(drawSchedule(seed, {nodes: null}));
+    const draw = isEditSeed(seed) ? drawEdits : drawSchedule;
+    const violation = runSchedule(draw(seed, {nodes: null}));
     if (violation === null) continue;
     const {rule, text} = violation;
     return {kind: 'found', rule, text, seeds: seed - from + 1};

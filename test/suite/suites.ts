@@ -36,7 +36,12 @@ export const suites: readonly Suite[] = [
     name: 'seeds',
     command: 'nightly',
     minutesMax: 150,
-    steps: ['sim --seeds 1000', 'sim --dense --seeds 60', 'sim --from 2000000 --seeds 500'],
+    steps: [
+      'sim --seeds 1000',
+      'sim --dense --seeds 60',
+      'sim --from 2000000 --seeds 500',
+      'sim --from 4000000 --seeds 2000',
+    ],
   },
   {name: 'planted', command: 'nightly', minutesMax: 120, steps: ['sim:planted --slow']},
   {name: 'fuzz', command: 'nightly', minutesMax: 90, steps: ['fuzz']},

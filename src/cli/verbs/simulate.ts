@@ -1,14 +1,15 @@
 /**
  * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
- * short faults, and a workday of an operator amid lasting faults. One range of seeds gives a run of
- * hiccups instead. After every step it checks the rules of docs/safety-evidence.md. If a run breaks
- * a rule, it searches for the shortest list of faults that still breaks this rule, and prints the
- * list as a scenario. No real cluster is touched.
+ * short faults, and a workday of an operator amid lasting faults. Two ranges of seeds give a run of
+ * hiccups or of edits instead. After every step it checks the rules of docs/safety-evidence.md. If
+ * a run breaks a rule, it searches for the shortest list of faults that still breaks this rule, and
+ * prints the list as a scenario. No real cluster is touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
@@ -83,6 +84,7 @@ export async function simulate(invocation: Invocation): Promise<number> {
 }
 
 function runsOf(seed: number, plan: Plan): readonly Schedule[] {
+  if (isEditSeed(seed)) return [drawEdits(seed, plan)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
   return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }

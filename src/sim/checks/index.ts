@@ -2,6 +2,7 @@
 
 import type {Observer} from '../observer.ts';
 import type {World} from '../world.ts';
+import {hasTexts} from '../texts/texts.ts';
 import {Alerts, stillOpen, unalerted} from './alerts.ts';
 import {Authenticity} from './authentic.ts';
 import {StallBarrier, shortPause, underWay} from './barrier.ts';
@@ -34,6 +35,7 @@ import {checkLiveness, unheard, untrue} from './liveness.ts';
 import {NeedlessFence, fenceExcuses, resetExcuses} from './needless-fence.ts';
 import {holds} from './needs-operator.ts';
 import {NumberKept, noPlace, uncounted} from './number-kept.ts';
+import {OneOwner, checkNothingLeft} from './one-owner.ts';
 import {Orders} from './orders.ts';
 import {Outage, unjudged} from './outage.ts';
 import {outageExcuses, staysDown} from './outage-excuses.ts';
@@ -42,9 +44,9 @@ import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
 import {Restraint, undamped} from './restraint.ts';
 import {Retries} from './retries.ts';
-import {flexService, type RuleId, type Violation} from './rule.ts';
+import {flexService, type Report, type RuleId, type Violation} from './rule.ts';
 import {BySite, unordered} from './by-site.ts';
-import {SingleEffect} from './single-effect.ts';
+import {SingleEffect, type Witnesses} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
 import {unresolved} from './suspect.ts';
 
@@ -74,6 +76,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   S19: [...excuses, ...unresolved],
   S20: [...excuses, ...unresolved],
   S21: [...outOfStep, ...hastyStop],
+  S22: [...excuses, ...unresolved],
   L1: holds,
   L2: [flexService],
   L3: undamped,
@@ -116,6 +119,9 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const byHand = new ByHand(ledger);
   const circumstances = new Circumstances(ledger);
   const orders = new Orders(ledger, report);
+  if (hasTexts(world.shape)) {
+    return {...checksOfEdits({ledger, byHand, circumstances}, orders, report), violations};
+  }
   const failbacks = new Failbacks(report);
   const alerts = hasAlerts ? new Alerts(world, report) : null;
   const timed = [
@@ -162,6 +168,31 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       });
       if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();
+    },
+  };
+}
+
+/** The other rules take a service to be the same resources all the time. */
+function checksOfEdits(witnesses: Witnesses, orders: Orders, report: Report) {
+  const {ledger, byHand, circumstances} = witnesses;
+  const {world} = ledger;
+  return {
+    observers: [
+      ledger,
+      byHand,
+      circumstances,
+      new OneOwner(witnesses, report),
+      new StallBarrier(ledger, report),
+      new FenceFirst(ledger, report),
+      new Bounds(ledger, report),
+      new Restless(world, report),
+      orders,
+    ],
+    checkEnd(quietMs: number): void {
+      if (quietMs > 0) checkRecovery(world, report, () => world.followAdvice());
+      orders.checkEnd(quietMs);
+      checkLiveness(world, report);
+      checkNothingLeft(world, report);
     },
   };
 }

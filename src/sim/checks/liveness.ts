@@ -40,7 +40,7 @@ export const untrue: readonly Excuse<{
 
 export function checkLiveness(world: World, report: Report): void {
   const views = new Map<NodeName, EngineView>();
-  for (const node of world.nodes) {
+  for (const node of world.config.nodes) {
     const daemon = world.daemon(node);
     if (isExcused(unheard, {world, node})) continue;
     if (daemon === null) {
@@ -122,7 +122,8 @@ function checkTrue(
   const {service, report} = asked;
   for (const [node, seen] of views) {
     const state = instance(seen, service, node)?.state;
-    const active = world.machine(node).isActive(service.name);
+    const onHost = world.daemon(node)!.service(service.name) ?? service;
+    const active = world.machine(node).isActive(onHost.name);
     const wrong =
       (state === 'STARTED' && !active) ||
       ((state === 'STOPPED' || state === 'START_FAILED' || state === 'START_READY') && active);

@@ -64,7 +64,7 @@ export const holds: readonly Hold[] = [
   {
     what: 'A node that fencing has switched off',
     why: 'Somebody must switch it on, unless the fencing reboots it.',
-    covers: ({world}) => world.nodes.some((node) => !world.machine(node).powered),
+    covers: ({world}) => world.config.nodes.some((node) => !world.machine(node).powered),
   },
   {
     what: 'A service that is down, with `orchestrate = no` or `start`, or at the disaster site',
@@ -128,6 +128,11 @@ export const holds: readonly Hold[] = [
       '[NOT_CONFIGURED](#not_configured), [PATCH_STOPPED](#patch_stopped)',
     why: 'Only you know what is meant.',
     covers: ({problem}) => problem?.code === 'NOT_CONFIGURED',
+  },
+  {
+    what: 'DEGRADED on the only node of a cluster that has links',
+    why: 'They reach nobody. Add a node, or remove them.',
+    covers: ({world, problem}) => problem === null && world.config.nodes.length === 1,
   },
   {
     what: '[FENCE_LIED](#fence_lied), and NOT READY because of that device',

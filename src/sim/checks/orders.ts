@@ -47,7 +47,9 @@ export class Orders implements Observer {
   /** Call this at the end of a run. `quietMs` is the time since the last fault. */
   checkEnd(quietMs: number): void {
     const nowMs = this.#ledger.world.clock.nowMs();
-    const longestMs = Math.max(quietMs, ...this.#ledger.world.config.services.map(orderMs));
+    const {config, firstConfig} = this.#ledger.world;
+    const services = [...config.services, ...firstConfig.services];
+    const longestMs = Math.max(quietMs, ...services.map(orderMs));
     for (const [id, {node, verb, atMs}] of this.#open) {
       if (nowMs - atMs < longestMs) continue;
       const text = `command ${id} (${verb}) has no answer after ${Math.round(nowMs - atMs)} ms`;

@@ -13,21 +13,37 @@ import type {Report} from './rule.ts';
 /** The longest pause before a stop is repeated, then that before a start, then the mark. */
 const patienceMs = 15 * 60_000;
 const strideMs = 5_000;
+/** How long the operator waits after a command. */
+const commandMs = 10_000;
+const stepsMax = 20;
 
 /** UNPROTECTED follows from the hardware of the cluster, and from no fault. */
 const isWell = (level: Level): boolean => level === 'OK' || level === 'UNPROTECTED';
 
-/** Lets time pass until the status is OK, or all that is left needs an operator. */
-export function checkRecovery(world: World, report: Report): void {
+/**
+ * Lets time pass until the status is OK, or all that is left needs an operator. After edits one is
+ * there: `operate` does what the nodes advise, and returns that.
+ */
+export function checkRecovery(
+  world: World,
+  report: Report,
+  operate = (): string | null => null,
+): void {
   const endMs = world.clock.nowMs() + patienceMs;
-  for (let found = unwell(world); found !== null; found = unwell(world)) {
-    if (world.clock.nowMs() >= endMs) return report(found);
-    world.runUntil(world.clock.nowMs() + strideMs);
+  for (let steps = 0; ;) {
+    const advice = operate();
+    if (advice !== null) steps += 1;
+    const text = `the advice does not help: ${advice}`;
+    const found =
+      advice === null ? unwell(world) : {rule: 'L1' as const, node: null, service: null, text};
+    if (found === null) return;
+    if (world.clock.nowMs() >= endMs || steps > stepsMax) return report(found);
+    world.runUntil(world.clock.nowMs() + (advice === null ? strideMs : commandMs));
   }
 }
 
 function unwell(world: World): Parameters<Report>[0] | null {
-  const views = world.nodes.flatMap((node) => {
+  const views = world.config.nodes.flatMap((node) => {
     const daemon = world.daemon(node);
     return daemon === null ? [] : [view(daemon.engine, daemon.nowMs()) as DaemonView];
   });

@@ -25,6 +25,7 @@ export type RuleId =
   | 'S19'
   | 'S20'
   | 'S21'
+  | 'S22'
   | 'L1'
   | 'L2'
   | 'L3'

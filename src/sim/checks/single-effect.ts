@@ -16,7 +16,7 @@ import {isExcused, type Report} from './rule.ts';
 import type {Suspect} from './suspect.ts';
 
 /** While a service runs twice, its excuse is checked at this interval, ms. */
-const lookMs = 50;
+export const lookMs = 50;
 
 const texts = {
   S1: 'is active on more than one node',
@@ -24,7 +24,7 @@ const texts = {
   S20: 'has more instances than flex_max',
 } as const;
 
-type Witnesses = Pick<Suspect, 'ledger' | 'circumstances' | 'byHand'>;
+export type Witnesses = Pick<Suspect, 'ledger' | 'circumstances' | 'byHand'>;
 
 /** For each pair of machines that run the service: since when they do. */
 type Duals = Map<string, number>;

@@ -96,7 +96,7 @@ function startStopHelper(
   const life = on.spawn();
   const scripts = new SimScripts({
     life,
-    resource: (service, rid) => on.machine.resource(service, rid),
+    holdings: on.machine.holdings,
     onScript: () => undefined,
     failsTrigger: () => false,
     isRecorded: false,

@@ -3,7 +3,7 @@
 import {reachOf} from '../../config/times/guard.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
-import {resourceId, serviceName, type ServiceName} from '../../base/common/ids.ts';
+import type {ServiceName} from '../../base/common/ids.ts';
 import type {ResourcePorts} from '../../guard/suspension.ts';
 import type {Machine} from '../machine.ts';
 import type {Resource} from '../resource.ts';
@@ -14,9 +14,9 @@ export function killTargetOf(
   service: ServiceName,
   config: ResourceConfig,
 ): KillTarget {
-  const resource = machine.resource(service, config.rid);
+  const resource = machine.holdings.find(service, config);
   const {nature} = resource.behaviour;
-  const key = `${service}/${config.rid}`;
+  const key = machine.holdings.keyOf(service, config);
   const reach = reachOf(config);
   if (nature === 'address') return {addresses: [{address: key}], isWhole: true, suspend: 'end'};
   if (reach === 'never') return noKillTarget;
@@ -27,10 +27,7 @@ export function killTargetOf(
 
 export function resourcePorts(machine: Machine): ResourcePorts {
   const resourcesOf = (keys: readonly string[]): readonly Resource[] =>
-    keys.map((key) => {
-      const [service = '', rid = ''] = key.split('/');
-      return machine.resource(serviceName(service), resourceId(rid));
-    });
+    keys.map((key) => machine.holdings.at(key)!);
   const groupsOf = ({processes = []}: KillTarget): readonly string[] =>
     processes.flatMap((set) => ('group' in set ? [set.group] : []));
   return {
