@@ -205,6 +205,8 @@ export class Hold {
     const {scope, endMs, suspendMs, isTaken} = this.#term;
     if (this.#phase !== 'held' && !this.isInStop) return Infinity;
     if (scope === 'addresses') {
+      // The service has got this class while it was suspended.
+      if (this.#resumeMs !== null && nowMs < endMs) this.#resume(0);
       if (nowMs - endMs > stalledMs && this.#sparedMs === 0) this.#sparedMs = nowMs + graceMs;
       const dueMs = Math.max(endMs, this.#sparedMs);
       return nowMs < dueMs ? dueMs : this.#kill(nowMs);
