@@ -17,7 +17,7 @@ import {addPeer, addService, createMedia, createPeerView, savedFacts} from './cr
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {reconsider} from './service/failed-start.ts';
-import {asRemoved, mayStillRun} from './service/removed.ts';
+import {asRemoved, mayStillRun, standsBy} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownLives} from './turn/peer-memory.ts';
 import {rightsLeft} from '../ownership/rights.ts';
@@ -257,5 +257,6 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
   const {config, ordered, side} = one;
   const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
-  return !mayStillRun(engine, one) && ordered.kind === null && side === null && !isAwaited;
+  if (mayStillRun(engine, one) || standsBy(one)) return false;
+  return ordered.kind === null && side === null && !isAwaited;
 }

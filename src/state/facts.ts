@@ -42,8 +42,9 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   };
 }
 
-function isLeftRunning({config, state}: ServiceRuntime): boolean {
-  return config.removed === true && (state === 'UNKNOWN' || activeStates.includes(state));
+function isLeftRunning({config, state, inventory}: ServiceRuntime): boolean {
+  const mayRun = state === 'UNKNOWN' || activeStates.includes(state) || inventory.items.length > 0;
+  return config.removed === true && mayRun;
 }
 
 /**

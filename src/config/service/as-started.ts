@@ -117,6 +117,19 @@ export function claimants(config: ClusterConfig, thing: Thing): readonly Service
   return [...new Set(found.filter((one) => meet(one.thing, thing)).map(({service}) => service))];
 }
 
+/** The claimants, without those that were refused a unit or a container while another had it. */
+export function sharersIn(config: ClusterConfig, thing: Thing): readonly ServiceName[] {
+  const all = claimants(config, thing);
+  const isOnce = thing.isOfNode === true && thing.scope === 'cluster';
+  const avoids = (one: ServiceConfig, {name, nodes}: ServiceConfig): boolean =>
+    one.flex !== undefined ||
+    one.placement.hardAntiAffinity.includes(name) ||
+    !one.nodes.some((node) => nodes.includes(node));
+  const isApart = (one: ServiceConfig): boolean =>
+    all.every((other) => other === one || avoids(one, other) || avoids(other, one));
+  return all.filter((one) => !isOnce || isApart(one)).map(({name}) => name);
+}
+
 function indexOf(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
   const index = new Map<string, Claim[]>();
   for (const service of config.services) {

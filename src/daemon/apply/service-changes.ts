@@ -7,7 +7,7 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {
   asStarted,
-  claimants,
+  sharersIn,
   heirsOf,
   startedOf,
   isRetired,
@@ -160,7 +160,7 @@ function waitingFor(started: readonly Started[], {was, before, after}: Omit<Edit
   const heirs = started
     .flatMap(({things}) => things)
     .flatMap((thing) => {
-      const sharers = () => claimants(before, thing).map(({name}) => name);
+      const sharers = () => sharersIn(before, thing);
       return heirsOf(thing, was, {config: after, sharers});
     });
   return [...new Set(heirs.map(({heir}) => heir))].join(', ');

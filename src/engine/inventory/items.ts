@@ -39,6 +39,12 @@ export function setInventory(
   engine.areHoldsStale ||=
     concernsOthers || [before, service.inventory].some(({items}) => items.some(isOlder));
   const resources = resourcesOf(engine, service);
+  // What an operator has stopped is not missed once the service has lost it.
+  for (const rid of service.held) {
+    if (!resources.some((one) => one.rid === rid && (!one.disabled || one.older))) {
+      service.held.delete(rid);
+    }
+  }
   const old = service.config.resources;
   if (resources === old) return;
   service.config = {...service.config, resources};
@@ -133,9 +139,22 @@ export function release(
   const left = items.filter((item) => !gone.includes(item));
   const isLeft = ({rid}: ResourceConfig): boolean =>
     gone.every(({resource}) => resource.rid !== rid);
+  for (const {resource} of gone) {
+    if (isFormerStandby(service, resource)) service.held.delete(resource.rid);
+  }
   const isRemoved = service.config.removed === true && activeStates.includes(service.state);
   setInventory(engine, service, {items: left, ...(isRemoved && {written: written.filter(isLeft)})});
   if (gone.some(({resource}) => resource.older !== undefined)) probeAnew(engine, service);
+}
+
+/** True if it is up as a standby, and today's file wants it only where the service runs. */
+export function isFormerStandby(service: ServiceRuntime, {rid, standby}: ResourceConfig): boolean {
+  const {written} = service.inventory;
+  return standby && onlyStandsBy(service) && written.some((one) => one.rid === rid && !one.standby);
+}
+
+export function onlyStandsBy({state, inventory}: ServiceRuntime): boolean {
+  return !activeStates.includes(state) && inventory.items.every(({resource}) => resource.standby);
 }
 
 /** An operator confirms the end of what is retired, unless the last probe has found it up. */

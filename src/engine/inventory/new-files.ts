@@ -3,7 +3,7 @@
 import type {ServiceName} from '../../base/common/ids.ts';
 import {
   asStarted,
-  claimants,
+  sharersIn,
   heirsOf,
   startedOf,
   thingsAnywhere,
@@ -19,7 +19,7 @@ import {isOff} from '../../state/peer.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {probeAnew, setInventory} from './items.ts';
+import {onlyStandsBy, probeAnew, setInventory} from './items.ts';
 
 /**
  * Enters what the last daemon has left running. If that has saved no inventory, as release 0.3,
@@ -51,8 +51,12 @@ export function followFile(
 ): void {
   const old = service.inventory.items;
   const isRemoved = service.config.removed === true;
+  const isPassive = onlyStandsBy(service);
   const items = old.map((item) => {
-    const resource = isRemoved ? item.resource : asStarted(item, written, engine.config);
+    const today = isRemoved ? item.resource : asStarted(item, written, engine.config);
+    // No stop of the service will come here, so an operator must be told to end it.
+    const isStranded = isPassive && item.resource.standby && !today.standby;
+    const resource = isStranded ? {...item.resource, older: 'changed' as const} : today;
     if (resource.older === undefined && !isRemoved) return {resource, things: item.things};
     return {...item, resource, sharers: sharersOf(engine, item, {service, before})};
   });
@@ -71,7 +75,7 @@ function sharersOf(
 ): readonly ServiceName[] {
   const now = (name: ServiceName): ServiceName => byOldName.get(name)?.config.name ?? name;
   const named = things
-    .map((thing) => claimants(before, thing).map(({name}) => now(name)))
+    .map((thing) => sharersIn(before, thing).map(now))
     .filter((names) => names.includes(service.config.name));
   return [...new Set(named.length > 0 ? named.flat() : sharers.map(now))];
 }
@@ -102,7 +106,7 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
     const holder = now(old.name);
     const heirs = thingsAnywhere(old, before)
       .flatMap((thing) => {
-        const sharers = () => claimants(before, thing).map(({name}) => now(name));
+        const sharers = () => sharersIn(before, thing).map(now);
         return heirsOf(thing, {...old, name: holder}, {config: engine.config, sharers});
       })
       .flatMap(({heir, thing}) => (thing.scope === 'node' ? [] : heir));

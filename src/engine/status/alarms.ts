@@ -24,6 +24,7 @@ import {agreesOnFiles} from './change-view.ts';
 import {isUpState} from '../placement/relations.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
+import {standsBy} from '../service/removed.ts';
 import {heirsOf, olderAlarm} from './inventory-view.ts';
 
 export function refreshAlarms(engine: Engine): void {
@@ -185,12 +186,14 @@ function duplicateAlarm(text: string): Alarm {
 function addOfService(standing: Map<string, Alarm>, engine: Engine, service: ServiceRuntime): void {
   const {node} = engine;
   const {name, removed} = service.config;
-  if (removed === true && isUpState(service.state)) {
+  const isPartlyUp = service.state === 'UNKNOWN' && service.probe?.partial === true;
+  if (removed === true && (isUpState(service.state) || isPartlyUp || standsBy(service))) {
     const heirs = heirsOf(engine, service).join(', ');
     const text =
       `${name} is no longer configured, but still runs on ${node}; it is neither repaired nor ` +
       `taken over${heirs === '' ? '' : `, and ${heirs} can not start until it stops`}`;
-    const remedies = [`ha stop ${name} --node ${node}`, 'ha config rollback'];
+    const force = standsBy(service) ? ' --force' : '';
+    const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
     standing.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }
   if (service.dual) {

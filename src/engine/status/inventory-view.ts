@@ -6,6 +6,7 @@ import type {Item} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {OlderView} from '../../state/view.ts';
+import {isFormerStandby} from '../inventory/items.ts';
 
 /** Also lists the sections that can not be used before such a resource has ended. */
 export function olderViews(engine: Engine, service: ServiceRuntime): readonly OlderView[] {
@@ -47,8 +48,10 @@ export function olderAlarm(engine: Engine, service: ServiceRuntime): Alarm | nul
   const what = said.map(({rid, detail}) => `${rid} ${detail}`).join('; ');
   const where = `--node ${engine.node}`;
   const remedies = items.map((one) => {
+    if (!one.standby && !service.listed.includes(engine.node)) return `ha switch ${name}`;
     if (!one.standby) return `ha restart ${name}${config.flex === undefined ? '' : ` ${where}`}`;
-    return `ha ${isRetired(one) ? 'stop' : 'restart'} ${name} --rid ${one.rid} ${where} --force`;
+    const verb = isRetired(one) || isFormerStandby(service, one) ? 'stop' : 'restart';
+    return `ha ${verb} ${name} --rid ${one.rid} ${where} --force`;
   });
   const text = `${name} needs a restart on ${engine.node}: ${what}`;
   const alarm = {...alarmOf('RESTART_PENDING', text, [...new Set(remedies)]), service: name};
