@@ -15,7 +15,7 @@ async function addressesOn(pair: Pair, node: string): Promise<readonly string[]>
 describe('a service that is edited while it runs', () => {
   const options = {resources: [address(100)]};
 
-  pairTest('is stopped as it was started, also by the next daemon', options, async (pair) => {
+  pairTest('is stopped as it was started, even if the state is lost', options, async (pair) => {
     await pair.start();
     await pair.untilRuns('node1', 'node2');
     const first = pair.files()['web.conf']!;
@@ -26,7 +26,10 @@ describe('a service that is edited while it runs', () => {
 
     await pair.must('node1', 'daemon', 'stop', '--keep', '--yes');
     await pair.daemon('node1').ended;
+    await pair.node('node1').must(['sh', '-c', 'rm /var/lib/ha/facts*']);
     await pair.start('node1');
+    await pair.untilSeen('node2', 'node1', 'FROZEN_START');
+    await pair.must('node1', 'unfreeze', 'web');
     await pair.untilRuns('node1', 'node2');
     const {stdout: tree} = await pair.ha('node1', 'status', 'web');
     expect(tree).toEqual(naming('10.50.0.100', 'older definition', 'was disabled'));

@@ -6,9 +6,12 @@ import type {Prepared} from '../start/prepare.ts';
 import {dropEffect, performEffect, type EffectPorts} from './effects.ts';
 import {Executor} from './executor.ts';
 
-export function createExecutor({journal, store, node}: Prepared, ports: EffectPorts): Executor {
+export function createExecutor(
+  {journal, store, spare, node}: Prepared,
+  ports: EffectPorts,
+): Executor {
   return new Executor({
-    storage: new DiskStorage({journal, facts: store, node, nowMs: () => performance.now()}),
+    storage: new DiskStorage({journal, facts: store, spare, node, nowMs: () => performance.now()}),
     perform: (effect) => performEffect(effect, ports),
     dropped: (effect, error) => dropEffect(effect, error, ports),
     storageState: (failed, detail) => ports.give({type: 'storage-state', failed, detail}),

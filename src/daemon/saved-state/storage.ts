@@ -9,6 +9,7 @@ import type {JournalEntry} from '../../journal/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {HaError} from '../../base/common/result.ts';
 import type {FactsStore} from './facts-store.ts';
+import type {SpareInventory} from './spare-inventory.ts';
 
 export type {CommitOutcome, DurableEffect};
 
@@ -34,18 +35,21 @@ export interface Storage {
 export class DiskStorage implements Storage {
   readonly #journal: JournalFile;
   readonly #facts: FactsStore;
+  readonly #spare: Pick<SpareInventory, 'follow'> | undefined;
   readonly #node: NodeName;
   readonly #nowMs: () => number;
 
   constructor(options: {
     readonly journal: JournalFile;
     readonly facts: FactsStore;
+    readonly spare?: Pick<SpareInventory, 'follow'>;
     readonly node: NodeName;
     /** The monotonic clock of the engine. */
     readonly nowMs: () => number;
   }) {
     this.#journal = options.journal;
     this.#facts = options.facts;
+    this.#spare = options.spare;
     this.#node = options.node;
     this.#nowMs = options.nowMs;
   }
@@ -67,8 +71,10 @@ export class DiskStorage implements Storage {
   }
 
   remember(effect: DurableEffect): void {
-    if (effect.type === 'persist-service') this.#facts.setService(effect.service, effect.facts);
-    else if (effect.type === 'persist-node') this.#facts.setNode(effect.facts);
+    if (effect.type === 'persist-node') this.#facts.setNode(effect.facts);
+    if (effect.type !== 'persist-service') return;
+    this.#facts.setService(effect.service, effect.facts);
+    this.#spare?.follow(effect.service, effect.facts);
   }
 
   async recover(lostCount: number): Promise<HaError | null> {

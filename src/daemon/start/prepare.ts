@@ -33,6 +33,7 @@ import {failure, type StartFailure} from '../process/start-failure.ts';
 import {loadCode} from '../reload/load-code.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
+import {SpareInventory} from '../saved-state/spare-inventory.ts';
 
 export interface Prepared extends StartConf {
   readonly node: NodeName;
@@ -43,6 +44,7 @@ export interface Prepared extends StartConf {
    */
   readonly facts: StoredFacts;
   readonly store: FactsStore;
+  readonly spare: SpareInventory;
   readonly journal: JournalFile;
   readonly lock: InstanceLock;
   readonly actions: ActionRecords;
@@ -135,7 +137,7 @@ interface Life {
   readonly clocks: () => BothClocks;
 }
 
-type Memory = Pick<Prepared, 'facts' | 'store' | 'journal' | 'alarms'>;
+type Memory = Pick<Prepared, 'facts' | 'store' | 'spare' | 'journal' | 'alarms'>;
 
 /**
  * Reads the stored facts and determines the number of this daemon start (incarnation). The number
@@ -169,6 +171,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
   }
+  const spare = new SpareInventory(options.run);
+  facts = {...facts, services: await spare.restore(facts.services, life.bootId)};
   // Continue the snapshot numbering even if the saved state is corrupt, so that the corrupt log of
   // changes is not overwritten. A log is named after its snapshot's number, so a reused number
   // could replace it with an empty log. If writing the new snapshot then failed, the next daemon
@@ -177,7 +181,7 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();
   if (!written.ok) return err(failure(exitCodes.failed, written.error));
-  return ok({facts, store, journal, alarms});
+  return ok({facts, store, spare, journal, alarms});
 }
 
 /**
@@ -257,7 +261,7 @@ function alarm(life: Life, detail: string): RecordEntry {
 // to write to them. The daemon refuses to start if it can not make them private.
 
 /** Entries that the daemon creates. Any one of them shows that a daemon has used the directory. */
-const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal'];
+const ownNames = ['ha.sock', 'daemon.pid', 'facts.json', 'journal', 'inventory.json'];
 /**
  * Entries that a freshly formatted file system has. A directory with only these counts as empty.
  */
