@@ -58,8 +58,8 @@ const askMs = 5_000;
 const alarmsMax = 50;
 const textCharsMax = 1_000;
 const remediesMax = 4;
-/** Each node derives these alarms from the states of the services on its own. */
-const derived = ['DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
+/** Each node derives these alarms on its own, from the files and the states of the services. */
+const derived = ['CLAIMED_TWICE', 'DOWN', 'DUAL_ACTIVE', 'STOP_FAILED'];
 
 const cutText = mapped(anyText, (text) => text.slice(0, textCharsMax));
 const alarm = object({
