@@ -7,6 +7,7 @@
  * a file system. So one service may mount what another one has brought to the node.
  */
 
+import {digestText} from '../base/common/hash.ts';
 import {parseAddress, isLinkLocal} from '../base/common/ip-address.ts';
 import {isSecretName} from '../base/common/secret-names.ts';
 import {baseDefaults, type ResourceBase} from '../config/declare/base.ts';
@@ -32,6 +33,8 @@ export interface Thing {
   readonly isSingle?: true;
   /** Claims with the same value here want the same of the thing, and may share it. */
   readonly sharedAs?: string;
+  /** For a program: its file or agent. With other arguments it may still do the same work. */
+  readonly program?: string;
   /** The id of a thing that contains it. */
   readonly within?: string;
   /** The path or host name that the host can resolve. */
@@ -161,12 +164,15 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
       detach ? [ofNode('container', name), ...ports(published(options))] : [],
     live: ['remove'],
   },
-  'app.simple': {holds: ({start}) => [command(start)], live: ['check', 'retcodes', 'kill']},
+  'app.simple': {
+    holds: ({start, runAs}) => [command(start, runAs)],
+    live: ['check', 'retcodes', 'kill'],
+  },
   'app': {
-    holds({start, stop, launchers}) {
+    holds({start, stop, launchers, runAs}) {
       if (launchers !== null) return [named('folder of launchers', launchers, 'service')];
       const words = start ?? stop;
-      return words === null ? [] : [command(words)];
+      return words === null ? [] : [command(words, runAs)];
     },
     live: ['check', 'retcodes', 'keepsCopy'],
   },
@@ -260,9 +266,17 @@ function ofNode(kind: string, name: string): Thing {
   return {...named(kind, name), isOfNode: true};
 }
 
-/** The arguments may hold a secret, so people see only the program. */
-function command(words: readonly string[]): Thing {
-  return {...named('command', words[0] ?? '', 'service'), id: `command ${JSON.stringify(words)}`};
+/**
+ * One script often serves several sections, and tells them apart by a variable, the user or the
+ * folder. Arguments and variables may hold a secret, so people see only the program.
+ */
+function command(words: readonly string[], runAs?: ResourceOf<'app'>['runAs']): Thing {
+  const {user = null, cwd = null, environment = []} = runAs ?? {};
+  const variables = [...environment].map(([name, value]) => `${name}=${value}`).sort();
+  const setting = [...(user ? [`user ${user}`] : []), ...(cwd ? [`cwd ${cwd}`] : []), ...variables];
+  const how = setting.length === 0 ? '' : ` with ${digestText(JSON.stringify(setting))}`;
+  const thing = named('command', words[0] ?? '', 'service');
+  return {...thing, id: `command ${JSON.stringify(words)}${how}`, program: `program ${words[0]}`};
 }
 
 function primaryOf({id, text}: Thing): Thing {
@@ -397,7 +411,7 @@ function ofAgent({provider, agent, parameters}: ResourceOf<'app.ocf'>): readonly
   const given = [...parameters].filter(([name]) => !isSecretName(name));
   const thing = named('agent', `${provider}:${agent}`, 'service');
   const words = given.map(([name, value]) => `${name}=${JSON.stringify(value)}`).sort();
-  return [{...thing, id: [thing.id, ...words].join(' ')}];
+  return [{...thing, id: [thing.id, ...words].join(' '), program: thing.id}];
 }
 
 function agentMount(written: string, get: (name: string) => string): Thing[] {

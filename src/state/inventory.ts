@@ -7,6 +7,7 @@ import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import {asText, fromText} from '../config/as-text.ts';
 import type {ResourceConfig} from '../config/types.ts';
 import type {Thing} from '../drivers/things.ts';
+import type {Sharer} from '../config/service/heirs.ts';
 
 /** Only engine/inventory changes it. */
 export interface Inventory {
@@ -27,7 +28,7 @@ export interface Item {
   readonly resource: ResourceConfig;
   readonly things: readonly Thing[];
   /** The services that claimed one of its things too, when its own service last did. */
-  readonly sharers?: readonly ServiceName[];
+  readonly sharers?: readonly Sharer[];
 }
 
 /** A thing that this node holds for one service, although today's files give it to another. */
@@ -37,8 +38,8 @@ export interface Hold {
   readonly thing: Thing;
   /** The service that waits for it. */
   readonly heir: ServiceName;
-  /** Set once this node has begun to stop the resource for the heir. It does so only once. */
-  readonly isStopped?: true;
+  /** How often this node has begun to stop the resource for the heir, and when it may again. */
+  readonly stops?: {readonly count: number; readonly nextMs: number};
 }
 
 /** What another node has said of a `Hold`, or may not have said yet. */

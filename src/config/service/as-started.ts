@@ -4,10 +4,9 @@
  */
 
 import {familyOf} from '../../base/common/families.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
 import {liveFields, thingsOf, type Thing} from '../../drivers/things.ts';
 import {asText} from '../as-text.ts';
-import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
+import type {ClusterConfig, ResourceConfig} from '../types.ts';
 
 /** A resource that is up. */
 export interface Started {
@@ -85,6 +84,17 @@ export function overlap(
   return thingsOf(resource, config).some((other) => things.some((one) => meet(one, other)));
 }
 
+/** True if the resource runs the same program, whatever its arguments are. */
+export function isKin({things}: Pick<Started, 'things'>, resource: ResourceConfig): boolean {
+  const programs = thingsOf(resource, {}).flatMap(({program}) => program ?? []);
+  return things.some(({program = ''}) => programs.includes(program));
+}
+
+/** True if a section that is not up must wait for the end of what its own service has started. */
+export function waitsFor(older: Started, resource: ResourceConfig, config: ClusterConfig): boolean {
+  return overlap(older, resource, config) || (isRetired(older.resource) && isKin(older, resource));
+}
+
 /** True if the two are one thing, under whichever names, or one contains the other. */
 export function meet(one: Thing, other: Thing): boolean {
   const names = namesOf(other);
@@ -92,84 +102,11 @@ export function meet(one: Thing, other: Thing): boolean {
   return isPart || namesOf(one).some((name) => names.includes(name));
 }
 
-function namesOf({id, aliases = []}: Thing): readonly string[] {
+export function namesOf({id, aliases = []}: Thing): readonly string[] {
   return [id, ...aliases];
 }
 
 /** False for storage, because a stop would end the programs that still use it. */
 export function stopsAlone({type}: ResourceConfig): boolean {
   return !['sync', 'volume', 'disk', 'fs'].includes(familyOf(type));
-}
-
-interface Claim {
-  readonly service: ServiceConfig;
-  readonly thing: Thing;
-}
-
-const indexes = new WeakMap<ClusterConfig, ReadonlyMap<string, readonly Claim[]>>();
-
-/** The services that claim the thing on any of their nodes. */
-export function claimants(config: ClusterConfig, thing: Thing): readonly ServiceConfig[] {
-  if (!indexes.has(config)) indexes.set(config, indexOf(config));
-  const found = [...namesOf(thing), thing.within ?? ''].flatMap(
-    (name) => indexes.get(config)!.get(name) ?? [],
-  );
-  return [...new Set(found.filter((one) => meet(one.thing, thing)).map(({service}) => service))];
-}
-
-/** The claimants, without those that were refused a unit or a container while another had it. */
-export function sharersIn(config: ClusterConfig, thing: Thing): readonly ServiceName[] {
-  const all = claimants(config, thing);
-  const isOnce = thing.isOfNode === true && thing.scope === 'cluster';
-  const avoids = (one: ServiceConfig, {name, nodes}: ServiceConfig): boolean =>
-    one.flex !== undefined ||
-    one.placement.hardAntiAffinity.includes(name) ||
-    !one.nodes.some((node) => nodes.includes(node));
-  const isApart = (one: ServiceConfig): boolean =>
-    all.every((other) => other === one || avoids(one, other) || avoids(other, one));
-  return all.filter((one) => !isOnce || isApart(one)).map(({name}) => name);
-}
-
-function indexOf(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
-  const index = new Map<string, Claim[]>();
-  for (const service of config.services) {
-    for (const thing of thingsAnywhere(service, config)) {
-      for (const name of [...namesOf(thing), ...(thing.within ? [thing.within] : [])]) {
-        if (!index.get(name)?.push({service, thing})) index.set(name, [{service, thing}]);
-      }
-    }
-  }
-  return index;
-}
-
-export function thingsAnywhere(service: ServiceConfig, config: ClusterConfig): readonly Thing[] {
-  const resources = [service.resources, ...(service.variants?.values() ?? [])].flat();
-  const things = startedOf(resources, config).flatMap((one) => one.things);
-  return [...new Map(things.map((thing) => [thing.id, thing])).values()];
-}
-
-/** A service that must wait for a thing. With the scope `node` it waits only where that is up. */
-export interface Heir {
-  readonly heir: ServiceName;
-  readonly thing: Thing;
-}
-
-/**
- * The services to which `config` gives a thing that `holder` has up, but claims no more. `sharers`
- * have claimed it beside the holder. They keep what they rightly had: a script, a unit on another
- * node, or the `/dev/sdb` of other machines.
- */
-export function heirsOf(
-  thing: Thing,
-  holder: Pick<ServiceConfig, 'name' | 'nodes'>,
-  {config, sharers}: {readonly config: ClusterConfig; readonly sharers: () => readonly string[]},
-): readonly Heir[] {
-  const next = claimants(config, thing);
-  if (next.some(({name}) => name === holder.name)) return [];
-  return next.flatMap(({name: heir, nodes}): readonly Heir[] => {
-    if (!sharers().includes(heir)) return [{heir, thing}];
-    const isApart = thing.isUnique !== true && !nodes.some((node) => holder.nodes.includes(node));
-    if (thing.scope === 'service' || thing.sharedAs !== undefined || isApart) return [];
-    return [{heir, thing: thing.isOfNode === true ? {...thing, scope: 'node'} : thing}];
-  });
 }

@@ -7,14 +7,12 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {
   asStarted,
-  sharersIn,
-  heirsOf,
   startedOf,
   isRetired,
-  overlap,
+  waitsFor,
   stopsAlone,
-  type Started,
 } from '../../config/service/as-started.ts';
+import {heirsAfter, type Heir} from '../../config/service/heirs.ts';
 
 type Effect = readonly [change: ServiceChange['change'], text: string, isDangerous?: true];
 
@@ -44,8 +42,7 @@ export function serviceChanges(
   const endOf = (name: ServiceName): Effect => {
     const [rename, node] = [renames.get(name), running.get(name)];
     if (rename !== undefined) return renameOf(rename, node);
-    const was = old.get(name)!;
-    const heirs = waitingFor(startedOf(was.resources, before), {was, before, after});
+    const heirs = namesOf(heirsAfter(old.get(name)!, undefined, {before, after}));
     const removal = removalOf(name, node, {losesScripts: roots.has(`${name}.d`), heirs});
     const twin = alike.find((pair) => pair.old.name === name)?.next.name;
     if (twin === undefined) return removal;
@@ -143,7 +140,7 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
     .filter(({resource}) => resource.older !== undefined);
   const added = on(now)
     .filter(
-      (one) => !one.disabled && !one.neutral && !older.some((old) => overlap(old, one, after)),
+      (one) => !one.disabled && !one.neutral && !older.some((old) => waitsFor(old, one, after)),
     )
     .filter(({rid}) => on(was).every((one) => one.disabled || one.rid !== rid));
   const when = now.monitorMs === 0 ? `ha restart ${now.name}` : 'its next check';
@@ -152,33 +149,35 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
       ? `${rid}: new and optional. To start it: ha start ${now.name} --rid ${rid}`
       : `${rid}: new, and is started on ${node} by ${when}`,
   );
-  return [...older.map((one) => olderFate(one, edit, node)), ...started];
+  const heirs = heirsAfter(was, now, edit);
+  const fates = Map.groupBy(older, ({resource}) =>
+    olderFate(resource, {
+      node,
+      name: now.name,
+      heirs: namesOf(heirs.filter(({rid}) => rid === resource.rid)),
+    }),
+  );
+  const told = [...fates].map(
+    ([fate, all]) => `${all.map(({resource}) => resource.rid).join(', ')}: ${fate}`,
+  );
+  return [...told, ...started];
 }
 
-/** The names of the services that get one of these things. */
-function waitingFor(started: readonly Started[], {was, before, after}: Omit<Edit, 'now'>): string {
-  const heirs = started
-    .flatMap(({things}) => things)
-    .flatMap((thing) => {
-      const sharers = () => sharersIn(before, thing);
-      return heirsOf(thing, was, {config: after, sharers});
-    });
+function namesOf(heirs: readonly Heir[]): string {
   return [...new Set(heirs.map(({heir}) => heir))].join(', ');
 }
 
-function olderFate(started: Started, edit: Edit, node: string): string {
-  const [{resource}, {now}] = [started, edit];
-  const names = waitingFor([started], edit);
-  if (names !== '' && isRetired(resource) && stopsAlone(resource)) {
-    const stop = `is stopped on ${node}, unless ${names} runs there too`;
-    return `${resource.rid}: goes to ${names}, and ${stop}`;
+function olderFate(
+  resource: ResourceConfig,
+  {node, name, heirs}: Readonly<Record<'node' | 'name' | 'heirs', string>>,
+): string {
+  if (heirs !== '' && isRetired(resource) && stopsAlone(resource)) {
+    return `goes to ${heirs}, and is stopped on ${node}, unless ${heirs} adopts it there`;
   }
-  const how = isRetired(resource)
-    ? `${resource.older}, but keeps running`
-    : 'keeps running as it was started';
-  const waits = names === '' ? '' : `, and ${names} can not start meanwhile`;
-  const way = isRetired(resource) ? 'To stop it' : 'To use the change';
-  return `${resource.rid}: ${how} on ${node}${waits}. ${way}: ha restart ${now.name}`;
+  const waits = heirs === '' ? '' : `, and ${heirs} can not start meanwhile`;
+  return isRetired(resource)
+    ? `${resource.older}, but keeps running on ${node}${waits}. To stop it: ha restart ${name}`
+    : `keeps running as it was started on ${node}${waits}. To use the change: ha restart ${name}`;
 }
 
 function changedResources(

@@ -4,7 +4,8 @@
  */
 
 import {hashName} from '../../base/common/hash.ts';
-import {heirsOf} from '../../config/service/as-started.ts';
+import {isRetired} from '../../config/service/as-started.ts';
+import {heirsOf} from '../../config/service/heirs.ts';
 import {heldWordsMax} from '../../heartbeat/layout.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
@@ -44,13 +45,21 @@ function keyOf({holder, rid, thing, heir}: Hold): string {
 }
 
 function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
-  const {name: holder, removed} = service.config;
-  return service.inventory.items.flatMap(({resource, things, sharers = []}) => {
-    if (resource.older === undefined && removed !== true) return [];
-    return things
-      .flatMap((thing) => heirsOf(thing, service.config, {config, sharers: () => sharers}))
-      .map((one) => ({holder, rid: resource.rid, ...one}));
-  });
+  const {config: holder, inventory} = service;
+  const isRemoved = holder.removed === true;
+  const older = inventory.items.filter(({resource}) => isRemoved || resource.older !== undefined);
+  const without = (twins: readonly string[]): readonly Hold[] =>
+    older.flatMap(({resource, things, sharers: all = []}) => {
+      const sharers = () => all.filter((one) => !twins.includes(one.service));
+      const holding = {holder, isRetired: isRemoved || isRetired(resource), sharers};
+      return things
+        .flatMap((thing) => heirsOf(config, thing, holding))
+        .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
+    });
+  // A service that had the same disk or address was a copy, so its scripts ran the same programs.
+  const found = without([]);
+  const twins = found.filter(({thing}) => thing.scope === 'cluster').map(({heir}) => heir);
+  return isRemoved && twins.length > 0 ? without(twins) : found;
 }
 
 /** What our heartbeats say. If there are too many, each heartbeat has another part of them. */

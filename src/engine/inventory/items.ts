@@ -6,7 +6,14 @@
 
 import type {ResourceId} from '../../base/common/ids.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {asStarted, isRetired, overlap, startedOf} from '../../config/service/as-started.ts';
+import {
+  asStarted,
+  isKin,
+  isRetired,
+  overlap,
+  startedOf,
+  waitsFor,
+} from '../../config/service/as-started.ts';
 import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
@@ -57,13 +64,13 @@ function resourcesOf(engine: Engine, service: ServiceRuntime): readonly Resource
   const older = items.filter(({resource}) => resource.older && !tried.includes(resource.rid));
   const kept = engine.holds.filter((hold) => isKeptFrom(engine, service, hold));
   if (older.length === 0 && kept.length === 0 && moving === null) return written;
-  const taken = {things: [...older.flatMap(({things}) => things), ...kept.map(({thing}) => thing)]};
+  const taken = {things: kept.map(({thing}) => thing)};
+  const waits = (one: ResourceConfig): boolean =>
+    overlap(taken, one, engine.config) || older.some((item) => waitsFor(item, one, engine.config));
   const all = written.map((one) => {
     const own = itemOf(service, one.rid);
     if (own !== undefined) return older.includes(own) ? inForce(own) : one;
-    return overlap(taken, one, engine.config)
-      ? {...one, disabled: true, older: 'taken' as const}
-      : one;
+    return waits(one) && !one.disabled ? {...one, disabled: true, older: 'taken' as const} : one;
   });
   for (const item of older.filter(({resource}) => all.every(({rid}) => rid !== resource.rid))) {
     const after = items[items.indexOf(item) - 1]?.resource.rid;
@@ -269,8 +276,7 @@ export function prepareItems(engine: Engine, service: ServiceRuntime): void {
     const today = written.find(
       ({rid, type}) => rid === item.resource.rid && type === item.resource.type,
     );
-    if (today === undefined || !('stop' in today) || !overlap(item, today, engine.config))
-      return item;
+    if (today === undefined || !('stop' in today) || !isKin(item, today)) return item;
     const resource = {...item.resource, stop: today.stop} as ResourceConfig;
     return {...item, resource: asStarted({...item, resource}, written, engine.config)};
   });

@@ -1,13 +1,8 @@
 /** Carries the inventories over to other files: at a reload, and when a daemon starts. */
 
 import type {ServiceName} from '../../base/common/ids.ts';
-import {
-  asStarted,
-  sharersIn,
-  heirsOf,
-  startedOf,
-  thingsAnywhere,
-} from '../../config/service/as-started.ts';
+import {asStarted, startedOf} from '../../config/service/as-started.ts';
+import {heirsAfter, sharersOf, type Sharer} from '../../config/service/heirs.ts';
 import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
@@ -58,7 +53,7 @@ export function followFile(
     const isStranded = isPassive && item.resource.standby && !today.standby;
     const resource = isStranded ? {...item.resource, older: 'changed' as const} : today;
     if (resource.older === undefined && !isRemoved) return {resource, things: item.things};
-    return {...item, resource, sharers: sharersOf(engine, item, {service, before})};
+    return {...item, resource, sharers: lastSharers(engine, item, {service, before})};
   });
   setInventory(engine, service, {written, items, tried: [], moving: null});
   if (items.length > 0) persistChanged(engine, service);
@@ -68,16 +63,20 @@ export function followFile(
 }
 
 /** While the files gave a thing to its service, these services have claimed it too. */
-function sharersOf(
+function lastSharers(
   {byOldName}: Engine,
   {things, sharers = []}: Item,
   {service, before}: {readonly service: ServiceRuntime; readonly before: ClusterConfig},
-): readonly ServiceName[] {
-  const now = (name: ServiceName): ServiceName => byOldName.get(name)?.config.name ?? name;
+): readonly Sharer[] {
+  const now = (one: Sharer): Sharer => ({
+    ...one,
+    service: byOldName.get(one.service)?.config.name ?? one.service,
+  });
+  const isOwn = (one: Sharer): boolean => one.service === service.config.name && !one.rid;
   const named = things
-    .map((thing) => sharersIn(before, thing).map(now))
-    .filter((names) => names.includes(service.config.name));
-  return [...new Set(named.length > 0 ? named.flat() : sharers.map(now))];
+    .map((thing) => sharersOf(before, thing).map(now))
+    .filter((all) => all.some(isOwn));
+  return named.length > 0 ? named.flat() : sharers.map(now);
 }
 
 /** Call it when a service gets the name of `next`. Only its folder moves at once. */
@@ -102,14 +101,13 @@ export function followName(
 export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
   const now = (name: ServiceName): ServiceName => engine.byOldName.get(name)?.config.name ?? name;
+  const next = new Map(engine.config.services.map((one) => [one.name, one]));
   const holds = before.services.flatMap((old) => {
     const holder = now(old.name);
-    const heirs = thingsAnywhere(old, before)
-      .flatMap((thing) => {
-        const sharers = () => sharersIn(before, thing).map(now);
-        return heirsOf(thing, {...old, name: holder}, {config: engine.config, sharers});
-      })
-      .flatMap(({heir, thing}) => (thing.scope === 'node' ? [] : heir));
+    const change = {before, after: engine.config, nameOf: now};
+    const heirs = heirsAfter(old, next.get(holder), change).flatMap(({heir, thing}) =>
+      thing.scope === 'node' ? [] : heir,
+    );
     return [...new Set(heirs)].flatMap((heir) =>
       old.nodes.flatMap((node): readonly HoldElsewhere[] => {
         const peer = engine.peers.get(node);

@@ -14,6 +14,7 @@ import {isUpState} from '../placement/relations.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isHandsOff} from '../service/moved-by-hand.ts';
 import {beginSide} from './resource-plans.ts';
+import {pauseAfter} from '../service/retry-pace.ts';
 
 export function handOn(engine: Engine): void {
   refreshHolds(engine);
@@ -53,14 +54,21 @@ function adopt(
 }
 
 function stopFor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
-  const {rid, heir, thing, isStopped} = hold;
+  const {rid, heir, thing, stops} = hold;
   const {resource} = itemOf(holder, rid)!;
-  if (isStopped === true || thing.scope === 'node' || !isRetired(resource) || !stopsAlone(resource))
+  if (
+    engine.nowMs < (stops?.nextMs ?? 0) ||
+    thing.scope === 'node' ||
+    !isRetired(resource) ||
+    !stopsAlone(resource)
+  )
     return;
   const isFree = engine.leaving === 'no' && engine.storageFault === null;
   if (holder.state !== 'STARTED' || isHandsOff(engine, holder) || !isFree) return;
+  const count = stops?.count ?? 0;
+  const next = {count: count + 1, nextMs: engine.nowMs + pauseAfter(count, holder.config.retry)};
   engine.holds = engine.holds.map((one) =>
-    one.holder === hold.holder && one.rid === rid ? {...one, isStopped: true} : one,
+    one.holder === hold.holder && one.rid === rid ? {...one, stops: next} : one,
   );
   const why = cause('thing-held', `stopping ${rid}, because ${heir} has ${thing.text} now`);
   notice(engine, 'info', holder, why);

@@ -62,10 +62,18 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     if (faults.length === 0) return [];
     const severity = faults.some((one) => one.severity === 'critical') ? 'critical' : 'warning';
     const {name} = service.config;
-    const text = `${name} ${says} on ${engine.node}: ${faults.map(faultText).join('; ')}`;
+    const held = kind === 'broken' && service.waiting?.reason === 'thing-held' && service.waiting;
+    const what = held === false ? faults.map(faultText).join('; ') : held.detail;
+    const text = `${name} ${says} on ${engine.node}: ${what}`;
     const rids = faults.map(({rid}) => rid).join(',');
     const isClone = service.config.flex !== undefined;
-    const remedies = commands({service: name, node: engine.node, rids, frozen, isClone});
+    const remedies = commands({
+      service: name,
+      node: engine.node,
+      rids,
+      frozen: frozen || held !== false,
+      isClone,
+    });
     return [{code, severity, text, remedies, service: name}];
   });
 }

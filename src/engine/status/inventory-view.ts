@@ -14,7 +14,12 @@ export function olderViews(engine: Engine, service: ServiceRuntime): readonly Ol
     if (older === undefined) return [];
     const heirs = heirsOf(engine, service, rid);
     const waits = heirs.length === 0 ? '' : `; ${heirs.join(', ')} can not start until it stops`;
-    return [{rid, why: older, detail: `${details[older]}${waits}`}];
+    const isTried = engine.holds.some(
+      (one) => one.holder === service.config.name && one.rid === rid && one.stops !== undefined,
+    );
+    const failed =
+      isTried && service.side === null ? '; that stop has failed, and is repeated' : '';
+    return [{rid, why: older, detail: `${details[older]}${failed}${waits}`}];
   });
 }
 
@@ -23,7 +28,7 @@ const details: Readonly<Record<OlderView['why'], string>> = {
   renamed: 'runs under the old name of the service',
   removed: 'was removed from the file, and runs until its stop',
   disabled: 'was disabled, and runs until its stop',
-  taken: 'waits, because an older definition still has what it claims',
+  taken: 'waits for the stop of an older definition, which has what it claims',
 };
 
 /** The services that wait for a thing of this one. */

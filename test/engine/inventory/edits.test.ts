@@ -17,6 +17,7 @@ describe('an edit of a running service', () => {
     ['a disabled section', ip(1, 1) + app(1, 'web', 'disable = yes'), '.1', 'was disabled'],
     ['a removed section', ip(1, 1), '.1', 'was removed'],
     ['a renumbered section', ip(1, 1) + app(2, 'web'), '.1 web', 'older definition'],
+    ['a renumbered and edited one', ip(1, 1) + app(2, 'web', 'user = www'), '.1 web', 'removed'],
     ['another user', ip(1, 1) + app(1, 'web', 'user = www'), '.1 web', 'older definition'],
   ])('leaves all running, and the next stop ends it: %s', (_name, shop, after, words) => {
     const pair = new Pair(first).apply(files({shop}));
@@ -173,6 +174,46 @@ describe('a section that goes to another service', () => {
     pair.one.type({verb: 'stop'}, 'shop');
     pair.run().two.type(restart, 'batch');
     expect([pair.run().things, pair.twice]).toEqual(['| .1 .2', new Set()]);
+  });
+
+  const keyed = (rid: number, key: string): string => app(rid, 'ctl', `environment = KEY=${key}`);
+
+  it('is known by its variables, if one script serves several', () => {
+    const pair = new Pair(two(keyed(1, 'a') + keyed(2, 'b'), keyed(1, 'c')));
+    pair.apply(two(keyed(1, 'a') + keyed(2, 'c'), keyed(1, 'b')));
+    pair.one.type(restart, 'shop');
+    expect([pair.run().things, pair.one.done]).toEqual(['.1 a b | .2 c', []]);
+    expect(pair.one.answers).toEqual([naming('part of batch')]);
+  });
+
+  it('is known by its program, if it is edited on the way', () => {
+    const pair = new Pair(two(app(1, 'web'), ''));
+    pair.apply(two('', app(7, 'web').replace('start\n', 'start --verbose\n')));
+    expect([pair.things, pair.twice]).toEqual(['.1 | .2 web', new Set()]);
+  });
+
+  it('is not assumed if two users of one script are both edited', () => {
+    const pair = new Pair(two(keyed(1, 'a'), keyed(1, 'b')));
+    pair.apply(two(keyed(1, 'a LOG=1'), keyed(1, 'b LOG=1'))).one.type(restart, 'shop');
+    expect([pair.run().one.done.at(-1), pair.one.alarms]).toEqual(['start a', []]);
+  });
+
+  it('is stopped again if its stop has failed', () => {
+    const pair = new Pair(two(app(1, 'web'), ''));
+    pair.one.failing.add('/opt/web stop');
+    pair.apply(two('', app(1, 'web')));
+    expect(pair.one.alarms).toEqual([naming('app#1', 'failed', 'batch')]);
+    expect(pair.two.alarms).toEqual([naming('node1', 'shop', '[ha explain batch]')]);
+    pair.one.failing.clear();
+    expect([pair.run(120_000).things, pair.twice]).toEqual(['.1 | .2 web', new Set()]);
+  });
+
+  it('is left to the original when a copy of its file is removed', () => {
+    const shop = ip(1, 1) + app(1, 'web');
+    const pair = new Pair(files({shop})).apply(files({shop, copy: shop}));
+    expect(pair.one.desk.engine.byName.get(serviceName('copy'))!.state).toBe('STARTED');
+    pair.apply(files({shop}));
+    expect([pair.things, pair.one.done, pair.one.alarms]).toEqual(['.1 web |', [], []]);
   });
 
   it('holds no service back that has always used the same script', () => {

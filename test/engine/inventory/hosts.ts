@@ -30,7 +30,9 @@ export function files(sections: Readonly<Record<string, string>>): ClusterConfig
 }
 
 function thingOf(resource: ResourceConfig): string {
-  if (resource.type === 'app') return resource.start![0]!.slice('/opt/'.length);
+  if (resource.type === 'app') {
+    return resource.runAs.environment.get('KEY') ?? resource.start![0]!.slice('/opt/'.length);
+  }
   return resource.type === 'ip' ? `.${resource.name.split('.')[3]}` : 'mount';
 }
 

@@ -1,0 +1,130 @@
+/** Finds the services that get a thing which another service still has up. */
+
+import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
+import type {Thing} from '../../drivers/things.ts';
+import type {ClusterConfig, ServiceConfig} from '../types.ts';
+import {meet, namesOf, startedOf} from './as-started.ts';
+
+/** A service that must wait for a thing. With the scope `node` it waits only where that is up. */
+export interface Heir {
+  readonly heir: ServiceName;
+  readonly thing: Thing;
+}
+
+/**
+ * A service that has claimed a thing beside its holder. With `rid`, that section has only named the
+ * same program.
+ */
+export interface Sharer {
+  readonly service: ServiceName;
+  readonly rid?: ResourceId;
+}
+
+interface Claim {
+  readonly service: ServiceConfig;
+  readonly rid: ResourceId;
+  readonly thing: Thing;
+}
+
+const indexes = new WeakMap<ClusterConfig, ReadonlyMap<string, readonly Claim[]>>();
+
+function claimsNamed(config: ClusterConfig, names: readonly (string | undefined)[]): Claim[] {
+  if (!indexes.has(config)) indexes.set(config, indexOf(config));
+  return names.flatMap((name) => indexes.get(config)!.get(name ?? '') ?? []);
+}
+
+function indexOf(config: ClusterConfig): ReadonlyMap<string, readonly Claim[]> {
+  const index = new Map<string, Claim[]>();
+  for (const claim of config.services.flatMap((service) => claimsOf(service, config))) {
+    const {within = [], program = []} = claim.thing;
+    for (const name of [namesOf(claim.thing), within, program].flat()) {
+      if (!index.get(name)?.push(claim)) index.set(name, [claim]);
+    }
+  }
+  return index;
+}
+
+/** What the service claims on any of its nodes. */
+function claimsOf(service: ServiceConfig, config: ClusterConfig): readonly Claim[] {
+  const resources = [service.resources, ...(service.variants?.values() ?? [])].flat();
+  const claims = startedOf(resources, config).flatMap(({resource: {rid}, things}) =>
+    things.map((thing) => [`${rid} ${thing.id}`, {service, rid, thing}] as const),
+  );
+  return [...new Map(claims).values()];
+}
+
+function claimants(config: ClusterConfig, thing: Thing): readonly ServiceConfig[] {
+  const found = claimsNamed(config, [...namesOf(thing), thing.within]);
+  return [...new Set(found.filter((one) => meet(one.thing, thing)).map(({service}) => service))];
+}
+
+/**
+ * All who claim the thing or name its program in these files, its holder included. Services that
+ * are refused a unit or a container while another has it do not share it.
+ */
+export function sharersOf(config: ClusterConfig, thing: Thing): readonly Sharer[] {
+  const all = claimants(config, thing);
+  const isOnce = thing.isOfNode === true && thing.scope === 'cluster';
+  const isApart = (one: ServiceConfig): boolean =>
+    all.every((other) => other === one || avoids(one, other) || avoids(other, one));
+  return [
+    ...all.filter((one) => !isOnce || isApart(one)).map(({name}) => ({service: name})),
+    ...claimsNamed(config, [thing.program]).map(({service, rid}) => ({service: service.name, rid})),
+  ];
+}
+
+function avoids(one: ServiceConfig, {name, nodes}: ServiceConfig): boolean {
+  if (one.flex !== undefined || one.placement.hardAntiAffinity.includes(name)) return true;
+  return !one.nodes.some((node) => nodes.includes(node));
+}
+
+interface Holding {
+  readonly holder: Pick<ServiceConfig, 'name' | 'nodes'>;
+  /** True if the section is gone. It may then have moved, and have been edited on the way. */
+  readonly isRetired: boolean;
+  readonly sharers: () => readonly Sharer[];
+}
+
+/**
+ * The services to which `config` gives a thing that its holder claims no more. Sharers keep what
+ * they rightly had: a script, a unit on another node, or the `/dev/sdb` of other machines.
+ */
+export function heirsOf(config: ClusterConfig, thing: Thing, holding: Holding): readonly Heir[] {
+  const {holder, isRetired} = holding;
+  const next = claimants(config, thing);
+  if (next.some(({name}) => name === holder.name)) return [];
+  const sharers = new Set(holding.sharers().map(({service, rid = ''}) => `${service} ${rid}`));
+  const exact = next.flatMap(({name: heir, nodes}): readonly Heir[] => {
+    if (!sharers.has(`${heir} `)) return [{heir, thing}];
+    const isApart = thing.isUnique !== true && !nodes.some((node) => holder.nodes.includes(node));
+    if (thing.scope === 'service' || thing.sharedAs !== undefined || isApart) return [];
+    return [{heir, thing: thing.isOfNode === true ? {...thing, scope: 'node'} : thing}];
+  });
+  const kin = claimsNamed(config, [isRetired ? thing.program : undefined])
+    .filter(({service, rid}) => !next.includes(service) && !sharers.has(`${service.name} ${rid}`))
+    .map(({service}) => service.name)
+    .filter((name) => name !== holder.name);
+  return [...exact, ...[...new Set(kin)].map((heir) => ({heir, thing}))];
+}
+
+interface Change {
+  readonly before: ClusterConfig;
+  readonly after: ClusterConfig;
+  /** The name that a service of `before` has in `after`. */
+  readonly nameOf?: (name: ServiceName) => ServiceName;
+}
+
+/** For each resource of a service: who will wait for it after the change, if it is up. */
+export function heirsAfter(
+  was: ServiceConfig,
+  now: ServiceConfig | undefined,
+  {before, after, nameOf = (name) => name}: Change,
+): readonly (Heir & {readonly rid: ResourceId})[] {
+  const holder = {name: nameOf(was.name), nodes: was.nodes};
+  return claimsOf(was, before).flatMap(({rid, thing}) => {
+    const isRetired = now?.resources.some((one) => one.rid === rid && !one.disabled) !== true;
+    const sharers = () =>
+      sharersOf(before, thing).map((one) => ({...one, service: nameOf(one.service)}));
+    return heirsOf(after, thing, {holder, isRetired, sharers}).map((one) => ({...one, rid}));
+  });
+}
