@@ -40,15 +40,14 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
       suspect.nowMs < suspect.circumstances.unwatchedMs(suspect.machine.node) + returnMs(suspect),
   },
   {
-    when: 'With `guard_reset = no`, a process survives SIGKILL, and the proof is P2.',
-    remedy: 'Allow the reset.',
-    covers: (suspect) => isOutleased(suspect) && !mayReset(suspect) && survivesKill(suspect),
-  },
-  {
-    when: 'The nodes share one machine, and the stop at the end of a lease is late or fails.',
-    remedy: 'Give each node its own machine.',
+    when:
+      'The proof is P2, and the guard may not reset the node: a process survives SIGKILL with ' +
+      '`guard_reset = no`, or a stop is late or fails while the nodes share one machine.',
+    remedy: 'Allow the reset, and give each node its own machine.',
     covers: (suspect) =>
-      sharesMachine(suspect.ledger.world.config) && isOutleased(suspect) && isUnresolved(suspect),
+      isOutleased(suspect) &&
+      ((!mayReset(suspect) && survivesKill(suspect)) ||
+        (sharesMachine(suspect.ledger.world.config) && isUnresolved(suspect))),
   },
   {
     when: 'An operator confirms that a running node is dead, and no sign of life contradicts that.',
@@ -95,17 +94,13 @@ export const excuses: readonly RemediedExcuse<Suspect>[] = [
         [machine, rival].some(({node}) => byHand.isFrozen(service, node))),
   },
   {
-    when: 'Somebody starts a second copy by hand, and the stop of one copy lasts or has failed.',
-    remedy: 'End it by hand. The status shows STOP_FAILED.',
+    when: 'After one of these cases the stop of one copy lasts, or fails after a start by hand.',
+    remedy: 'Keep `stop_timeout` short, and end by hand what the status shows as STOP_FAILED.',
     covers: (suspect) =>
-      suspect.byHand.isManual(suspect.service, suspect.machine.node) &&
-      [suspect.machine, suspect.rival].some(
-        (machine) => stateAmong({...suspect, machine}, ['STOPPING', 'STOP_FAILED']) !== undefined,
-      ),
-  },
-  {
-    when: 'After one of these cases a node has begun to stop its copy, and the stop lasts.',
-    remedy: 'Keep `stop_timeout` short.',
-    covers: (suspect) => (stoppingSinceMs(suspect) ?? -1) > suspect.sinceMs,
+      (stoppingSinceMs(suspect) ?? -1) > suspect.sinceMs ||
+      (suspect.byHand.isManual(suspect.service, suspect.machine.node) &&
+        [suspect.machine, suspect.rival].some(
+          (machine) => stateAmong({...suspect, machine}, ['STOPPING', 'STOP_FAILED']) !== undefined,
+        )),
   },
 ];
