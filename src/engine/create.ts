@@ -81,6 +81,7 @@ export function buildEngine(options: EngineOptions): Engine {
     byOldName: new Map(),
     holds: [],
     areHoldsStale: true,
+    holdQuestions: {sequence: 0, heard: new Map()},
     sequence: 0,
     nextBeatMs: nowMs,
     burst: [],

@@ -318,7 +318,7 @@ function readExtensions(
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
-    else if (type === layout.extensionHeld && bytes > 0)
+    else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)
       ofNode.held = readHeld(view, valueAt, bytes);
     else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
       reachAt = valueAt;

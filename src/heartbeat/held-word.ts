@@ -5,7 +5,9 @@ import type {Frame, HeldWord} from './types.ts';
 
 export function bytesOfHeld({held}: Frame): number {
   if (held === undefined) return 0;
-  return layout.extensionHeadBytes + 1 + held.words.length * layout.heldWordBytes;
+  return (
+    layout.extensionHeadBytes + layout.heldHeadBytes + held.words.length * layout.heldWordBytes
+  );
 }
 
 /** Returns the position after the extension. */
@@ -13,9 +15,13 @@ export function writeHeld(view: DataView, start: number, frame: Frame): number {
   if (frame.held === undefined) return start;
   view.setUint16(start, layout.extensionHeld);
   view.setUint16(start + 2, bytesOfHeld(frame) - layout.extensionHeadBytes);
-  view.setUint8(start + layout.extensionHeadBytes, frame.held.isWhole ? 1 : 0);
-  let at = start + layout.extensionHeadBytes + 1;
-  for (const {heir, holder} of frame.held.words) {
+  const {isWhole, asks, words} = frame.held;
+  const {heldBit: bit} = layout;
+  let at = start + layout.extensionHeadBytes;
+  view.setUint8(at, (isWhole ? bit.whole : 0) | (asks === undefined ? 0 : bit.asks));
+  view.setUint32(at + 1, asks ?? 0);
+  at += layout.heldHeadBytes;
+  for (const {heir, holder} of words) {
     view.setUint32(at, heir);
     view.setUint32(at + 4, holder);
     at += layout.heldWordBytes;
@@ -25,9 +31,12 @@ export function writeHeld(view: DataView, start: number, frame: Frame): number {
 
 /** Reads the value of the extension. An incomplete entry is ignored. */
 export function readHeld(view: DataView, start: number, bytes: number): HeldWord {
-  const words = Array.from({length: Math.floor((bytes - 1) / layout.heldWordBytes)}, (_, index) => {
-    const at = start + 1 + index * layout.heldWordBytes;
+  const length = Math.floor((bytes - layout.heldHeadBytes) / layout.heldWordBytes);
+  const words = Array.from({length}, (_, index) => {
+    const at = start + layout.heldHeadBytes + index * layout.heldWordBytes;
     return {heir: view.getUint32(at), holder: view.getUint32(at + 4)};
   });
-  return {isWhole: view.getUint8(start) === 1, words};
+  const has = (bit: number): boolean => (view.getUint8(start) & bit) !== 0;
+  const asks = has(layout.heldBit.asks) && {asks: view.getUint32(start + 1)};
+  return {isWhole: has(layout.heldBit.whole), ...asks, words};
 }

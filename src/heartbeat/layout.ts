@@ -101,8 +101,10 @@ export const extensionOff = 0x800b;
 export const offWordBytes = 14;
 export const offWordsMax = 8;
 
-/** Extension `held`: 1 if the list is whole (1 byte), then pairs of heir and holder (4 each). */
+/** Extension `held`: flags (1 byte), a digest of claims (4), pairs of heir and holder (4 each). */
 export const extensionHeld = 0x800c;
+export const heldBit = {whole: 1, asks: 2} as const;
+export const heldHeadBytes = 5;
 export const heldWordBytes = 8;
 export const heldWordsMax = 12;
 

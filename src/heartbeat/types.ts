@@ -190,7 +190,7 @@ export interface Frame {
   readonly orders?: OrdersWord;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
   readonly off?: readonly OffWord[];
-  /** Absent if the sender holds no thing that its files give to another service. */
+  /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldWord;
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
   readonly peerPort: number;
@@ -201,8 +201,10 @@ export interface Frame {
 }
 
 export interface HeldWord {
-  /** False if the sender has more than these. */
+  /** False if the sender has more than these, or other claims than a node that asks. */
   readonly isWhole: boolean;
+  /** The digest of the claims in the sender's files, if it asks whether others have the same. */
+  readonly asks?: number;
   /** hashName of the service that waits for a thing, and of the one that has it. */
   readonly words: readonly {readonly heir: number; readonly holder: number}[];
 }

@@ -48,6 +48,8 @@ export interface HoldElsewhere {
   readonly heir: ServiceName;
   /** Absent if this node knows no such service, as after its removal. */
   readonly holder?: ServiceName;
+  /** Set if the digest of the configuration does not show whether that node has the new files. */
+  readonly isAsked?: true;
 }
 
 const texts = new WeakMap<readonly Item[], string>();

@@ -139,6 +139,8 @@ export interface Engine {
   /** What this node holds for the wrong service. It follows from the inventories, unless stale. */
   holds: readonly Hold[];
   areHoldsStale: boolean;
+  /** Our first heartbeat that asks about the present files, and what other nodes ask. */
+  readonly holdQuestions: {sequence: number; readonly heard: Map<NodeName, number>};
   sequence: number;
   nextBeatMs: number;
   /** The times of the additional heartbeats after a change, in ascending order. */

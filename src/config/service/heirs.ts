@@ -1,5 +1,6 @@
 /** Finds the services that get a thing which another service still has up. */
 
+import {hashName} from '../../base/common/hash.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import type {Thing} from '../../drivers/things.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
@@ -51,6 +52,19 @@ function claimsOf(service: ServiceConfig, config: ClusterConfig): readonly Claim
     things.map((thing) => [`${rid} ${thing.id}`, {service, rid, thing}] as const),
   );
   return [...new Map(claims).values()];
+}
+
+const digests = new WeakMap<ClusterConfig, number>();
+
+/** Equal on nodes whose files give each thing to the same service, wherever these files are. */
+export function claimsDigest(config: ClusterConfig): number {
+  if (!digests.has(config)) {
+    const lines = config.services
+      .flatMap((service) => claimsOf(service, config))
+      .map(({service, thing}) => `${service.name} ${thing.id.replaceAll(/\/[^" ]*\.d\b/g, '')}`);
+    digests.set(config, hashName([...new Set(lines)].sort().join('\n')));
+  }
+  return digests.get(config)!;
 }
 
 function claimants(config: ClusterConfig, thing: Thing): readonly ServiceConfig[] {

@@ -183,7 +183,7 @@ const nodeFacts = object({
   stillSlots: ifFits(fitting(object({node, disk: mapped(anyText, diskId)}))),
   configDigest: ifFits(anyText),
   skewed: ifFits(list((name) => nodeName(String(name)))),
-  holds: ifFits(fitting(object({node, heir: service, holder: ifFits(service)}))),
+  holds: ifFits(fitting(object({node, heir: service, holder: ifFits(service), isAsked: isSet}))),
   formerLinks: ifFits(fitting(expecting<OwnLink>('a link', isOwnLink))),
 });
 const author = object({cluster: anyText, node: anyText, incarnation: count()});

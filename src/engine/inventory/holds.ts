@@ -4,8 +4,9 @@
  */
 
 import {hashName} from '../../base/common/hash.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isRetired} from '../../config/service/as-started.ts';
-import {heirsOf} from '../../config/service/heirs.ts';
+import {claimsDigest, heirsOf} from '../../config/service/heirs.ts';
 import {heldWordsMax} from '../../heartbeat/layout.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
@@ -62,18 +63,24 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
   return isRemoved && twins.length > 0 ? without(twins) : found;
 }
 
-/** What our heartbeats say. If there are too many, each heartbeat has another part of them. */
-export function heldWord({holds, sequence}: Engine): Pick<Frame, 'held'> {
-  if (holds.length === 0) return {};
+/**
+ * What our heartbeats say. If there are too many holds, each heartbeat has another part of them. A
+ * node that asks with other claims than ours is told that our list settles nothing.
+ */
+export function heldWord(engine: Engine): Pick<Frame, 'held'> {
+  const {holds, sequence, config, facts, holdQuestions} = engine;
+  if (holds.length + holdQuestions.heard.size + (facts.holds?.length ?? 0) === 0) return {};
   const told = holds.filter(({thing}) => thing.scope !== 'node');
   const pairs = [...new Map(told.map((one) => [`${one.heir} ${one.holder}`, one])).values()];
-  if (pairs.length === 0) return {};
-  const isWhole = pairs.length <= heldWordsMax;
-  const from = isWhole ? 0 : hashName(`${sequence}`) % pairs.length;
+  const differs = [...holdQuestions.heard.values()].some((one) => one !== claimsDigest(config));
+  const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
+  if (pairs.length === 0 && !differs && asks === false) return {};
+  const isWhole = pairs.length <= heldWordsMax && !differs;
+  const from = pairs.length <= heldWordsMax ? 0 : hashName(`${sequence}`) % pairs.length;
   const words = [...pairs.slice(from), ...pairs.slice(0, from)]
     .slice(0, heldWordsMax)
     .map(({heir, holder}) => ({heir: hashName(heir), holder: hashName(holder)}));
-  return {held: {isWhole, words}};
+  return {held: {isWhole, ...asks, words}};
 }
 
 /**
@@ -83,8 +90,11 @@ export function heldWord({holds, sequence}: Engine): Pick<Frame, 'held'> {
 export function hearHolds(
   engine: Engine,
   peer: PeerRuntime,
-  {frame, isCurrent}: {readonly frame: Frame; readonly isCurrent: boolean},
+  {frame, heard}: {readonly frame: Frame; readonly heard: number},
 ): void {
+  const {heard: questions, sequence} = engine.holdQuestions;
+  if (frame.held?.asks === undefined) questions.delete(peer.name);
+  else questions.set(peer.name, frame.held.asks);
   if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
   const {isWhole = true, words = []} = frame.held ?? {};
   const said = words.flatMap((word): readonly HoldElsewhere[] => {
@@ -93,8 +103,9 @@ export function hearHolds(
     );
     return heir === undefined ? [] : [{node: peer.name, heir, ...(holder && {holder})}];
   });
-  const isFinal = isWhole && isCurrent && peer.configDigest === engine.config.digest;
-  const isOver = ({node, holder}: HoldElsewhere): boolean => {
+  const isFinal = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
+  const isOver = ({node, holder, isAsked}: HoldElsewhere): boolean => {
+    if (isAsked === true && heard < sequence) return false;
     const state = holder === undefined ? undefined : peer.claims.get(holder)?.state;
     const isDoubtful = state === 'FROZEN_START' || state === 'UNKNOWN';
     return (
@@ -106,14 +117,18 @@ export function hearHolds(
   if (addHoldsElsewhere(engine, said, isOver)) wakeHeirs(engine);
 }
 
-/** A node that is off, or has left the cluster, holds nothing. */
+/** A node that is off, or has left the cluster, holds nothing and asks nothing. */
 export function dropEndedHolds(engine: Engine): void {
-  if ((engine.facts.holds ?? []).length === 0) return;
-  const isOver = ({node}: HoldElsewhere): boolean => {
+  const {heard} = engine.holdQuestions;
+  const isGone = (node: NodeName): boolean => {
     const peer = engine.peers.get(node);
     return peer === undefined || isOff(peer);
   };
-  if (addHoldsElsewhere(engine, [], isOver)) wakeHeirs(engine);
+  for (const node of heard.keys()) {
+    if (isGone(node) || engine.peers.get(node)!.left) heard.delete(node);
+  }
+  if ((engine.facts.holds ?? []).length === 0) return;
+  if (addHoldsElsewhere(engine, [], ({node}) => isGone(node))) wakeHeirs(engine);
 }
 
 /** A running heir starts what it has gained after its next probe. */

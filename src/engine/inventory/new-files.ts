@@ -102,6 +102,8 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
   const now = (name: ServiceName): ServiceName => engine.byOldName.get(name)?.config.name ?? name;
   const next = new Map(engine.config.services.map((one) => [one.name, one]));
+  const asked = before.digest === engine.config.digest && ({isAsked: true} as const);
+  engine.holdQuestions.sequence = engine.sequence + 1;
   const holds = before.services.flatMap((old) => {
     const holder = now(old.name);
     const change = {before, after: engine.config, nameOf: now};
@@ -113,11 +115,11 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
         const peer = engine.peers.get(node);
         if (peer === undefined || isOff(peer)) return [];
         const isIdle = isDown(peer.claims.get(holder)?.state);
-        return peer.left && isIdle ? [] : [{node, heir, holder}];
+        return peer.left && isIdle ? [] : [{node, heir, holder, ...asked}];
       }),
     );
   });
-  addHoldsElsewhere(engine, holds);
+  if (addHoldsElsewhere(engine, holds)) engine.announce = true;
 }
 
 /** `isOver` picks the known ones that `added` replaces. */
@@ -127,7 +129,8 @@ export function addHoldsElsewhere(
   isOver: (hold: HoldElsewhere) => boolean = () => false,
 ): boolean {
   const known = engine.facts.holds ?? [];
-  const keyOf = ({node, heir, holder}: HoldElsewhere): string => `${node} ${heir} ${holder}`;
+  const keyOf = ({node, heir, holder, isAsked}: HoldElsewhere): string =>
+    `${node} ${heir} ${holder} ${isAsked}`;
   const all = new Map(
     [...known.filter((one) => !isOver(one)), ...added].map((one) => [keyOf(one), one]),
   );

@@ -133,7 +133,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, word: Word): void {
   if (frame.off !== undefined && isNow(word)) hearOff(engine, peer, frame);
   applyFlags(engine, peer, word);
   applyClaims(engine, peer, word);
-  hearHolds(engine, peer, {frame, isCurrent: isNow(word)});
+  hearHolds(engine, peer, word);
 }
 
 /**

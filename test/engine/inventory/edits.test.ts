@@ -135,6 +135,18 @@ describe('a section that goes to another service', () => {
     expect(pair.run().things).toBe('.1 web | .2');
   });
 
+  it('waits for that node also if the digest of the configuration stays', () => {
+    const before = two(app(1, 'a'), app(1, 'b'));
+    const config = {...two(app(1, 'b'), app(1, 'a')), digest: before.digest};
+    const pair = new Pair(before);
+    pair.one.desk.give({type: 'reload', config});
+    pair.run().one.type(restart, 'shop');
+    expect([pair.run().things, pair.one.answers]).toEqual(['.1 a | .2 b', [naming('ha apply')]]);
+    pair.one.desk.give({type: 'reload', config: before});
+    pair.run().one.type(restart, 'shop');
+    expect(pair.run().one.done.at(-1)).toBe('start a');
+  });
+
   it('is adopted if that service runs on the same node', () => {
     const pair = new Pair(two(app(1, 'web'), ''));
     pair.two.type(move, 'batch');
