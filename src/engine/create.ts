@@ -52,8 +52,17 @@ import {emptyInventory} from './inventory/items.ts';
 import {followFile, openInventory, presumeHolds} from './inventory/new-files.ts';
 
 export function buildEngine(options: EngineOptions): Engine {
+  const engine = emptyEngine(options);
+  for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
+  recordStart(engine);
+  addFirstServices(engine, options);
+  markAllDirty(engine);
+  return engine;
+}
+
+function emptyEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
-  const engine: Engine = {
+  return {
     config,
     change: noChange(options),
     node,
@@ -118,11 +127,6 @@ export function buildEngine(options: EngineOptions): Engine {
     ...notLeaving,
     ...noTrouble,
   };
-  for (const name of config.nodes) if (name !== node) addPeer(engine, name);
-  recordStart(engine);
-  addFirstServices(engine, options);
-  markAllDirty(engine);
-  return engine;
 }
 
 /** Also adds the removed services that may still run, and catches up on renames. */

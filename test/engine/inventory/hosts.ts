@@ -142,7 +142,7 @@ export class Pair {
       for (const host of hosts) {
         host.desk.runUntil(nextMs);
         host.work();
-        for (const thing of this.one.up) if (this.two.up.has(thing)) this.twice.add(thing);
+        this.#noteTwice();
       }
       const said = hosts.map(({desk}) => takeSends(desk));
       for (const [at, {desk}] of hosts.entries()) {
@@ -151,6 +151,10 @@ export class Pair {
       }
     }
     return this;
+  }
+
+  #noteTwice(): void {
+    for (const thing of this.one.up) if (this.two.up.has(thing)) this.twice.add(thing);
   }
 
   apply(config: ClusterConfig): this {
