@@ -3,6 +3,7 @@
  * facts, a driver decides whether it may force a command, for example the import of a ZFS pool.
  */
 
+import type {CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProofClass} from '../base/common/proof.ts';
 import type {Roles} from '../base/common/roles.ts';
@@ -29,6 +30,8 @@ export interface Grounds {
   readonly patient?: boolean;
   /** For a probe: true if each other node is out, or knows that its copy is behind. */
   readonly alone?: boolean;
+  /** For a start, and a probe of the writer: the record by which it may confirm writes. */
+  readonly record?: CopyRecord;
   /**
    * For a start: true if it only starts standby resources, on a node that does not run the service.
    */
@@ -53,7 +56,7 @@ export interface Grounds {
 /** Returns only the fields of `Grounds`, from an object that may have others. */
 export function groundsOf(grounds: Grounds): Grounds {
   const {proof, gone = [], forced, behind, alone, standby, onlyNew, stale, stillRuns} = grounds;
-  const {left = [], roles, resumes} = grounds;
+  const {left = [], roles, resumes, record} = grounds;
   return {
     ...(proof === undefined ? {} : {proof}),
     ...(gone.length === 0 ? {} : {gone}),
@@ -62,6 +65,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(grounds.patient === true ? {patient: true} : {}),
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
+    ...(record === undefined ? {} : {record}),
     ...(standby === true ? {standby} : {}),
     ...(onlyNew === true ? {onlyNew} : {}),
     ...(resumes === true ? {resumes} : {}),

@@ -4,6 +4,7 @@
  * a success.
  */
 
+import type {Quorum} from '../base/common/copy-record.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
 import type {Client} from '../base/common/clients.ts';
@@ -229,6 +230,8 @@ export interface ProbeOutcome {
   readonly behind?: true;
   /** The opposite, said by a script that keeps copies. If it says neither, its last word holds. */
   readonly shared?: true;
+  /** In place of these two, from a writer that can name its copies: see copy-record.ts. */
+  readonly quorum?: Quorum;
   /** The role in which a promotable instance runs. */
   readonly role?: 'primary' | 'standby';
   /** What such an instance has measured. The texts say why. */

@@ -3,6 +3,7 @@
  * every node, and its `primary`, whose start promotes that instance and whose stop demotes it.
  */
 
+import type {CopyRecord} from './copy-record.ts';
 import {resourceId, type NodeName, type ResourceId} from './ids.ts';
 
 export type Part = 'instance' | 'primary';
@@ -16,6 +17,8 @@ export interface Roles {
   readonly living: readonly NodeName[];
   /** Proved off, or shut down. A node that is only silent is in neither list. */
   readonly out: readonly NodeName[];
+  /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
+  readonly record?: CopyRecord;
   /** The primary that has said that this node lacks its last writes. */
   readonly ahead: NodeName | null;
   /** Grows when this node may have missed writes: `ahead` has changed, or a primary is back. */

@@ -1,0 +1,58 @@
+import {expect, test} from 'vitest';
+import {
+  allOf,
+  implies,
+  isComplete,
+  isNewer,
+  isSameQuorum,
+  type CopyRecord,
+  type Quorum,
+} from '../../../src/base/common/copy-record.ts';
+import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
+
+const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, NodeName, NodeName];
+const sets = [[], [b], [c], [d], [b, c], [b, d], [c, d], [b, c, d]];
+const quorums = sets.flatMap((copies): Quorum[] =>
+  copies.length === 0 ? [allOf([])] : copies.map((_, index) => ({copies, acks: index + 1})),
+);
+const confirms = ({copies, acks}: Quorum, holders: readonly NodeName[]): boolean =>
+  copies.filter((node) => holders.includes(node)).length >= acks;
+const recordOf = (quorum: Quorum): CopyRecord => ({epoch: 3, version: 1, writer: a, ...quorum});
+
+test('one quorum implies another if no write satisfies only the first', () => {
+  for (const one of quorums) {
+    for (const other of quorums) {
+      const isSo = sets.every((holders) => !confirms(one, holders) || confirms(other, holders));
+      expect(implies(one, other), JSON.stringify([one, other])).toBe(isSo);
+      expect(isSameQuorum(one, other)).toBe(one === other);
+    }
+  }
+});
+
+test('a copy that lacks a confirmed write is never complete, whoever tells a position', () => {
+  for (const quorum of quorums) {
+    for (const holders of sets.filter((one) => confirms(quorum, one))) {
+      for (const heard of sets) {
+        const positions = new Map(heard.map((node) => [node, holders.includes(node) ? 2 : 1]));
+        const chosen = [b, c, d].filter((node) => isComplete(recordOf(quorum), node, positions));
+        expect(holders).toEqual(expect.arrayContaining(chosen));
+      }
+    }
+  }
+});
+
+test('with one of two copies awaited, the further one is complete, or one level with the writer', () => {
+  const record = recordOf({copies: [b, c], acks: 1});
+  expect(isComplete(record, a)).toBe(true);
+  expect(isComplete(record, b)).toBe(false);
+  expect(isComplete(record, b, new Map([[b, 5]]).set(c, 4))).toBe(true);
+  expect(isComplete(record, b, new Map([[b, 5]]).set(a, 5))).toBe(true);
+  expect(isComplete(record, b, new Map([[b, 5]]).set(a, 6))).toBe(false);
+});
+
+test('the epoch orders records before the version does', () => {
+  const record = recordOf(allOf([]));
+  expect(isNewer({...record, epoch: 4, version: 0}, record)).toBe(true);
+  expect(isNewer({...record, version: 2}, record)).toBe(true);
+  expect(isNewer(record, record)).toBe(false);
+});
