@@ -4,7 +4,12 @@ import {failbackKeys} from './options/failback.ts';
 import {key} from './read/key.ts';
 import {slotBlockMax, slotBlocksMax} from './findings/limits.ts';
 import {retryDefaults, settleMsDefault, suspendMsDefault} from './declare/deadlines.ts';
-import {placementPolicies, plainPlacement, priorityDefault} from './options/placement.ts';
+import {
+  placementPolicies,
+  plainPlacement,
+  standbySuffix,
+  priorityDefault,
+} from './options/placement.ts';
 import {leftoverKeys} from './declare/leftovers.ts';
 import {roleKeys} from './options/role-commands.ts';
 import {trackKeys} from './options/track.ts';
@@ -231,8 +236,9 @@ export const defaultKeys = {
     'The service runs only on a node where all of these are up. They move together. If one of ' +
       'them stops or fails, the service stops too, and starts again beside it. A restart or a ' +
       'repair does not count. Write it in only one of two services: if both name each other, ' +
-      'neither starts.',
-    {agree: true},
+      'neither starts. `db:standby`: only [beside a standby](primary-and-standby.md#readers) of ' +
+      '`db`.',
+    {agree: true, suffix: standbySuffix},
   ),
   hard_anti_affinity: key.names(
     'The service runs only on a node where none of these may run. If one of them comes to its ' +
@@ -240,7 +246,11 @@ export const defaultKeys = {
       'each other, the later one leaves.',
     {agree: true},
   ),
-  soft_affinity: key.names('Prefers nodes where these are up, before `placement`.', {agree: true}),
+  soft_affinity: key.names(
+    'Prefers nodes where these are up, before `placement`. `db:standby`: beside a standby of ' +
+      '`db`, and beside its primary while there is none.',
+    {agree: true, suffix: standbySuffix},
+  ),
   soft_anti_affinity: key.names('Prefers nodes where these do not run.', {agree: true}),
   drpnode: key.names(
     'The preferred node of the [disaster site](disaster-recovery.md#a-disaster-site). It ' +

@@ -15,7 +15,9 @@ export function writeBids(view: DataView, start: number, claims: readonly Servic
     view.setUint8(position, index);
     view.setUint8(
       position + 1,
-      (bid.isBarred ? bidBit.barred : 0) | (bid.isFinal ? bidBit.final : 0),
+      (bid.isBarred ? bidBit.barred : 0) |
+        (bid.isFinal ? bidBit.final : 0) |
+        (bid.isStandby ? bidBit.standby : 0),
     );
     view.setBigUint64(position + 2, BigInt(bid.score));
     position += bidBytes;
@@ -34,6 +36,7 @@ export function readBids(view: DataView, valueAt: number, claims: ServiceClaim[]
       score: Math.min(Number.MAX_SAFE_INTEGER, Number(view.getBigUint64(position + 2))),
       isBarred: (bits & bidBit.barred) !== 0,
       isFinal: (bits & bidBit.final) !== 0,
+      ...((bits & bidBit.standby) !== 0 && {isStandby: true as const}),
     };
     if (index < claims.length) claims[index] = {...claims[index]!, bid};
   }

@@ -94,7 +94,7 @@ export const extensionReady = 0x8009;
 /** Extension `bids`: for each claim with a `Bid`, its place (1 byte), flags (1) and score (8). */
 export const extensionBids = 0x800a;
 export const bidBytes = 10;
-export const bidBit = {barred: 1, final: 2} as const;
+export const bidBit = {barred: 1, final: 2, standby: 4} as const;
 
 /** Extension `off`: for each `OffWord` the node (4 bytes), its incarnation (6) and the age (4). */
 export const extensionOff = 0x800b;

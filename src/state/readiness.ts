@@ -49,6 +49,8 @@ export interface Election {
   bar: string | null;
   /** Since when this node waits for the bids of others. */
   waitsSinceMs: number | null;
+  /** Since when the checks of the instances find a fault, and why readers have to leave. */
+  standby: {readonly faultSinceMs: number | null; readonly end: string | null};
 }
 
 export interface Answered {

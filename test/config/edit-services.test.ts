@@ -99,6 +99,7 @@ describe('removing a service', () => {
   test.each([
     ['db.conf', db('parents = web@node1\n'), 3],
     ['db.conf', db('hard_affinity = web\n'), 3],
+    ['db.conf', db('hard_affinity = web:standby\n'), 3],
     ['db.conf', db('pre_start = /etc/ha/web.d/run\n'), 3],
     ['web.conf', db('children = db\n'), 3],
     ['cluster.conf', cluster.replace('web db', 'web'), 7],

@@ -35,6 +35,23 @@ describe('the placement of a service', () => {
     });
   });
 
+  test('takes the standby of a service that has one', () => {
+    const db = '[app#pg]\ntype = postgresql\ndata = /var/lib/pgsql/data\npassword_file = /pw\n';
+    const [hard, soft] = ['hard_affinity = db:standby\n', 'soft_affinity = db:standby\n'];
+    expect(placements({db, hard, soft})).toMatchObject({
+      hard: {hardAffinity: [], hardStandby: ['db']},
+      soft: {softAffinity: [], softStandby: ['db']},
+    });
+    expect(errors({db: '', hard})).toEqual(naming('hard.conf:3', 'db:standby'));
+    expect(errors({hard})).toEqual(naming('hard.conf:3', 'db'));
+    expect(errors({db, web: 'hard_affinity = db db:standby\n'})).toEqual(
+      naming('web.conf:3', 'db:standby'),
+    );
+    expect(errors({db, web: 'hard_anti_affinity = db:standby\n'})).toEqual(
+      naming('web.conf:3', 'db:standby'),
+    );
+  });
+
   test('takes a parent on one node, which must be one of its nodes', () => {
     const {web} = placements({db: '', web: 'parents = db@node2\n'});
     expect(web!.parents).toEqual(['db@node2']);

@@ -31,13 +31,16 @@ export interface Bid {
   readonly isBarred: boolean;
   /** True if it was measured since there is no primary. */
   readonly isFinal: boolean;
+  /** Set if they are standbys that have caught up, and another service asks for that. */
+  readonly isStandby?: true;
 }
 
 export function isSameBid(one: Bid | undefined, other: Bid | undefined): boolean {
   return (
     one?.score === other?.score &&
     one?.isBarred === other?.isBarred &&
-    one?.isFinal === other?.isFinal
+    one?.isFinal === other?.isFinal &&
+    one?.isStandby === other?.isStandby
   );
 }
 

@@ -43,8 +43,8 @@ const relationKeys = [
 ];
 
 const isIni = (file: string): boolean => file === clusterFile || serviceOfFile(file) !== null;
-/** A word of `parents` can be `NAME@NODE`. */
-const serviceIn = (word: string): string => word.split('@')[0]!;
+/** A word of `parents` can be `NAME@NODE`, and one of an affinity `NAME:standby`. */
+const serviceIn = (word: string): string => word.split(/[@:]/)[0]!;
 
 function listsServices(file: string, {key}: IniEntry, {name}: IniSection): boolean {
   return file === clusterFile

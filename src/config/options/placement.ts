@@ -35,6 +35,16 @@ export interface Placement {
    */
   readonly softAffinity: readonly ServiceName[];
   readonly softAntiAffinity: readonly ServiceName[];
+  /** What `hard_affinity` and `soft_affinity` name as `db:standby`. Each is absent if empty. */
+  readonly hardStandby?: readonly ServiceName[];
+  readonly softStandby?: readonly ServiceName[];
+}
+
+export const standbySuffix = ':standby';
+
+/** The services beside whose standbys this one runs. */
+export function standbysOf({hardStandby, softStandby}: Placement): readonly ServiceName[] {
+  return [...(hardStandby ?? []), ...(softStandby ?? [])];
 }
 
 /** Parses one entry of `parents`. If `node` is null, the parent may run on any node. */

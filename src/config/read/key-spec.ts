@@ -120,6 +120,8 @@ export interface TextKey extends KeyBase {
     | 'file'
     | 'word'
     | 'text';
+  /** For `names`: what each of them may end with. */
+  readonly suffix?: string;
 }
 /** A program with its arguments. It is run without a shell, unless `joins` is set. */
 export interface CommandKey extends KeyBase {

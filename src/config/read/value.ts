@@ -47,7 +47,7 @@ export function checkValue(entry: IniEntry, spec: KeySpec, report: Report): Chec
     case 'choices':
       return checkChoices({...entry, raw: text}, spec.choices, report);
     case 'names':
-      return checkNames({...entry, raw: text}, isName, report);
+      return checkNames({...entry, raw: text}, (word) => isNameWith(word, spec.suffix), report);
     case 'inside':
       return /^container#\w+$/i.test(text) || readBoolean(text) !== null
         ? text
@@ -264,6 +264,12 @@ function checkChoices(
 }
 
 /** True for `NAME` and `NAME@NODE`: a service, or a service on one node. */
+function isNameWith(word: string, suffix: string | undefined): boolean {
+  return isName(
+    suffix !== undefined && word.endsWith(suffix) ? word.slice(0, -suffix.length) : word,
+  );
+}
+
 function isInstance(text: string): boolean {
   const parts = text.split('@');
   return parts.length <= 2 && parts.every((part) => isName(part));

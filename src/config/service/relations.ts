@@ -17,6 +17,7 @@ import {
   plainPlacement,
   isPlain,
   placementLines,
+  standbySuffix,
 } from '../options/placement.ts';
 import type {ServiceConfig} from '../types.ts';
 
@@ -56,15 +57,20 @@ export function placeServices(
   const nodesOf = new Map<string, readonly NodeName[]>(
     services.map(({name, nodes}) => [name, nodes]),
   );
-  const read = ({name}: ServiceConfig, key: RelationKey): readonly string[] => {
+  const read = ({name}: ServiceConfig, key: RelationKey, ofStandby = false): readonly string[] => {
     const relation = written.get(name)?.relations[key];
     if (relation === undefined) return [];
-    return relation.names.filter((text) => {
-      const fault = relationFault(withoutOwnNode(text), name, nodesOf);
-      if (fault === null) return true;
-      report('HA_CONF_BAD_VALUE', relation.place, `${key} ${fault.message}`, fault.hint);
-      return false;
-    });
+    const words = relation.names.filter((text) => text.endsWith(standbySuffix) === ofStandby);
+    return words
+      .map((text) => text.replace(standbySuffix, ''))
+      .filter((text) => {
+        const fault =
+          relationFault(withoutOwnNode(text), name, nodesOf) ??
+          (ofStandby ? standbyFault(text, services, relation.names) : null);
+        if (fault === null) return true;
+        report('HA_CONF_BAD_VALUE', relation.place, `${key} ${fault.message}`, fault.hint);
+        return false;
+      });
   };
   const above = new Map<string, ServiceName[]>();
   for (const service of services) {
@@ -79,6 +85,8 @@ export function placeServices(
     const affinity = read(service, 'hard_affinity');
     const beside = own.filter((name, at) => name !== entries[at] && !affinity.includes(name));
     const softParents = read(service, 'soft_parents').map(serviceName);
+    const hardStandby = read(service, 'hard_affinity', true).map(serviceName);
+    const softStandby = read(service, 'soft_affinity', true).map(serviceName);
     const parents = [...new Set([...own, ...(above.get(service.name) ?? [])])].sort(compareNames);
     const placement: Placement = {
       policy: written.get(service.name)?.policy ?? plainPlacement.policy,
@@ -88,6 +96,8 @@ export function placeServices(
       hardAntiAffinity: read(service, 'hard_anti_affinity').map(serviceName),
       softAffinity: read(service, 'soft_affinity').map(serviceName),
       softAntiAffinity: read(service, 'soft_anti_affinity').map(serviceName),
+      ...(hardStandby.length > 0 && {hardStandby}),
+      ...(softStandby.length > 0 && {softStandby}),
     };
     if (isPlain(placement)) return service;
     const digest = digestText([service.digest, ...placementLines(placement)].join('\n'));
@@ -120,6 +130,21 @@ function relationFault(
   if (node === null || nodes.includes(node)) return null;
   const message = `names ${text}, but ${node} is not a node of the service ${service}`;
   return {message, hint: didYouMean(node, nodes, `Its nodes are: ${nodes.join(' ')}.`)};
+}
+
+function standbyFault(
+  name: string,
+  services: readonly ServiceConfig[],
+  words: readonly string[],
+): ReturnType<typeof relationFault> {
+  const named = `names ${name}${standbySuffix}`;
+  if (words.includes(name)) {
+    return {message: `${named} and ${name}, which is the primary`, hint: 'Remove one of them.'};
+  }
+  const {resources} = services.find((one) => one.name === name)!;
+  if (resources.some(({part}) => part !== undefined)) return null;
+  const hint = `It needs type = postgresql or promotable = yes. Or else remove "${standbySuffix}".`;
+  return {message: `${named}, but ${name} has no primary and standbys`, hint};
 }
 
 /** The service `from` starts only after `to`, because of `key`. */

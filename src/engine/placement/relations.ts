@@ -11,6 +11,7 @@ import {
   isPlain,
   parentOf,
   plainPlacement,
+  standbySuffix,
   type PlacementPolicy,
 } from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
@@ -19,6 +20,7 @@ import {cause} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {placementOrder} from './placement.ts';
+import {hasStandby, readerRank} from './standbys.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
@@ -115,6 +117,11 @@ export function unfitFor(
   );
   if (alone !== undefined)
     return `hard_affinity requires ${alone} on the same node, but ${alone} is not up on ${node}`;
+  const unread = placement.hardStandby?.find(
+    (name) => !coming.includes(name) && !hasStandby(engine, name, node),
+  );
+  if (unread !== undefined)
+    return `hard_affinity requires a standby of ${unread} that has caught up, but ${node} has none`;
   const beside = placement.hardAntiAffinity.find(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
@@ -184,7 +191,8 @@ export function unfulfilledOn(engine: Engine, placement: Placement, node: NodeNa
   const beside = placement.softAntiAffinity.filter(
     (name) => !downStates.includes(stateOn(engine, name, node)),
   );
-  return missing.length + beside.length;
+  const ranks = (placement.softStandby ?? []).map((name) => readerRank(engine, name, node));
+  return ranks.reduce((sum, rank) => sum + rank, missing.length + beside.length);
 }
 
 /**
@@ -245,7 +253,8 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
   const {policy: _policy, ...relations} = placement;
   const wishes = Object.entries(relations).flatMap(([name, services]) => {
     const key = name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    return services.length === 0 ? [] : [`${key} ${services.join(' ')}`];
+    const words = key.endsWith('_standby') ? services.map((one) => one + standbySuffix) : services;
+    return words.length === 0 ? [] : [`${key.replace('standby', 'affinity')} ${words.join(' ')}`];
   });
   return [placementText(engine, placement, placedNodes(engine, service)), ...wishes].join('; ');
 }

@@ -6,6 +6,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasRoles, isSameBid, isVacant, type Bid} from '../../base/common/roles.ts';
 import {mayWriteAlone} from '../../ownership/copies.ts';
+import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/repair.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
@@ -15,6 +16,7 @@ import type {Election} from '../../state/readiness.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
+import {tendStandby} from './standby-health.ts';
 
 /** Call it BEFORE a start is proposed: a bid from other roles must not count. */
 export function tendBid(engine: Engine, service: ServiceRuntime): void {
@@ -30,18 +32,24 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   }
   const {bid, bar} = ownBid(engine, service, election);
   election.bar = bar;
-  if (isSameBid(election.bids.get(engine.node), bid)) return;
-  election.bids.set(engine.node, bid);
+  const isStandby = tendStandby(engine, service, election);
+  if (!noteBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
   if (!bid.isFinal) election.waitsSinceMs = null;
   announceService(engine, service);
 }
 
 export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
-  if (!hasRoles(service.config)) return;
+  if (hasRoles(service.config) && noteBid(engine, service, node, bid)) markDirty(engine, service);
+}
+
+/** Returns true if it is news. */
+function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): boolean {
   const {bids} = electionOf(engine, service);
-  if (isSameBid(bids.get(node), bid)) return;
+  const known = bids.get(node);
+  if (isSameBid(known, bid)) return false;
   bids.set(node, bid);
-  markDirty(engine, service);
+  if (known?.isStandby !== bid.isStandby) wakeRelated(engine, service.config.name);
+  return true;
 }
 
 function electionOf(engine: Engine, service: ServiceRuntime): Election {
@@ -53,6 +61,7 @@ function electionOf(engine: Engine, service: ServiceRuntime): Election {
     bids: new Map(),
     bar: null,
     waitsSinceMs: null,
+    standby: {faultSinceMs: null, end: null},
   });
 }
 

@@ -122,7 +122,9 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   if (placement === plainPlacement) return [];
   const found = {about: 'placement', word: 'not-ready', ageMs: 0} as const;
   // What `hard_affinity` asks for is taken over too, so it need not be up here yet.
-  const barred = unfitFor(engine, config, engine.node, placement.hardAffinity);
+  // That the node of the primary has no standby is no fault, and a standby reports its own.
+  const awaited = [...placement.hardAffinity, ...(placement.hardStandby ?? [])];
+  const barred = unfitFor(engine, config, engine.node, awaited);
   if (barred !== null) return [{...found, detail: barred}];
   const lost = lostRelative(engine, config);
   return lost === null ? [] : [{...found, detail: lost, isMendedByMove: true}];

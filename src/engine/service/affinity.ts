@@ -4,12 +4,18 @@
  */
 
 import {plainPlacement} from '../../config/options/placement.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
-import {isUpState, stateOn} from '../placement/relations.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {reachOn} from '../placement/reach.ts';
+import {readyOn} from '../placement/ready-nodes.ts';
+import {isUpState, parentElsewhere, stateOn, unfulfilledOn} from '../placement/relations.ts';
+import {hasStandby, readerRank, standbyEnd} from '../placement/standbys.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
+import {moveAway} from './companions.ts';
+import {chooseTarget, targetsOf} from './hand-over.ts';
+import {heldBy, isBusy} from './held.ts';
 import {sendEvent} from './machine.ts';
 import {isHandsOff} from './moved-by-hand.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
@@ -18,20 +24,51 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
   if (state !== 'STARTED' || plan !== null || config.placement === plainPlacement) return;
   if (config.removed === true || engine.leaving !== 'no' || isHandsOff(engine, service)) return;
-  const broken = missingPartner(engine, service) ?? unwantedNeighbour(engine, service);
-  if (broken === null) return;
-  if (broken.mayMend || isSkewed(engine)) {
-    // Not every end of this wait is a change of state, which would wake the service.
-    const againMs = engine.nowMs + engine.config.timing.deadMs;
-    service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, againMs);
-    return;
-  }
+  const broken =
+    missingPartner(engine, service) ??
+    missingStandby(engine, service) ??
+    unwantedNeighbour(engine, service);
+  if (broken === null) return followStandby(engine, service);
+  if (broken.mayMend || isSkewed(engine)) return lookLater(engine, service);
   const why = cause('affinity', broken.detail);
   service.resumes = config.placement.hardAffinity.some(
     (name) => engine.byName.get(name)?.resumes === true,
   );
   notice(engine, 'warning', service, why);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
+
+/** Not every end of a wait is a change of state, which would wake the service. */
+function lookLater({nowMs, config}: Engine, service: ServiceRuntime): void {
+  service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, nowMs + config.timing.deadMs);
+}
+
+/** With `soft_affinity = db:standby`, a service without a standby moves to a better node. */
+function followStandby(engine: Engine, service: ServiceRuntime): void {
+  const {placement, flex} = service.config;
+  const name = placement.softStandby?.find((one) => standbyEnd(engine, one) !== null);
+  if (name === undefined || flex !== undefined) return;
+  const costOn = (node: NodeName): number => unfulfilledOn(engine, placement, node);
+  const better = targetsOf(engine, service, null)
+    .map((peer) => peer.name)
+    .filter((node) => costOn(node) < costOn(engine.node))
+    .filter((node) => readerRank(engine, name, node) < readerRank(engine, name, engine.node));
+  if (better.length === 0) return;
+  lookLater(engine, service);
+  if (heldBy(engine, service) !== null || isBusy(engine, service)) return;
+  const to = better.find(
+    (node) =>
+      readyOn(engine, service, node)?.hasFailed !== true &&
+      reachOn(engine, service, node) !== 'unreachable' &&
+      parentElsewhere(placement, node) === null &&
+      typeof chooseTarget(engine, service, node, 'unknown') === 'number',
+  );
+  if (to === undefined) return;
+  const role = hasStandby(engine, name, to) ? 'a standby' : 'the primary';
+  const here = `${name} has no standby on ${engine.node} (${standbyEnd(engine, name)})`;
+  const why = cause('affinity', `${here}; moving the service to ${role} on ${to}`);
+  notice(engine, 'info', service, why);
+  moveAway(engine, service, {to, why, order: null});
 }
 
 /**
@@ -70,6 +107,13 @@ function missingPartner(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
   if (name === undefined) return null;
   const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;
   return {detail, mayMend: isComing(name)};
+}
+
+function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | null {
+  const name = config.placement.hardStandby?.find((one) => standbyEnd(engine, one) !== null);
+  if (name === undefined) return null;
+  const rule = `hard_affinity requires a standby of ${name} on the same node`;
+  return {detail: `${rule}, but ${standbyEnd(engine, name)}`, mayMend: false};
 }
 
 function unwantedNeighbour(engine: Engine, service: ServiceRuntime): BrokenRule | null {
