@@ -10,6 +10,7 @@
  * request can not overwrite a newer entry.
  */
 
+import type {CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 /**
@@ -53,6 +54,14 @@ export interface MemberEntry {
   readonly extraMs?: number;
   /** Set if the daemon has shut down cleanly. Releases up to 0.3 do not write it. */
   readonly left?: true;
+  /** By the name of each service with copies. Releases up to 0.3 neither write nor read it. */
+  readonly copies?: Readonly<Record<string, StoredCopies>>;
+}
+
+export interface StoredCopies {
+  readonly record?: CopyRecord;
+  /** Set while the node is about to start the service, or starts it. */
+  readonly starts?: true;
 }
 
 /**

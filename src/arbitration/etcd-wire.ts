@@ -4,7 +4,8 @@
  * whole response is invalid.
  */
 
-import {parseJson} from '../base/common/fields.ts';
+import {copyRecordField} from '../base/common/copy-record-field.ts';
+import {choice, entries, object, optional, parseJson, readOrNull} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry, NodeEntry} from './arbiter.ts';
 
@@ -282,6 +283,10 @@ function nodeEntry(value: Json): NodeEntry {
   return {life: numberIn(value, 'life') ?? 0, nonce: numberIn(value, 'nonce') ?? 0};
 }
 
+const storedCopies = entries(
+  object({record: optional(copyRecordField), starts: optional(choice([true]))}),
+);
+
 /**
  * Decodes a `member` entry. If a field is missing, assume the worst about the node, so that no
  * unsafe takeover follows: it has no watchdog, and its services keep running after its lease has
@@ -290,6 +295,7 @@ function nodeEntry(value: Json): NodeEntry {
 function memberEntry(value: Json): MemberEntry {
   const {held, keeping, config, left} = value;
   const extraMs = numberIn(value, 'extraMs');
+  const copies = readOrNull(storedCopies, value['copies']);
   const isList = Array.isArray(held) && held.every((name) => typeof name === 'string');
   return {
     life: numberIn(value, 'life') ?? 0,
@@ -300,6 +306,7 @@ function memberEntry(value: Json): MemberEntry {
     ...(typeof config === 'string' && {config}),
     ...(extraMs !== null && {extraMs}),
     ...(left === true && {left}),
+    ...(copies !== null && {copies}),
   };
 }
 

@@ -338,6 +338,7 @@ export class Daemon {
       proposed: () => this.#files.proposed?.config ?? null,
       tree: () => this.#files.watch.tree,
       registry: this.#services.registry,
+      give: (input) => this.#loop.give(input),
       news: this.#services.news.copies,
       recheck: (service) => this.#requests.probe(service, 'sync'),
       look: (service) => this.#services.runner.probe(this.#services.known.asStarted(service)),

@@ -8,6 +8,7 @@ import {clientInCommand, type Client} from '../base/common/clients.ts';
 import type {DiskSource} from '../base/common/disk-source.ts';
 import {familyOf, resourceFamilies, type ResourceFamily} from '../base/common/families.ts';
 import type {DataCopyResource, ResourceConfig, ResourceOf} from './types.ts';
+import type {ResourceId} from '../base/common/ids.ts';
 
 type Traits<Config> = StorageTraits<Config> &
   ProgramTraits<Config> &
@@ -63,6 +64,10 @@ interface CopyTraits<Config> {
   readonly handsOver?: true;
   /** True if the user's commands keep a copy of the data on each node. */
   keepsCopy?(resource: Config): boolean;
+  /** Set if the instances of a promotable section copy the data after they have confirmed it. */
+  readonly hasStandbys?: true;
+  /** The scheduled transfers that bring the data on which it starts. */
+  startsOn?(resource: Config): {readonly rid: ResourceId; readonly targets: readonly string[]};
   /** True if a takeover loses the writes since the last copy, and only an operator may do so. */
   needsOrder?(resource: Config): boolean;
 }
@@ -89,6 +94,9 @@ interface Mount {
 /** The content of a folder, block devices, or things that ha does not know. */
 export type Provided = {readonly folder: string} | 'devices' | 'anything';
 
+/** An array copies without the nodes, and knows by itself which side may be written. */
+const byArray = ({rid}: ResourceConfig) => ({rid, targets: []});
+
 /** A type without a row has none of these traits. */
 const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Type>>} = {
   'script': {
@@ -102,9 +110,9 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   'ip': {guardReach: 'always'},
   'ip.carp': {guardReach: 'always'},
   'ip.netns': {guardReach: 'measured', startsAfter: 'container'},
-  'sync.hp3par': {isCopy: true},
+  'sync.hp3par': {isCopy: true, startsOn: byArray},
   'sync.symclone': {isCopy: true, storesName: true},
-  'sync.symsrdfs': {isCopy: true},
+  'sync.symsrdfs': {isCopy: true, startsOn: byArray},
   'disk.scsireserv': {reserves: true, provides: () => null},
   'disk.vg': {storedOn: ({name}) => [{kind: 'group', name}]},
   // The whole group, because a SCSI reservation can only cover whole disks.
@@ -138,13 +146,25 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     }),
     provides: ({mountPoint}) => ({folder: mountPoint}),
   },
-  'fs.origin': {guardReach: 'always', isCopy: true, needsOrder: ({autoTakeover}) => !autoTakeover},
+  'fs.origin': {
+    guardReach: 'always',
+    isCopy: true,
+    startsOn: ({copy}) => copy,
+    needsOrder: ({autoTakeover}) => !autoTakeover,
+  },
   'fs.subvolume': {
+    startsOn: ({copy}) => copy,
     guardReach: 'always',
     isCopy: true,
     needsOrder: ({autoTakeover}) => !autoTakeover,
   },
-  'fs.handover': {guardReach: 'always', isCopy: true, handsOver: true, startsAfter: 'fs'},
+  'fs.handover': {
+    guardReach: 'always',
+    isCopy: true,
+    handsOver: true,
+    startsOn: ({copy}) => copy,
+    startsAfter: 'fs',
+  },
   // The server, and rpcbind, which a client of version 3 asks before it mounts.
   'share.nfs': {sharePorts: () => [111, 2049]},
   'share.iscsi': {
@@ -174,6 +194,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     keepsCopy: ({keepsCopy}) => keepsCopy === true,
   },
   'app.ocf': {
+    hasStandbys: true,
     guardReach: 'cgroup',
     tracked: 'start',
     mayHide: true,

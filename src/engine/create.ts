@@ -39,7 +39,8 @@ import {enterNodeFreezes} from './orders/obey-node.ts';
 import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
-import {Replica, type Replication} from '../state/replica.ts';
+import {savedCopies} from './create-copies.ts';
+import {tellCopies} from './proof/copy-words.ts';
 import {traitsOf} from '../drivers/traits.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
@@ -376,7 +377,7 @@ export function addService(
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
     side: null,
-    replica: new Replica(replicationOf, facts.ahead ?? null),
+    ...savedCopies(engine, entry.service, facts),
     holders: new Holders(facts),
     held: new Set(facts.held),
     stopAll: false,
@@ -404,6 +405,7 @@ export function addService(
     ...nothingPending,
   };
   enter(engine, service);
+  tellCopies(engine, service);
   return service;
 }
 
@@ -485,10 +487,4 @@ function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
   const isSuspended = facts.suspended === true && facts.bootId === bootId;
   const suspension = isSuspended ? {endMs: nowMs, endedBy: null} : null;
   return new LeaseHold({isSpared: facts.spared === true, suspension});
-}
-
-function replicationOf(resource: ResourceConfig): ReturnType<Replication> {
-  const traits = traitsOf(resource);
-  if (traits.mirrors === true) return 'mirror';
-  return traits.keepsCopy?.(resource) === true ? 'script' : null;
 }

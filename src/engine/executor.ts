@@ -175,6 +175,12 @@ export class WriteAheadExecutor {
    */
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
+    if (effect.type === 'probe' && effect.record !== undefined) {
+      // A record of copies is on disk BEFORE a driver confirms by it.
+      const saves = (one: Effect): boolean =>
+        one.type === 'persist-service' && one.service === effect.service;
+      return !this.#waiting.some((batch) => batch.effects.some(saves));
+    }
     if (effect.type !== 'abort-plan') return true;
     return !this.#waiting.some((batch) => batch.effects.some((one) => runs(one, effect.plan)));
   }

@@ -22,6 +22,7 @@ import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer.ts';
+import {lacksCopy} from './service/copy-record.ts';
 
 export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';
@@ -104,7 +105,7 @@ export function runOf(engine: Engine, name: ServiceName): Omit<LastRun, 'upMs'> 
   const node = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
   return node === null
     ? null
-    : {node, epoch: service.epoch, isAhead: service.replica.ahead === node};
+    : {node, epoch: service.epoch, isAhead: service.replica.ahead === node && lacksCopy(service)};
 }
 
 /** True if this node tells the others that it could take the service over. */

@@ -55,6 +55,8 @@ import {onChangeNews, tendChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
+import {lapseCopies, wakeCopies} from './proof/copy-words.ts';
+import {onCopied} from './service/copy-record.ts';
 
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
   engine.out = [];
@@ -110,6 +112,8 @@ function handle(engine: Engine, input: Input): void {
       return onCommandResult(engine, input);
     case 'transfers':
       return onTransfers(engine, input);
+    case 'copied':
+      return onCopied(engine, input);
     case 'peer-checks':
       return onPeerChecks(engine, input);
     case 'leftover':
@@ -194,6 +198,7 @@ function act(engine: Engine): readonly ServiceRuntime[] {
   noteTold(engine);
   tendLongLease(engine);
   const reading = new Reading(engine);
+  if (beat) lapseCopies(engine, reading.rights);
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.rights, {all: beat});
   }
@@ -319,11 +324,13 @@ function onDiskState(engine: Engine, input: Input & {readonly type: 'disk-state'
     else medium.readMs = Math.max(medium.readMs ?? 0, input.issuedMs);
     if (input.action === 'write') {
       medium.sentMs = input.issuedMs;
+      medium.writeSequence = input.sequence ?? 0;
       noteSlotWritten(engine, input);
     } else {
       noteSlotsRead(engine, input.disk, input.issuedMs);
       wakeWhoWaitsForDisk(engine);
     }
+    wakeCopies(engine);
   }
   medium.faults[input.action] = input.fault;
   // A disk that can be read but not written is faulty, whichever result came last.

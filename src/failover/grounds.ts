@@ -28,7 +28,7 @@ export interface Grounds {
   readonly behind?: boolean;
   /** For a restart: true if no other node could run the service, so that failing helps nobody. */
   readonly patient?: boolean;
-  /** For a probe: true if each other node is out, or knows that its copy is behind. */
+  /** For a probe: true if `record` names no copy. */
   readonly alone?: boolean;
   /** For a start, and a probe of the writer: the record by which it may confirm writes. */
   readonly record?: CopyRecord;

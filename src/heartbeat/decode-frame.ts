@@ -25,6 +25,7 @@ import {readOff} from './off-words.ts';
 import {readOrders} from './orders-word.ts';
 import {readBids} from './bids.ts';
 import {readHeld} from './held-word.ts';
+import {readCopies} from './copy-words.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -154,6 +155,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   const claims = readClaims(view, {start: claimsAt, count: claimsCount}, extensions);
   if (claims === null) return 'malformed';
   if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, claims);
+  if (extensions.copiesAt !== null) readCopies(view, extensions.copiesAt, claims);
   return {
     sender: header.sender,
     medium: header.medium,
@@ -218,6 +220,7 @@ interface Extensions {
   readonly reachAt: number | null;
   readonly readyAt: number | null;
   readonly bidsAt: number | null;
+  readonly copiesAt: number | null;
   readonly looksAt: readonly number[];
 }
 
@@ -301,6 +304,7 @@ function readExtensions(
   let reachAt: number | null = null;
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
+  let copiesAt: number | null = null;
   let looksAt: readonly number[] = noRows;
   const ofNode: OfNode = {load: null};
   let mandatory = false;
@@ -317,6 +321,7 @@ function readExtensions(
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
+    else if (type === layout.extensionCopies) copiesAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
     else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)
       ofNode.held = readHeld(view, valueAt, bytes);
@@ -333,7 +338,7 @@ function readExtensions(
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
   if (mandatory) return 'unknown-mandatory-field';
-  return {unableAt, unguardedAt, reachAt, readyAt, bidsAt, looksAt, ofNode};
+  return {unableAt, unguardedAt, reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode};
 }
 
 /**

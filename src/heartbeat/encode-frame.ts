@@ -18,6 +18,7 @@ import {bytesOfOff, writeOff} from './off-words.ts';
 import {bytesOfOrders, writeOrders} from './orders-word.ts';
 import {bytesOfBids, writeBids} from './bids.ts';
 import {bytesOfHeld, writeHeld} from './held-word.ts';
+import {bytesOfCopies, writeCopies} from './copy-words.ts';
 
 export interface EncodeOptions {
   /**
@@ -103,6 +104,7 @@ function writeFrame(
   );
   const end = budgetBytes - layout.tagBytes - bytesOfNode - bytesOfOrders(frame.orders);
   const claimsLeft = Math.max(0, frame.claims.length - claimsFrom);
+  const hasCopies = frame.claims.some(({copy}) => copy !== undefined);
   const extras = {
     bitmapCount: bitmaps.filter(({isSet}) => frame.claims.some(isSet)).length,
     hasReach: frame.claims.some(tellsReach),
@@ -110,10 +112,13 @@ function writeFrame(
     bidCount: frame.claims.filter(hasBid).length,
     lookCount: namedInLooks(frame.claims).length,
   };
-  const reserved = bytesOfClaims(Math.min(claimsLeft, claimsReserved), extras);
+  const bytesOfWords = (count: number): number =>
+    hasCopies ? bytesOfCopies(frame.claims.slice(claimsFrom, claimsFrom + count)) : 0;
+  const reserved = bytesOfClaims(Math.min(claimsLeft, claimsReserved), extras) + bytesOfWords(1);
   const heard = writeHeard(frame, Math.max(layout.headerBytes, end - reserved));
   let claimsWritten = Math.min(claimsLeft, Math.floor((end - heard.position) / layout.claimBytes));
-  while (bytesOfClaims(claimsWritten, extras) > end - heard.position) claimsWritten -= 1;
+  const room = end - heard.position;
+  while (bytesOfClaims(claimsWritten, extras) + bytesOfWords(claimsWritten) > room) claimsWritten--;
   const claims = frame.claims.slice(claimsFrom, claimsFrom + claimsWritten);
   let {position} = heard;
   for (const claim of claims) {
@@ -126,6 +131,7 @@ function writeFrame(
   if (claims.some(tellsReach)) position = writeReach(position, claims);
   if (claims.some(tellsReady)) position = writeReady(position, claims);
   if (claims.some(hasBid)) position = writeBids(view, position, claims);
+  if (hasCopies) position = writeCopies(view, position, claims);
   const named = namedInLooks(claims);
   if (named.length > 0) position = writeLooks(position, claims, named);
   if (frame.load !== null) position = writeLoad(position, frame.load);

@@ -108,6 +108,14 @@ export const heldHeadBytes = 5;
 export const heldWordBytes = 8;
 export const heldWordsMax = 12;
 
+/**
+ * Extension `copies`: for each claim with a `CopyWord`, its place, flags, `acks` and the number of
+ * copies (1 byte each), then epoch, version, writer and each copy (4 each).
+ */
+export const extensionCopies = 0x800d;
+export const copyWordBytes = 16;
+export const copyBit = {record: 1, unsure: 2, follows: 4} as const;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

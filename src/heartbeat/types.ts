@@ -78,10 +78,8 @@ export interface ServiceClaim {
    */
   readonly handTo: number;
   /**
-   * A flag with two meanings, depending on `state`:
-   * - The service is stopped on the sender: a local problem would keep the sender from starting it.
-   * - The service runs on the sender: the replicas on the other nodes lack some of its data.
-   * Older versions always send false.
+   * True if the service is stopped on the sender, and a local problem would keep it from starting
+   * there. Release 0.3 reads it for a running service too: the other copies lack some of its data.
    */
   readonly unable: boolean;
   /**
@@ -101,6 +99,24 @@ export interface ServiceClaim {
   readonly ready?: ReadyClaim;
   /** Only for a service with a promotable resource. */
   readonly bid?: Bid;
+  /** Only for a service with copies. Release 0.3 sends none. */
+  readonly copy?: CopyWord;
+}
+
+/** What the sender knows about the copies of a service. */
+export interface CopyWord {
+  /** Its newest `CopyRecord`, with hashName of each node. */
+  readonly record: {
+    readonly epoch: number;
+    readonly version: number;
+    readonly writer: number;
+    readonly copies: readonly number[];
+    readonly acks: number;
+  } | null;
+  /** True if the record names the sender, but its saved state was lost or restored since. */
+  readonly isUnsure: boolean;
+  /** True if its instance of a promotable agent has turned to the writer. */
+  readonly follows: boolean;
 }
 
 /**

@@ -1,97 +1,161 @@
 /**
- * Handles services whose data is replicated between the nodes. If the active node fails, the local
- * replica may lack its last writes, and a start here would lose them. So the active node reports
- * whether the other replicas are up to date, and the other nodes store this report. Only an
- * operator can start the service on a replica that is, or may be, out of date.
+ * The start rule of a service with copies: this node's copy is promoted without force only if the
+ * newest record that can exist names it as complete (docs/safety.md). How a record comes to be is
+ * in base/common/copy-record.ts.
  */
 
-import type {ServiceProbe} from '../failover/types.ts';
-import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import type {Cause} from '../base/common/words.ts';
-import {announceService, copiesLack, hasHeard} from '../state/claims.ts';
-import {cause} from '../state/emit.ts';
-import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
+import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {isLeasedByMajority} from '../config/times/inequalities.ts';
+import type {Copying} from '../state/copies.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {claimOf, type Engine} from '../state/state.ts';
+import {markOf} from './arbiter-right.ts';
+import {no, ours, type Refusal} from './refusal.ts';
+import {slotDoubt} from './slot-trust.ts';
 
-/**
- * True if no other node could take the service over without losing data, as far as this node knows.
- */
-export function lacksCopy(service: ServiceRuntime): boolean {
-  return service.replica.ahead !== null || service.replica.isCut || copiesLack(service);
+interface Question {
+  readonly engine: Engine;
+  readonly service: ServiceRuntime;
+  readonly copying: Copying;
 }
 
-/**
- * Keeps what a probe says about the other replicas. It ends the doubt after a cut only if it began
- * after that, and has a state for each mirror: writes that wait for a lost replica make it unknown.
- */
-export function noteCopies(
+/** Why a start here could lose writes, or null. The nodes in `gone` are out, with a proof. */
+export function doubtCopy(
   engine: Engine,
   service: ServiceRuntime,
-  {probe: {resources}, isOld}: {readonly probe: ServiceProbe; readonly isOld: boolean},
-): void {
-  const {replica, config} = service;
-  const isScripted = replica.scriptsOf(config.resources).length > 0;
-  if (isScripted && replica.noteScripts(resources)) announceService(engine, service);
-  const isMirror = (rid: ResourceId): boolean =>
-    config.resources.some((one) => one.rid === rid && replica.replication(one) === 'mirror');
-  const isUnclear = resources.some(({rid, state}) => state === 'unknown' && isMirror(rid));
-  if (!isOld && !isUnclear) replica.noteCut(false);
+  gone: readonly PeerRuntime[],
+): Refusal | null {
+  const {config, replica, ordered} = service;
+  const copying = replica.copyingOf(config);
+  if (copying === null || ordered.isForced) return null;
+  const question = {engine, service, copying};
+  const lack = replica.record === null ? null : lackOf(question, replica.record);
+  return lack ?? unheardOf(question, gone);
 }
 
-/**
- * True if a script may confirm writes that only this node has: each other node is out, or has heard
- * that its copy is behind. So none of them takes over by itself.
- */
-export function mayWriteAlone(engine: Engine, service: ServiceRuntime): boolean {
-  const {resources, nodes} = service.config;
-  if (service.replica.scriptsOf(resources).length === 0) return false;
-  const knows = (peer: PeerRuntime): boolean =>
-    copiesLack(service) && isAlive(peer) && hasHeard(engine, peer, service.replica.lackSequence);
-  return nodes
-    .flatMap((node) => engine.peers.get(node) ?? [])
-    .every((peer) => peer.state === 'dead' || peer.state === 'left' || knows(peer));
-}
-
-/**
- * Records whether the peer that runs the service reports our replica as out of date. The report
- * reuses the heartbeat flag `unable`: if a node sets this flag for a service that it is running,
- * the flag means "the other replicas are out of date". Returns true if the record has changed.
- */
-export function noteCopy(
+/** True if `writer` may leave a silent copy behind, once the cluster has stored its record. */
+export function leavesByLease(
+  {config}: Engine,
   service: ServiceRuntime,
-  node: NodeName,
-  {state, unable}: Pick<PeerClaim, 'state' | 'unable'>,
+  writer: NodeName,
 ): boolean {
-  if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
-  return service.replica.noteAhead(unable ? node : null);
+  const {serviceClass} = service.config;
+  const isByMajority = isLeasedByMajority(config);
+  if (!isByMajority && config.arbiter === null && config.disks.length === 0) return false;
+  // Where fencing is the only proof, a takeover must not depend on a disk or the arbiter.
+  const isLeased = isByMajority || config.watchdogs.has(writer) || config.fences.length === 0;
+  return serviceClass === 'exclusive' || (serviceClass === 'data' && isLeased);
 }
 
-/**
- * Checks whether a takeover from the silent nodes in `gone` could lose data, because the local
- * replica is or may be out of date. Returns the reason if so, otherwise null.
- */
-export function staleCopy(service: ServiceRuntime, gone: readonly PeerRuntime[]): Cause | null {
-  const {config, ordered, replica} = service;
-  const {ahead, replication} = replica;
-  const isCopied = config.resources.some((one) => replication(one) === 'mirror' && !one.disabled);
-  const isScripted = replica.scriptsOf(config.resources).length > 0;
-  if (!(isCopied || isScripted) || ordered.isForced) return null;
-  if (gone.some(({name}) => name === ahead)) {
-    return cause(
-      'copy-behind',
-      `the local replica lacks the last writes of ${ahead}: bring ${ahead} back online`,
+function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): Refusal {
+  return ours({...no(reason, detail), exit: exitCodes.unsafe});
+}
+
+function lackOf(question: Question, record: CopyRecord): Refusal | null {
+  const {engine, service, copying} = question;
+  const {node, peers} = engine;
+  const {writer} = record;
+  for (const [name, {record: other}] of service.copies.heard) {
+    if (!isRival(record, other)) continue;
+    const both = `${node} has ${writer} as the last writer, and ${name} has ${other!.writer}`;
+    return unsafe('copy-behind', `the records of the copies disagree: ${both}; compare the two`);
+  }
+  if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
+  const last = service.config.nodes.includes(writer) ? peers.get(writer) : undefined;
+  const isThere = last !== undefined && isAlive(last);
+  if (isThere && (copying.kind === 'mirror' || copying.kind === 'scheduled')) return null;
+  if (service.replica.isUnsure) {
+    const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
+    return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
+  }
+  const bids = [...(service.ready.election?.bids ?? [])].filter(([name]) => isLiving(engine, name));
+  const told = bids.filter(([, bid]) => bid.isFinal && bid.score > 0);
+  if (isComplete(record, node, new Map(told.map(([name, {score}]) => [name, score])))) return null;
+  const way = isThere ? `start the service on ${writer}` : `bring ${writer} back online`;
+  if (!record.copies.includes(node)) {
+    return unsafe('copy-behind', `the local replica lacks the last writes of ${writer}: ${way}`);
+  }
+  const others = record.copies.filter((name) => name !== node).join(', ');
+  const detail = `the last writes of ${writer} may only be on ${others}`;
+  return bids.every(([, bid]) => bid.isFinal)
+    ? unsafe('copy-behind', `${detail}: start the service there, or ${way}`)
+    : no('waiting-for-probe', `${detail}, and the copies are being compared`);
+}
+
+function isLiving({node, peers}: Engine, name: NodeName): boolean {
+  return name === node || (peers.has(name) && isAlive(peers.get(name)!));
+}
+
+/** Looks for a node that may have made a newer record than this node knows. */
+function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
+  const {engine, service, copying} = question;
+  const {record, doubts} = service.replica;
+  const {nodes, drpnodes} = service.config;
+  // Only force can have promoted another copy, and these kinds accept the loss of writes.
+  if (!copying.isWhole && record?.writer === engine.node && record.acks === 0) return null;
+  const named = record === null ? [] : [record.writer, ...record.copies];
+  const removed = named.filter((name) => !nodes.includes(name));
+  for (const name of [...gone.map((peer) => peer.name), ...removed]) {
+    if (!copying.feeds.some((feed) => feed.reaches(name, engine.node))) continue;
+    // The other site has its own rule.
+    if (copying.kind === 'scheduled' && drpnodes.includes(name)) continue;
+    const peer = gone.find((one) => one.name === name);
+    const why =
+      doubts.get(name) === 'unheard'
+        ? `${name} has not been heard since this daemon started`
+        : peer && unseenBy(question, peer);
+    if (why === undefined || why === null) continue;
+    if (typeof why !== 'string') return why;
+    return unsafe(
+      'copy-unheard',
+      `${why}, and its replica might have newer data: bring ${name} back`,
     );
   }
-  // DRBD and HAST fetch what they lack from a living node before they start. A script may not.
-  if (isScripted && ahead !== null) {
-    const way = `start the service on ${ahead}`;
-    return cause('copy-behind', `the local replica lacks the last writes of ${ahead}: ${way}`);
-  }
-  const unheard = gone.find(({heardThisLife}) => !heardThisLife);
-  if (unheard === undefined) return null;
-  const silence = 'has not been heard since this daemon started';
-  const detail = `${unheard.name} ${silence}, and its replica might have newer data`;
-  const way = `bring ${unheard.name} back`;
-  return cause('copy-unheard', `${detail}: ${way}`);
+  return null;
+}
+
+/** How the silent node may have gone on without this one, although this daemon has run. */
+function unseenBy(question: Question, peer: PeerRuntime): Refusal | string | null {
+  const {engine, service, copying} = question;
+  const {record, doubts} = service.replica;
+  const {name} = peer;
+  const isWriter = record?.writer === name;
+  if (peer.left || (isWriter && copying.kind !== 'awaited')) return null;
+  const state = claimOf(service, peer)?.state;
+  const entry = engine.arbiter.rows.get(name)?.member?.copies?.[service.config.name];
+  const starts = state === 'START_READY' || state === 'STARTING' || entry?.starts === true;
+  const isLapsed = doubts.has(name);
+  // A start that this node has acknowledged keeps it in the record, if that names it as complete.
+  const isKept = !isLapsed && (record === null || isComplete(record, engine.node));
+  if (starts && !isKept && !(isWriter && !isLapsed))
+    return `${name} was about to start the service`;
+  const isTold = service.copies.heard.has(name);
+  if (!isLapsed && !(isWriter && isTold && leavesByLease(engine, service, name))) return null;
+  const hasEntry = engine.config.arbiter === null || entry !== undefined;
+  const isKeptThere = isLeasedByMajority(engine.config) || (isTold && hasEntry);
+  if (isLapsed && !isKeptThere) return `${name} may have taken over while this node had no lease`;
+  if (hasRead(engine, peer)) return null;
+  const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
+  if (engine.nowMs > peer.stateSinceMs + engine.config.timing.deadMs)
+    return `${detail} can not be read`;
+  return {...no('copy-unheard', `${detail} is being read`), waitMs: engine.config.timing.beatMs};
+}
+
+/**
+ * True if this node knows each record that the silent node has stored. That is on the disks AND in
+ * the arbiter, so one of them is enough. It must have been read AFTER the node was out.
+ */
+function hasRead(engine: Engine, peer: PeerRuntime): boolean {
+  const {config, arbiter, media, peers} = engine;
+  if (isLeasedByMajority(config))
+    return 2 * ([...peers.values()].filter(isAlive).length + 1) > peers.size + 1;
+  const isAfter = (atMs: number | null): boolean => (atMs ?? -Infinity) >= peer.stateSinceMs;
+  const read = config.disks.filter(({id}) =>
+    media.some((one) => one.id === id && isAfter(one.readMs) && slotDoubt(peer, id) === null),
+  );
+  if (2 * read.length > config.disks.length || markOf(engine, peer.name) !== null) return true;
+  return peer.state === 'dead' && arbiter.fault === null && isAfter(arbiter.answeredMs);
 }

@@ -23,7 +23,6 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, epoch} = service;
   service.lease.check(engine.nowMs);
   service.told.check(engine.sequence);
-  service.replica.check(engine.sequence);
   service.ordered.check();
   service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');

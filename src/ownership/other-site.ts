@@ -125,6 +125,12 @@ export function epochsUnheard(
   // Extra epochs are needed only for a peer at the other site that did not shut down cleanly. After
   // a clean shutdown (`peer.left`), we know the peer's last epoch.
   const {config} = service;
-  const isUnheard = over.some(({peer}) => !peer.left && isAcross(config, engine.node, peer.name));
+  // The record of a forced start must also be newer than any that this node has missed.
+  const isOverruled = service.ordered.isForced && service.copies.told !== null;
+  const isUnheard = over.some(
+    ({peer: {left, name}}) =>
+      (!left && isAcross(config, engine.node, name)) ||
+      (isOverruled && service.replica.doubts.has(name)),
+  );
   return isUnheard ? startsUnheardMax : 0;
 }

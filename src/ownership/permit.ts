@@ -63,11 +63,11 @@ function takeOver({engine, service, over}: StartRequest): void {
   const unheard = over.some(({peer}) => !peer.left);
   const mayBeBehind = hasOlderCopy(engine, service);
   const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
-  takeOwnership(service, Math.max(service.epoch + leap, revisionOf(engine, over)));
+  const known = Math.max(service.epoch, service.replica.record?.epoch ?? 0);
+  takeOwnership(service, Math.max(known + leap, revisionOf(engine, over)));
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(over), ...behind};
   service.lease.trust();
-  service.replica.noteScripts([]);
   for (const {peer, verdict, question} of over) {
     record(engine, {
       kind: 'verdict',

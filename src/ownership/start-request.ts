@@ -5,7 +5,7 @@
  */
 
 import type {Engine} from '../state/state.ts';
-import {no, ours, stalled, type Over, type Refusal} from './refusal.ts';
+import {no, stalled, type Over, type Refusal} from './refusal.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
 import {Reading} from './evidence.ts';
@@ -13,10 +13,9 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {awaitedLook, owedLook} from './fresh-probe.ts';
 import {awaitsWatchdog} from './watchdog-rule.ts';
 import {claimsToRun, hasHeard} from '../state/claims.ts';
-import {exitCodes} from '../base/common/exit-codes.ts';
 import {forbidden, frozenBy, removed, unsteady, withoutLease} from './own-conditions.ts';
 import {instanceAcknowledged, passOthers} from './instance.ts';
-import {staleCopy} from './copies.ts';
+import {doubtCopy} from './copies.ts';
 import {mayHaveRun, takenOver, unrenewed} from './resume.ts';
 import {uninformed} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
@@ -128,19 +127,24 @@ function vouched(request: StartRequest): Refusal | null {
   return request.service.told.isFound ? peersOut(request) : null;
 }
 
-function copyWhole({service, over}: StartRequest): Refusal | null {
-  const why = staleCopy(
+function copyWhole({engine, service, over}: StartRequest): Refusal | null {
+  return doubtCopy(
+    engine,
     service,
     over.map(({peer}) => peer),
   );
-  return why === null ? null : ours({ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe});
 }
 
 /**
  * Every living node has acknowledged that this node is about to start the service. Frozen nodes
  * must acknowledge too, because they could be unfrozen at any moment.
  */
-function acknowledged({engine, service}: StartRequest): Refusal | null {
+function acknowledged({engine, service, over}: StartRequest): Refusal | null {
+  // A node that has only lost its lease looks there for what it has missed.
+  const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
+  if (isByLease && service.copies.told?.stored === 'no') {
+    return no('unacknowledged', 'the disk or the arbiter does not know of this start yet');
+  }
   const late = livingPeers(engine, service).filter(
     (peer) => !hasHeard(engine, peer, service.told.sequence),
   );

@@ -50,11 +50,13 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const reach = reachTold(service);
   const ready = service.ready.told;
   const bid = service.ready.election?.bids.get(engine.node);
+  const copy = service.copies.told?.word;
   const isSame =
     said?.unable === unable &&
     said.looks === looks &&
     said.reach === reach &&
     said.ready === ready &&
+    said.copy === copy &&
     said.bid === bid;
   const unguarded = engine.guard.unguarded.has(service.config.name);
   if (isSame && isSameSaid(said, service) && (said.unguarded ?? false) === unguarded) return said;
@@ -72,6 +74,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     ready,
     ...(unguarded && {unguarded}),
     ...(bid && {bid}),
+    ...(copy && {copy}),
     part,
   };
   return service.said;
@@ -88,8 +91,9 @@ function reachTold({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // For a running service, the flag has a second meaning: no other node has all of the data.
-  if (state !== 'STOPPED') return copiesLack(service);
+  // peer 0.3: it learns in this way that its copy is behind.
+  if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.isAhead;
+  if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;
   if (unableSinceMs === null) return false;
   return nowMs - unableSinceMs >= config.timing.graceMs;
@@ -154,14 +158,4 @@ export function forgetClaims(peer: PeerRuntime): void {
 export function hasHeard(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   if (engine.isPartial && peer.lacksClaims) return false;
   return sequence > 0 && peer.ackSequence >= sequence;
-}
-
-/**
- * True if the service runs here and no other node has all of its data. This is checked again after
- * each probe.
- */
-export function copiesLack({state, probe, config, replica}: ServiceRuntime): boolean {
-  if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
-  if (replica.scriptsOf(config.resources).some(({rid}) => !replica.isShared(rid))) return true;
-  return probe?.resources.some(({behind}) => behind === true) ?? false;
 }

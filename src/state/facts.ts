@@ -11,14 +11,13 @@ import {itemsText} from './inventory.ts';
 export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   const {items} = service.inventory;
   const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
-  const ahead = service.replica.ahead === null ? {} : {ahead: service.replica.ahead};
   const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.
   const isInTheWay = service.failed === 'start' && service.retry.obstacle !== null;
   return {
     ...held,
-    ...ahead,
+    ...copiesOf(service),
     ...service.holders.saved,
     ...unlooked,
     ...triesOf(service),
@@ -40,6 +39,16 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     bootId: service.bootId,
     underWay: service.plan?.kind ?? service.interrupted?.kind ?? null,
   };
+}
+
+function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
+  const {record, isUnsure, ahead} = replica;
+  const marks = {
+    ...(isUnsure && {unsure: true as const}),
+    ...(copies.open.length > 0 && {open: true as const}),
+  };
+  const isBehind = ahead !== null && replica.copyingOf(config)?.isWhole === true;
+  return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};
 }
 
 function isLeftRunning({config, state, inventory}: ServiceRuntime): boolean {

@@ -17,11 +17,7 @@ export interface PeerClaim {
   readonly epoch: number;
   readonly owner: boolean;
   readonly handTo: number;
-  /**
-   * This flag has two meanings, depending on `state`. For a stopped service, it means that the
-   * reporting node could not start the service now. For a running service, it means that only the
-   * reporting node has all of the service's data.
-   */
+  /** For a stopped service: true if the reporting node could not start it now. */
   readonly unable: boolean;
   readonly sinceMs: number;
 }

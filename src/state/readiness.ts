@@ -38,7 +38,6 @@ export interface ReadyRuntime {
 
 export interface Election {
   roles: Roles;
-  alone: boolean;
   /** The primary that has fallen silent. */
   silent: NodeName | null;
   /** The question that the answers belong to. */

@@ -1,85 +1,80 @@
-/** How the data of a service on this node compares with its replicas on the other nodes. */
+/** The newest record of a service's copies that this node knows, and how far it can rely on it. */
 
-import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import {assert} from '../base/common/assert.ts';
-import type {ResourceConfig} from '../config/types.ts';
-import type {ServiceProbe} from '../failover/types.ts';
+import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import type {ServiceConfig} from '../config/types.ts';
+import type {Copying} from './copies.ts';
 
-/** `mirror`: the resource replicates each write. `script`: the user's commands keep the copy. */
-export type Replication = (resource: ResourceConfig) => 'mirror' | 'script' | null;
+/** Null for a service without copies. */
+export type CopyingOf = (config: ServiceConfig) => Copying | null;
+
+export interface Belief {
+  readonly record: CopyRecord | null;
+  /** True if the record names this node for a time that its saved state knows nothing of. */
+  readonly isUnsure: boolean;
+}
+
+/**
+ * Why a node may have written without the knowledge of this one.
+ * - `unheard`: this daemon has heard neither it nor a writer.
+ * - `lapsed`: this node has lost its lease since it last did.
+ */
+type Doubt = 'unheard' | 'lapsed';
 
 export class Replica {
   /** Told by the types, and no field of a resource: the settings that 0.3 has saved lack it. */
-  readonly replication: Replication;
-  #ahead: NodeName | null;
-  #isCut = false;
-  /** The scripts whose last word since the start was that the other copies have all data. */
-  #shared: readonly ResourceId[] = [];
-  /** Never beyond the last heartbeat that was sent. */
-  #lackSequence = 0;
+  readonly copyingOf: CopyingOf;
+  readonly #node: NodeName;
+  #belief: Belief;
+  #doubts: Map<NodeName, Doubt>;
 
-  constructor(replication: Replication, ahead: NodeName | null) {
-    this.replication = replication;
-    this.#ahead = ahead;
+  constructor(node: NodeName, copyingOf: CopyingOf, belief: Belief, unheard: readonly NodeName[]) {
+    this.copyingOf = copyingOf;
+    this.#node = node;
+    this.#belief = belief;
+    this.#doubts = new Map(unheard.map((node) => [node, 'unheard']));
   }
 
-  /** The node that ran the service last, if it has reported that our replica is out of date. */
+  get record(): CopyRecord | null {
+    return this.#belief.record;
+  }
+
+  get isUnsure(): boolean {
+    return this.#belief.isUnsure;
+  }
+
+  get doubts(): ReadonlyMap<NodeName, Doubt> {
+    return this.#doubts;
+  }
+
+  /** The last writer, if the record leaves this node out. */
   get ahead(): NodeName | null {
-    return this.#ahead;
+    const node = this.#node;
+    const {writer = node, copies = []} = this.record ?? {};
+    return writer === node || copies.includes(node) ? null : writer;
   }
 
-  /** True from an interruption of the replication until a probe has shown its effect. */
-  get isCut(): boolean {
-    return this.#isCut;
+  believe(belief: Belief): void {
+    this.#belief = belief;
   }
 
-  /** The first heartbeat that has said that the other copies are behind. 0 while they are not. */
-  get lackSequence(): number {
-    return this.#lackSequence;
+  lapse(nodes: Iterable<NodeName>): void {
+    for (const node of nodes) if (!this.#doubts.has(node)) this.#doubts.set(node, 'lapsed');
   }
 
-  scriptsOf(resources: readonly ResourceConfig[]): readonly ResourceConfig[] {
-    return resources.filter((one) => !one.disabled && this.replication(one) === 'script');
+  hear(node: NodeName): void {
+    this.#doubts.delete(node);
   }
 
-  isShared(rid: ResourceId): boolean {
-    return this.#shared.includes(rid);
-  }
-
-  /** Null if our replica has all data. Returns true if it must be saved. */
-  noteAhead(node: NodeName | null): boolean {
-    const isNews = node !== this.#ahead;
-    this.#ahead = node;
-    return isNews;
-  }
-
-  noteCut(isCut: boolean): void {
-    this.#isCut = isCut;
-  }
-
-  /** A check that fails or hangs says nothing. Returns true if the other nodes must be told. */
-  noteScripts(probes: ServiceProbe['resources']): boolean {
-    const before = this.#shared;
-    this.#shared = probes
-      .filter(({rid, shared, behind}) => shared === true || (behind !== true && this.isShared(rid)))
-      .map(({rid}) => rid);
-    return this.#shared.length !== before.length;
-  }
-
-  /** Call this for each heartbeat that reports the service. */
-  noteSent(sequence: number, {lacks}: {readonly lacks: boolean}): void {
-    this.#lackSequence = lacks ? this.#lackSequence || sequence : 0;
-  }
-
-  check(sentSequence: number): void {
-    assert(this.#lackSequence <= sentSequence, 'a lack of data is told by no heartbeat');
+  /** A writer that runs has the newest record. Call this once that is believed. */
+  hearWriter(): void {
+    this.#doubts.clear();
+    if (this.isUnsure) this.#belief = {record: this.record, isUnsure: false};
   }
 
   copy(): Replica {
-    const copy = new Replica(this.replication, this.#ahead);
-    copy.#isCut = this.#isCut;
-    copy.#shared = this.#shared;
-    copy.#lackSequence = this.#lackSequence;
+    const copy = new Replica(this.#node, this.copyingOf, this.#belief, []);
+    copy.#doubts = new Map(this.#doubts);
     return copy;
   }
 }

@@ -9,7 +9,8 @@ import {claimOf, type Engine} from './state.ts';
 
 export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Roles {
   const {config, replica, ready} = service;
-  const {ahead} = replica;
+  const {record} = replica;
+  const ahead = replica.copyingOf(config)?.isWhole === true ? replica.ahead : null;
   const others = config.nodes.flatMap((node) => peers.get(node) ?? []);
   const heard = others.filter(isAlive);
   const nodeIn = (...states: readonly (ServiceState | undefined)[]): NodeName | null =>
@@ -26,6 +27,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
     demoting: nodeIn('STOPPING', 'STOP_FAILED'),
     living: config.nodes.filter((node) => node === own || heard.some(({name}) => name === node)),
     out: others.filter(({state}) => state === 'dead' || state === 'left').map(({name}) => name),
+    ...(record && {record}),
     ahead,
     lapses: (last?.lapses ?? 0) + Number(hasLapsed),
   };

@@ -3,6 +3,7 @@
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {HoldElsewhere} from './inventory.ts';
+import type {CopyRecord} from '../base/common/copy-record.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {
@@ -54,8 +55,11 @@ export interface ServiceFacts {
   /** Resources that an operator stopped while the service ran. Absent if there are none. */
   readonly held?: readonly ResourceId[];
   /**
-   * The node that ran the service last, if it has newer data than our replica. Otherwise absent.
+   * The newest record of the copies. `unsure`: see `Belief`. `open`: this node has made it, and
+   * another one may still act on an earlier record.
    */
+  readonly copies?: {readonly record: CopyRecord; readonly unsure?: true; readonly open?: true};
+  /** For release 0.3, and from it: the last writer, if the copy on this node is behind. */
   readonly ahead?: NodeName;
   /**
    * The peer that most recently reported the service as running or possibly running. Absent if

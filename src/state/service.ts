@@ -14,6 +14,7 @@ import type {LeftoverKind} from './ports.ts';
 import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo} from './saved-state.ts';
+import type {CopiesRuntime} from './copies.ts';
 import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
@@ -91,6 +92,7 @@ export interface ServiceRuntime {
   /** When a local replica was first found disconnected. Null if none is disconnected. */
   severedMs: number | null;
   readonly replica: Replica;
+  readonly copies: CopiesRuntime;
   readonly holders: Holders;
   /**
    * Resources that an operator stopped while the service ran. They stay down until an operator

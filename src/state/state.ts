@@ -64,6 +64,10 @@ export interface MediumRuntime {
   /** For a disk, when our last successful write and read began. */
   writeMs: number | null;
   readMs: number | null;
+  /** For a disk, the heartbeat in our slot. */
+  writeSequence?: number;
+  /** For a disk, true if our slot has no room for all services. */
+  isCramped?: boolean;
   /**
    * When this daemon began to use the link or disk. A disk lease normally counts from the last
    * successful write. Before the first such write, it counts from this time.

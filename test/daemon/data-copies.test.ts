@@ -104,6 +104,7 @@ function pair(
       runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null, recheck}),
       recheck,
       saysReady: () => true,
+      give: () => undefined,
       peer: (name) => clientOf(name, both),
       reload: () => Promise.resolve({exit: 0, text: ''}),
       log: (_service, _rid, line) => void log.push(line),

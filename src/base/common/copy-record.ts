@@ -17,7 +17,8 @@
  *
  * If `acks` is less than the number of copies, a takeover compares positions. Each instance reports
  * its own as the `score` of its readiness while there is no primary: a whole number that grows with
- * the writes that are on its disk. It reports none if its data does not stem from `writer`.
+ * the writes that are on its disk. It reports none if its data does not stem from `writer`, or
+ * while it can still receive from that node: a writer that is only unheard goes on confirming.
  */
 
 import type {NodeName} from './ids.ts';
@@ -33,7 +34,7 @@ export interface Quorum {
 export interface CopyRecord extends Quorum {
   /** The epoch in which `writer` has started. */
   readonly epoch: number;
-  /** Counts the records of one epoch. */
+  /** Counts the records of one epoch from 1. It is 0 if the writer has not made the record. */
   readonly version: number;
   /** It has every confirmed write. */
   readonly writer: NodeName;
@@ -75,4 +76,10 @@ export function isComplete(
   const own = positions.get(node) ?? -1;
   const passed = [...positions].filter(([, other]) => other <= own).map(([name]) => name);
   return passed.includes(record.writer) || isCoveredBy(record, [node, ...passed]);
+}
+
+/** True if two nodes have written in one epoch, so that neither record is the newer one. */
+export function isRival(one: CopyRecord, other: CopyRecord | null): boolean {
+  if (other === null || one.version === 0 || other.version === 0) return false;
+  return one.epoch === other.epoch && one.writer !== other.writer;
 }

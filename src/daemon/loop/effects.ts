@@ -299,15 +299,13 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
 /** The result that is reported if a probe could not run. */
 const unseen: ServiceProbe = {state: 'unknown', partial: false, verifiable: true, resources: []};
 
-function probe(
-  {service: name, alone, roles}: Effect & {readonly type: 'probe'},
-  ports: EffectPorts,
-): void {
+function probe(effect: Effect & {readonly type: 'probe'}, ports: EffectPorts): void {
+  const {service: name} = effect;
   const service = ports.service(name);
   assert(service !== undefined, `can not probe ${name}: this service was never configured`);
   const looking = settled(
     `the probe of ${name}`,
-    () => ports.runner.probe(service, alone, roles),
+    () => ports.runner.probe(service, effect),
     () => unseen,
   );
   void looking.then((result) => ports.give({type: 'probe-result', service: name, probe: result}));

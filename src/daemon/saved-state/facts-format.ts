@@ -32,6 +32,7 @@ import {
   orNull,
   readOrNull,
 } from '../../base/common/fields.ts';
+import {copyRecordField} from '../../base/common/copy-record-field.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {
@@ -147,6 +148,7 @@ const serviceFacts = object({
   // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   underWay: or(action, null),
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
+  copies: ifFits(object({record: copyRecordField, unsure: isSet, open: isSet})),
   ahead: ifFits(node),
   holder: ifFits(node),
   outlives: ifFits(choice(['service', 'frozen'])),

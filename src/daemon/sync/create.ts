@@ -38,6 +38,7 @@ export interface CopiesSetup extends Pick<
   | 'news'
   | 'proposed'
   | 'tree'
+  | 'give'
 > {
   readonly options: DaemonOptions;
   readonly log: Log;

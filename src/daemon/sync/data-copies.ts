@@ -40,12 +40,14 @@ import {ReplicaStatus} from './replica-status.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {askPeer} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import type {Input} from '../../state/types.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
   readonly epochOf: (service: ServiceConfig['name']) => number;
   readonly news: Pick<CopyFeed, 'take'>;
   readonly runs: LastRuns;
+  readonly give: (input: Input) => void;
   /** Has the readiness of a service measured anew. */
   readonly recheck: (service: ServiceConfig['name']) => void;
   readonly saysReady: (service: ServiceConfig['name']) => boolean;
@@ -437,6 +439,7 @@ export class DataCopies {
       return this.#failed({copy, node, order}, {exit: exitCodes.failed, text: detail});
     }
     this.#status.noteFault(key, null);
+    if (node !== null) this.#ports.give({...about, type: 'copied', to: node});
     const ageMs = Math.max(0, this.#ports.wallMs() - isAsOfMs!);
     const told = {op: 'copy-done', service: service.name, rid: resource.rid, ageMs} as const;
     const asking = {deadline: Deadline.in(readyMs), signal: context.signal};

@@ -6,7 +6,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {staleCopy} from '../../ownership/copies.ts';
+import {doubtCopy} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../../state/emit.ts';
 import {Reading, noteJudged} from '../../ownership/evidence.ts';
 import {withdrawHandOver} from '../service/hand-over.ts';
@@ -38,9 +38,9 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
   }
   // Refuse if the local replica may be outdated. Skip this check if this node is already the
   // writer, because its replica then has the latest data.
-  const stale = command.writes ? null : staleCopy(service, [peer]);
+  const stale = command.writes ? null : doubtCopy(engine, service, [peer]);
   if (stale !== null) {
-    reply(engine, asked.id, answer(exitCodes.unsafe, stale.detail));
+    reply(engine, asked.id, answer(exitCodes.unsafe, stale.cause.detail));
     return;
   }
   const data = {command, actor: asked.actor, proof, clauses, evidence};
@@ -55,8 +55,8 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
  */
 function cutCopy(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') withdrawHandOver(engine, service);
-  if (service.replica.isCut) return;
-  service.replica.noteCut(true);
+  if (service.copies.isCut) return;
+  service.copies.isCut = true;
   // Probe now, unless an action is running. Every action ends with a probe anyway.
   if (service.plan === null) lookAgain(engine, service);
 }

@@ -1,7 +1,7 @@
 /** `ha switch` and a shutdown by order, before and after their wait for the other nodes. */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from '../service/copy-record.ts';
 import {neededBy} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseHere, forgetFailbacks} from '../service/failback.ts';

@@ -5,7 +5,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from '../service/copy-record.ts';
 import {unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';

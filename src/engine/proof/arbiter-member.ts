@@ -10,6 +10,7 @@ import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
 import {arbiterExtraMs} from './long-lease.ts';
 import {attestedMs} from './watchdog.ts';
+import {storedCopies} from './copy-words.ts';
 
 /**
  * Maximum length of the list `held` in the record. `held` names the services that would keep
@@ -29,6 +30,10 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     .map(({config}) => config.name)
     .sort();
   const extraMs = arbiterExtraMs(engine);
+  // A full etcd renews the lease, but not together with a new entry.
+  const {write, rows} = engine.arbiter;
+  const isFull = write.fault?.isRefused === true;
+  const copies = isFull ? (rows.get(engine.node)?.member?.copies ?? {}) : storedCopies(engine);
   return {
     life: engine.incarnation,
     ttlMs,
@@ -37,6 +42,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     held: held.length > heldMax ? [] : held,
     config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',
     ...(extraMs > 0 && {extraMs}),
+    ...(Object.keys(copies).length > 0 && {copies}),
   };
 }
 
@@ -48,6 +54,7 @@ export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
     left.keeping === right.keeping &&
     left.config === right.config &&
     left.extraMs === right.extraMs &&
+    JSON.stringify(left.copies) === JSON.stringify(right.copies) &&
     left.held.length === right.held.length &&
     left.held.every((name, index) => name === right.held[index])
   );

@@ -27,6 +27,8 @@ import {mayRun} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
+import {Rights} from '../../ownership/rights.ts';
+import {hearStoredCopies, lapseCopies} from './copy-words.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -230,6 +232,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
   noteArbiterRows(engine, gapMs);
   noteMarkAgainstUs(engine);
+  hearStoredCopies(engine);
   if (isDuplicate(engine)) {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return failed(engine, {ok: false, fault: 'foreign', detail});
@@ -332,6 +335,7 @@ function noteMarkAgainstUs(engine: Engine): void {
   if (revision === undefined) arbiter.markedUs = null;
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
+    lapseCopies(engine, new Rights(engine));
     // A peer has newly marked this node as dead. If services run here, we can request a new lease
     // only after every peer has acknowledged a heartbeat that was sent from now on (see
     // `mayAcquire`). So send a heartbeat at once.

@@ -4,8 +4,7 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {hasRoles, isSameBid, isVacant, type Bid} from '../../base/common/roles.ts';
-import {mayWriteAlone} from '../../ownership/copies.ts';
+import {hasRoles, isSameBid, isVacant, type Bid, type Roles} from '../../base/common/roles.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/repair.ts';
@@ -32,10 +31,29 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   }
   const {bid, bar} = ownBid(engine, service, election);
   election.bar = bar;
+  noteFollowing(engine, service, election);
   const isStandby = tendStandby(engine, service, election);
   if (!noteBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
   if (!bid.isFinal) election.waitsSinceMs = null;
   announceService(engine, service);
+}
+
+/** An agent follows the writer if it is ready beside it. Its node then gets into the record. */
+function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured}: Election): void {
+  const {replica, copies, ready, config} = service;
+  const isBeside = (one?: Roles): boolean =>
+    one?.primary === replica.record?.writer && one?.record?.epoch === replica.record?.epoch;
+  const answers = probesOfPart(service, 'instance').map(({rid}) => ready.answers.get(rid)?.check);
+  const follows =
+    replica.copyingOf(config)?.kind === 'agent' &&
+    roles.primary !== engine.node &&
+    isBeside(roles) &&
+    isBeside(measured?.roles) &&
+    !probesOfPart(service, 'instance').some(isDead) &&
+    answers.every((check) => check?.word === 'ready');
+  if (follows === copies.follows) return;
+  copies.follows = follows;
+  markDirty(engine, service);
 }
 
 export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
@@ -55,7 +73,6 @@ function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: B
 function electionOf(engine: Engine, service: ServiceRuntime): Election {
   return (service.ready.election ??= {
     roles: rolesOf(engine, service),
-    alone: false,
     silent: null,
     measured: null,
     bids: new Map(),
@@ -66,16 +83,13 @@ function electionOf(engine: Engine, service: ServiceRuntime): Election {
 }
 
 function followRoles(engine: Engine, service: ServiceRuntime, election: Election): void {
-  const [roles, alone] = [rolesOf(engine, service), mayWriteAlone(engine, service)];
+  const roles = rolesOf(engine, service);
   const last = election.roles;
-  if (alone === election.alone && JSON.stringify(roles) === JSON.stringify(last)) return;
+  if (JSON.stringify(roles) === JSON.stringify(last)) return;
   if (roles.primary !== null) election.silent = null;
   else if (last.primary !== null && !roles.living.includes(last.primary))
     election.silent = last.primary;
   election.roles = roles;
-  election.alone = alone;
-  // The primary waits until this node has acknowledged that it is behind.
-  if (roles.ahead !== last.ahead) engine.announce = true;
   const {ready, plan, side} = service;
   // Answers that change with the roles do not flap.
   for (const [rid, known] of ready.answers) ready.answers.set(rid, {...known, faults: []});

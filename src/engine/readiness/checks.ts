@@ -95,8 +95,10 @@ export function believed({check, faults}: Answered, isOverdue: boolean): Check {
 }
 
 /** The active node knows best whether its writes arrive here. */
-function copyChecks({replica: {ahead}}: ServiceRuntime): readonly AgedCheck[] {
-  if (ahead === null) return [];
+function copyChecks({replica, config}: ServiceRuntime): readonly AgedCheck[] {
+  const {ahead} = replica;
+  // A planned move brings a scheduled copy up to date.
+  if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
   const detail = `its copy lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
 }

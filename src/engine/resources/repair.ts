@@ -27,7 +27,7 @@ import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from '../service/copy-record.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {heldThing} from '../../ownership/things-free.ts';
 import {itemOf} from '../inventory/items.ts';

@@ -102,10 +102,8 @@ export function awaitChildren(engine: Engine, service: ServiceRuntime, look: Loo
     service.waitUntilMs = limitOf(awaited);
     const leaseMs = rights.bind(service) ? rights.stopBeginsMs(service) : Infinity;
     service.relativesDueMs = Math.min(leaseMs, nowMs + engine.config.timing.beatMs);
-    // A probe may let a copy write alone, and in STOPPING no node would learn that it is behind.
     const isDue = (service.nextProbeMs ?? Infinity) <= nowMs;
-    if (isDue && service.replica.scriptsOf(config.resources).length === 0)
-      requestProbe(engine, service);
+    if (isDue) requestProbe(engine, service);
     return;
   }
   if (children.length > 0) {

@@ -11,7 +11,7 @@ import {plural} from '../../base/common/plural.ts';
 import {nextRun} from '../../base/common/schedule/next-run.ts';
 import type {WallClock} from '../../base/common/schedule/types.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from './copy-record.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';
 import {reachOn} from '../placement/reach.ts';

@@ -8,7 +8,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from './copy-record.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';

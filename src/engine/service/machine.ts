@@ -199,12 +199,10 @@ function rememberOutcome(
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';
   const rests = isDown(to);
-  // If the service runs here, forget that another node had newer data (`ahead`) or ran the service
-  // (`holder`).
+  // If the service runs here, forget that another node ran it (`holder`).
   //
   // Then update `lastAction`, if the service runs or is stopped. The exception is a change from
   // UNKNOWN to a stopped state: no stop has run in that case, a probe only found the service down.
-  if (runs) service.replica.noteAhead(null);
   if (runs) service.holders.forgetLast();
   // What a failed start has left is owed its stop like anything else that was started here.
   const isLeft = to === 'STOP_FAILED' && from === 'STARTING';

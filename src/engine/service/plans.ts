@@ -11,7 +11,7 @@ import {cause, persistChanged, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {mayWriteAlone} from '../../ownership/copies.ts';
+import {beginRecord, firstRecord, toldRecord} from './copy-record.ts';
 import {lacksWatchdog} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
@@ -32,8 +32,9 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   const {permit} = intent;
   const repair = permit?.scope === 'repair';
   service.planCount += 1;
-  const grounds = intent.type === 'start' && !repair ? service.startGrounds : {};
-  const unguarded = intent.type === 'start' && !repair ? lacksWatchdog(engine, service) : null;
+  const isStart = intent.type === 'start' && !repair;
+  const grounds = isStart ? service.startGrounds : {};
+  const unguarded = isStart ? lacksWatchdog(engine, service) : null;
   if (unguarded !== null) {
     persistChanged(engine, service);
     engine.internal.push({service, event: {type: 'plan.failed', clean: true, cause: unguarded}});
@@ -46,6 +47,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     epoch: service.epoch,
     count: service.planCount,
     ...grounds,
+    ...(isStart ? firstRecord(engine, service) : repair && toldRecord(engine, service)),
     ...toldRoles(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
@@ -75,6 +77,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   service.lastAction = 'started';
   service.bootId = engine.bootId;
   notePlan(engine, service, plan);
+  if (isStart) beginRecord(engine, service);
   persistChanged(engine, service);
   runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair}});
 }
@@ -179,11 +182,10 @@ export function requestProbe(engine: Engine, service: ServiceRuntime): void {
   service.probing = true;
   // The result of this probe determines the time of the next one.
   service.nextProbeMs = null;
-  const alone = mayWriteAlone(engine, service);
   engine.out.push({
     type: 'probe',
     service: service.config.name,
-    ...(alone && {alone}),
+    ...toldRecord(engine, service),
     ...toldRoles(engine, service),
   });
 }

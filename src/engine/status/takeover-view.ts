@@ -5,7 +5,7 @@
 
 import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
-import {lacksCopy} from '../../ownership/copies.ts';
+import {lacksCopy} from '../service/copy-record.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/epoch.ts';

@@ -21,7 +21,7 @@ import {lookDueMs, tendLook} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {runnerOf, settleOrders} from '../service/orders.ts';
 import {leaveMoved} from '../service/moved-by-hand.ts';
-import {abortPlan, requestProbe} from '../service/plans.ts';
+import {abortPlan, lookAgain, requestProbe} from '../service/plans.ts';
 import {tendRetry, wait} from '../service/retry.ts';
 import {probeDue, unclearDetail} from './probes.ts';
 import {fallBack} from '../resources/repair.ts';
@@ -48,6 +48,7 @@ import {readyDueMs} from '../readiness/ask.ts';
 import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {awaitClients} from '../placement/reach.ts';
+import {tendRecord} from '../service/copy-record.ts';
 
 export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading): void {
   const leaseLost = service.lease.isLost;
@@ -61,6 +62,7 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   leaveMoved(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
+  if (tendRecord(engine, service) && service.plan === null) lookAgain(engine, service);
   tendBid(engine, service);
   if (tendSuspension(engine, service, reading)) return settleOrders(engine, service);
   if (resolveConflict(engine, service)) return tendFailback(engine, service);

@@ -10,7 +10,7 @@ import {encodeSlot} from '../../heartbeat/slot.ts';
 import type {Frame, OrdersPiece, OrdersWord, ServiceClaim} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../base/common/ids.ts';
 import {frameBytesMax} from '../../base/common/limits.ts';
-import {copiesLack, ownClaim, ownDigest} from '../../state/claims.ts';
+import {ownClaim, ownDigest} from '../../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
 import {guardWord} from '../proof/guard.ts';
@@ -175,6 +175,7 @@ function writeSlots(engine: Engine, now: boolean): void {
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
     const {bytes, claimsWritten, claimsAtOnce} = slot;
     engine.isPartial ||= claimsAtOnce < engine.services.length;
+    medium.isCramped = claimsWritten < engine.services.length;
     if (isAlone) noteClaimsSent(engine, services, claimsWritten);
     const {sequence} = frame;
     engine.out.push({type: 'write-slot', disk: medium.id as DiskId, bytes, sequence});
@@ -272,7 +273,7 @@ function noteClaimsSent(
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
     service.told.noteSent(engine.sequence);
-    service.replica.noteSent(engine.sequence, {lacks: copiesLack(service)});
+    if (service.copies.told !== null) service.copies.told.sequence ||= engine.sequence;
   }
   if (engine.services.some((service) => service.announceLeft > 0) && engine.burst.length === 0) {
     engine.burst = burstOffsetsMs.map((offsetMs) => engine.nowMs + offsetMs);

@@ -9,7 +9,7 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {noteArbiterLife} from '../proof/arbiter.ts';
 import {forgetClaims, isSameSaid, keepClaim} from '../../state/claims.ts';
-import {noteCopy} from '../../ownership/copies.ts';
+import {hearCopies} from '../proof/copy-words.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {doubtFence, forgetFence} from '../proof/fencing.ts';
 import {hearOff} from '../proof/told-off.ts';
@@ -219,9 +219,6 @@ function noteHeard(engine: Engine, peer: PeerRuntime, frame: Frame): void {
       const waits = service.state === 'START_READY' && service.told.sequence > 0;
       if (waits && heard.sequence >= service.told.sequence) markDirty(engine, service);
       if (service.lease.suspension !== null) markDirty(engine, service);
-      // A primary may write alone as soon as the others know that they are behind.
-      if (service.replica.lackSequence > 0 && service.ready.election?.alone === false)
-        markDirty(engine, service);
     }
   }
 }
@@ -292,6 +289,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     if (holders.hearLatch(report)) persistChanged(engine, service);
     const isNewHolder = holders.hearHolder(report);
     hearLooks(engine, service, {peer, claim, heard});
+    hearCopies(engine, service, {peer, claim, isCurrent});
     hearReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);
@@ -309,13 +307,12 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const {state, epoch, owner, handTo, unable} = claim;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
     keepClaim(peer, service, {state, epoch, owner, handTo, unable, sinceMs});
-    const isNewWord = noteCopy(service, peer.name, claim);
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
       cedeOwnership(service, epoch);
       engine.claimsDigest = null;
     }
-    if (isNewWord || isNewEpoch || isMoved) persistChanged(engine, service);
+    if (isNewEpoch || isMoved) persistChanged(engine, service);
     // A node that is about to start a service waits for our acknowledgement, so send a heartbeat at
     // once.
     if (state === 'START_READY') engine.announce = true;

@@ -17,12 +17,14 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {noteEnded} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/items.ts';
+import {endStart, noteCopyStep} from '../service/copy-record.ts';
 
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
   const service = engine.byName.get(progress.service);
   if (service === undefined) return;
   if (service.plan?.id !== progress.plan && service.side?.id !== progress.plan) return;
   service.progress = progress;
+  noteCopyStep(service, progress);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
   for (const order of engine.orders.values()) {
     if (order.service !== progress.service) continue;
@@ -87,6 +89,7 @@ export function onPlanResult(
   service.progress = null;
   const refusedBy = running.repair ? [] : refusedIn(service, outcome);
   noteEnded(service, running.repair ? null : {beganMs: running.startedMs, refusedBy});
+  if (running.kind === 'start' && !running.repair) endStart(engine, service, outcome);
   const event = eventOf(running.kind, outcome, refusedBy.length > 0);
   record(engine, {
     kind: 'plan-end',

@@ -12,7 +12,7 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {countsAtAll, isUnproven, mergeProbes} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {noteCopies} from '../../ownership/copies.ts';
+import {awaitsCopy, endCut, noteReports, tendRecord} from '../service/copy-record.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
@@ -31,7 +31,6 @@ import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
 import {onResourceDown} from '../resources/repair.ts';
-import {copiesLack} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isReviewing} from './stall.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
@@ -65,7 +64,10 @@ export function onProbeResult(
   service.probing = false;
   const {looksAgain: isOld, looksAnew: isOver} = service;
   service.looksAgain = service.looksAnew = false;
-  if (isOld || isOver) requestProbe(engine, service);
+  // The next probe must not be told a record that this one has outdated.
+  if (!isOver && service.lease.suspension === null) noteReports(engine, service, input.probe);
+  const mayRelax = !isReviewing(engine) && tendRecord(engine, service);
+  if (isOld || isOver || (mayRelax && service.plan === null)) requestProbe(engine, service);
   if (isOver || service.lease.suspension !== null) return;
   if (isReviewing(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
@@ -90,10 +92,10 @@ export function onProbeResult(
     monitorMs !== null && resting && !hasRoles(config)
       ? engine.nowMs + service.config.monitorMs * restingProbeFactor
       : monitorMs;
-  noteCopies(engine, service, {probe, isOld});
+  if (!isOld) endCut(service, probe);
   // While the replicas on other nodes may be out of date, those nodes can not start the service.
   // Probe again soon, so that we can tell them quickly when their replicas have caught up.
-  if (service.replica.isCut || copiesLack(service)) {
+  if (service.copies.isCut || awaitsCopy(engine, service)) {
     service.nextProbeMs = Math.min(service.nextProbeMs ?? Infinity, engine.nowMs + lackingProbeMs);
   }
   markDirty(engine, service);

@@ -10,7 +10,7 @@ import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
 import type {Driver, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
-import type {Roles} from '../../base/common/roles.ts';
+import type {Grounds} from '../grounds.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
 
@@ -33,7 +33,7 @@ export interface Runner extends Pick<
   PlanRunner,
   'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
 > {
-  probe(service: ServiceConfig, alone?: boolean, roles?: Roles): Promise<ServiceProbe>;
+  probe(service: ServiceConfig, told?: Grounds): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }

@@ -29,7 +29,7 @@ import {Prober} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
-import type {Roles} from '../../base/common/roles.ts';
+import {groundsOf, type Grounds} from '../grounds.ts';
 
 export interface RunnerPorts {
   readonly runtime: Runtime;
@@ -203,9 +203,9 @@ export class PlanRunner {
     return running !== undefined;
   }
 
-  /** Probes every enabled resource, with a timeout. For `alone` see `Grounds`. */
-  probe(service: ServiceConfig, alone = false, roles?: Roles): Work<ServiceProbe> {
-    return this.#prober.probe(service, {alone, ...(roles && {roles})});
+  /** Probes every enabled resource, with a timeout. */
+  probe(service: ServiceConfig, told: Grounds = {}): Work<ServiceProbe> {
+    return this.#prober.probe(service, groundsOf(told));
   }
 
   /** Asks the resources whether they could start. */

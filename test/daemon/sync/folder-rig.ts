@@ -204,6 +204,7 @@ export class FolderRig {
       runs,
       recheck,
       saysReady: () => false,
+      give: () => undefined,
       wallMs: () => Date.now(),
       config: () => config,
       mayRun: () => this.#owner === name,

@@ -46,6 +46,8 @@ function lose(desk: Desk, node = node1): void {
 
 /** What the next probe of node1 is told. */
 function isAlone(one: Desk): boolean {
+  // A record that has come to count has asked for a second probe.
+  look(one, {});
   look(one, {});
   one.take();
   one.command({verb: 'probe', service: web});

@@ -1,0 +1,22 @@
+/** Reads a record of copies from the saved state, the arbiter or a heartbeat. */
+
+import type {CopyRecord} from './copy-record.ts';
+import {count, list, node, object, only, type Field} from './fields.ts';
+import {nodesMax} from './limits.ts';
+
+const number = count(0, 0xffff_ffff);
+
+export const copyRecordField: Field<CopyRecord> = only(
+  object({
+    epoch: number,
+    version: number,
+    writer: node,
+    copies: list(node, nodesMax),
+    acks: count(),
+  }),
+  'a record of copies',
+  ({writer, copies, acks}) =>
+    acks <= copies.length &&
+    acks >= Math.min(1, copies.length) &&
+    new Set([writer, ...copies]).size === copies.length + 1,
+);

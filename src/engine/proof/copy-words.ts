@@ -1,0 +1,224 @@
+/**
+ * Tells the record of a service's copies, and takes newer ones from heartbeats, slots and the
+ * arbiter. Whoever passes a record on, the newer one wins, because only a writer makes one.
+ */
+
+import type {StoredCopies} from '../../arbitration/arbiter.ts';
+import {copyRecordField} from '../../base/common/copy-record-field.ts';
+import {allOf, isComplete, isNewer, isRival, isSameQuorum} from '../../base/common/copy-record.ts';
+import type {CopyRecord} from '../../base/common/copy-record.ts';
+import {readOrNull} from '../../base/common/fields.ts';
+import {hashName, hex32} from '../../base/common/hash.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import type {CopyWord, ServiceClaim} from '../../heartbeat/types.ts';
+import type {Rights} from '../../ownership/rights.ts';
+import {announceService, isDown} from '../../state/claims.ts';
+import type {HeardCopies} from '../../state/copies.ts';
+import {persistChanged} from '../../state/emit.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+import type {ServiceState} from '../../base/common/words.ts';
+
+/** A request to a witness may have 32 KB, in base64. */
+const entryCharsMax = 12_000;
+/** Stands for a node that a record names, and the files of this node do not. */
+const strangerPrefix = 'removed-';
+
+export const runs = (state: ServiceState): boolean =>
+  state === 'STARTED' || state === 'FROZEN_START';
+
+export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
+  return config.nodes.filter((name) => name !== node);
+}
+
+/** Brings what this node tells up to date. Returns true if it has changed. */
+export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
+  const {replica, copies, state, config} = service;
+  const copying = replica.copyingOf(config);
+  if (copying === null) {
+    copies.told = null;
+    copies.isAhead = false;
+    return false;
+  }
+  const {record, isUnsure} = replica;
+  const word = {record: record && toWire(record), isUnsure, follows: copies.follows};
+  const starts = state === 'START_READY' || state === 'STARTING';
+  // peer 0.3: it only knows whether all other copies are complete.
+  const isMisled = (node: NodeName): boolean =>
+    !copies.heard.has(node) && (record === null || !isComplete(record, node));
+  const isAhead = copying.isWhole && otherNodes(engine, service).some(isMisled);
+  const {told} = copies;
+  const isSame = told?.starts === starts && JSON.stringify(told.word) === JSON.stringify(word);
+  if (isSame && isAhead === copies.isAhead) return false;
+  copies.told = {word, starts, sequence: 0, stored: 'no'};
+  copies.isAhead = isAhead;
+  return true;
+}
+
+function toWire({epoch, version, writer, copies, acks}: CopyRecord): CopyWord['record'] {
+  const hashOf = (node: NodeName): number =>
+    /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
+  return {epoch, version, writer: hashOf(writer), copies: copies.map(hashOf), acks};
+}
+
+function fromWire(engine: Engine, service: ServiceRuntime, word: CopyWord): HeardCopies {
+  const {record: own} = service.replica;
+  const known = [engine.node, ...(own === null ? [] : [own.writer, ...own.copies])];
+  const nameOf = (hash: number): string =>
+    engine.peersByHash.get(hash)?.name ??
+    known.find((name) => hashName(name) === hash) ??
+    strangerPrefix + hex32(hash);
+  const {record} = word;
+  const named = record && {
+    ...record,
+    writer: nameOf(record.writer),
+    copies: record.copies.map(nameOf),
+  };
+  return {...word, record: readOrNull(copyRecordField, named)};
+}
+
+/** Call this for each claim of a peer, BEFORE its epoch is taken. */
+export function hearCopies(
+  engine: Engine,
+  service: ServiceRuntime,
+  said: {readonly peer: PeerRuntime; readonly claim: ServiceClaim; readonly isCurrent: boolean},
+): void {
+  const {peer, claim, isCurrent} = said;
+  const {replica, copies, config} = service;
+  const before = {doubtCount: replica.doubts.size, word: copies.heard.get(peer.name)};
+  if (replica.copyingOf(config) === null) return isCurrent ? replica.hear(peer.name) : undefined;
+  const word = claim.copy && fromWire(engine, service, claim.copy);
+  if (word === undefined) copies.heard.delete(peer.name);
+  else copies.heard.set(peer.name, word);
+  const record = word === undefined ? recordOfOld(engine, service, said) : word.record;
+  const isWriter = isCurrent && record?.writer === peer.name;
+  const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
+  if (record !== null) take(engine, service, record, {isLive, isDerived: word === undefined});
+  if (isCurrent) replica.hear(peer.name);
+  const isNewest = isWriter && runs(claim.state) && !isNewer(replica.record!, record);
+  const wasUnsure = replica.isUnsure;
+  if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();
+  if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
+  const isSame = JSON.stringify(before.word) === JSON.stringify(word);
+  if (!isSame || before.doubtCount !== replica.doubts.size || copies.open.length > 0 || wasUnsure) {
+    markDirty(engine, service);
+  }
+}
+
+/** peer 0.3: while it runs the service, its flag `unable` says that the other copies are behind. */
+function recordOfOld(
+  engine: Engine,
+  service: ServiceRuntime,
+  {peer, claim}: {readonly peer: PeerRuntime; readonly claim: ServiceClaim},
+): CopyRecord | null {
+  const {config, replica} = service;
+  if (peer.configDigest !== engine.config.digest) return null;
+  const run = {epoch: claim.epoch, version: 0, writer: peer.name};
+  const others = config.nodes.filter((node) => node !== peer.name);
+  if (runs(claim.state)) return {...run, ...allOf(claim.unable ? [] : others)};
+  // A start on a scheduled copy is often refused, and takes an epoch all the same.
+  const isMissed = claim.owner && claim.epoch > service.epoch && isDown(claim.state);
+  return isMissed && replica.copyingOf(config)?.kind !== 'scheduled'
+    ? {...run, ...allOf([])}
+    : null;
+}
+
+function take(
+  engine: Engine,
+  service: ServiceRuntime,
+  record: CopyRecord,
+  {isLive = false, isDerived = false}: {readonly isLive?: boolean; readonly isDerived?: boolean},
+): void {
+  const {replica, copies} = service;
+  const own = replica.record;
+  const isRevised =
+    isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
+  if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
+  const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
+  // A power cut can cost the last record. More is only missing after a reinstall or a restore.
+  const isNext =
+    own !== null &&
+    (record.version === 0 || (own.epoch === record.epoch && own.version + 1 >= record.version));
+  const isGap = !isLive && !isNext && [...replica.doubts.values()].includes('unheard');
+  replica.believe({record, isUnsure: isNamed && (isGap || replica.isUnsure)});
+  copies.open = record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
+  persistChanged(engine, service);
+  // The writer waits until this node tells the record too.
+  if (tellCopies(engine, service)) announceService(engine, service);
+  markDirty(engine, service);
+}
+
+/** Stands for earlier records that are not known: any node may take itself for complete. */
+export function eachAlone(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
+  return nodes.map((node) => allOf([node]));
+}
+
+/** Call this after each answer of the arbiter. */
+export function hearStoredCopies(engine: Engine): void {
+  for (const {node, member} of engine.arbiter.rows.values()) {
+    for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
+      const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
+      if (service === undefined || service.copies.told === null) continue;
+      if (record !== undefined) take(engine, service, record, {});
+      const isUnmet = engine.peers.get(node)?.incarnation === 0;
+      const word = {record: record ?? null, isUnsure: false, follows: false};
+      if (isUnmet) service.copies.heard.set(node, word);
+    }
+  }
+  wakeCopies(engine);
+}
+
+/** Call this when a disk or the arbiter was written or read. */
+export function wakeCopies(engine: Engine): void {
+  for (const service of engine.services) {
+    const {copies, waiting} = service;
+    if (copies.told?.stored === 'no' || waiting?.reason === 'copy-unheard')
+      markDirty(engine, service);
+  }
+}
+
+/** What the entry of this node in the arbiter says. */
+export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopies>> {
+  const stored: Record<string, StoredCopies> = {};
+  let chars = 0;
+  for (const {copies, replica, config} of engine.services) {
+    if (copies.told === null || !config.nodes.includes(engine.node)) continue;
+    const {record} = replica;
+    const entry = {...(record && {record}), ...(copies.told.starts && {starts: true as const})};
+    chars += config.name.length + JSON.stringify(entry).length;
+    if (chars <= entryCharsMax) stored[config.name] = entry;
+  }
+  return stored;
+}
+
+/** Finds out whether what this node tells is on a majority of its disks, and in the arbiter. */
+export function noteStored(engine: Engine, {copies: {told}, config}: ServiceRuntime): void {
+  if (told?.stored !== 'no') return;
+  const {disks, arbiter} = engine.config;
+  const slots = engine.media.filter(({kind}) => kind === 'disk');
+  const entry = arbiter === null ? null : storedCopies(engine)[config.name];
+  const isNone = (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
+  if (isNone || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
+    told.stored = 'never';
+    return;
+  }
+  const written = slots.filter(
+    ({writeSequence = 0}) => writeSequence >= (told.sequence || Infinity),
+  );
+  const isOnDisks = disks.length === 0 || 2 * written.length > disks.length;
+  const there = engine.arbiter.written?.copies?.[config.name];
+  const isInArbiter = entry === null || JSON.stringify(there) === JSON.stringify(entry);
+  if (isOnDisks && isInArbiter) told.stored = 'yes';
+}
+
+/** Without a lease, another node may take a service over and tell this one nothing. */
+export function lapseCopies(engine: Engine, rights: Rights): void {
+  const isMarked = engine.arbiter.markedUs !== null;
+  for (const service of engine.services) {
+    if (service.copies.told === null || !rights.bind(service)) continue;
+    if (isMarked || engine.nowMs >= rights.untilMs(service))
+      service.replica.lapse(engine.peers.keys());
+  }
+}

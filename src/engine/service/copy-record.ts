@@ -1,0 +1,321 @@
+/**
+ * The writer's part in the record of a service's copies (base/common/copy-record.ts): it turns the
+ * reports of the drivers into records, and finds out when the drivers may confirm by one.
+ */
+
+import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/common/copy-record.ts';
+import {isSameQuorum, type CopyRecord, type Quorum} from '../../base/common/copy-record.ts';
+import type {NodeName, ResourceId} from '../../base/common/ids.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import type {Grounds} from '../../failover/grounds.ts';
+import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
+import {leavesByLease} from '../../ownership/copies.ts';
+import {Rights} from '../../ownership/rights.ts';
+import {announceService, hasHeard, isDown} from '../../state/claims.ts';
+import type {Copying, Feed} from '../../state/copies.ts';
+import {persistChanged} from '../../state/emit.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {eachAlone, noteStored, otherNodes, runs, tellCopies} from '../proof/copy-words.ts';
+
+const nobody = allOf([]);
+
+const copyingOf = ({replica, config}: ServiceRuntime): Copying | null => replica.copyingOf(config);
+
+/** True if no other node could take the service over without losing data, as far as this knows. */
+export function lacksCopy(service: ServiceRuntime): boolean {
+  const {replica, copies, state} = service;
+  if (copyingOf(service)?.isWhole !== true) return false;
+  return copies.isCut || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null);
+}
+
+/** True if the service runs here, and a copy that should have each write is not in the record. */
+export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
+  if (!runs(service.state) || copyingOf(service)?.isWhole !== true) return false;
+  const isBack = (node: NodeName): boolean =>
+    isLiving(engine, node) && service.replica.record?.copies.includes(node) !== true;
+  return lacksCopy(service) || otherNodes(engine, service).some(isBack);
+}
+
+/** What the drivers of the writer may confirm by. Nothing while an older record may count. */
+export function toldRecord(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<Grounds, 'record' | 'alone'> {
+  const {record} = service.replica;
+  const isOwn = runs(service.state) && record?.writer === engine.node;
+  if (!isOwn || copyingOf(service)?.kind !== 'awaited' || service.copies.open.length > 0) return {};
+  return {record, ...(record.acks === 0 && {alone: true})};
+}
+
+/** The first record of a start, if its driver confirms writes that must not be lost. */
+export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Grounds, 'record'> {
+  if (copyingOf(service)?.isWhole !== true) return {};
+  const first = {epoch: service.epoch, version: 1, writer: engine.node};
+  return {record: {...first, ...allOf(heirsOf(engine, service))}};
+}
+
+/** The living nodes that have all that this node starts on. */
+function heirsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
+  const {record} = service.replica;
+  const {kind} = copyingOf(service)!;
+  const living = otherNodes(engine, service).filter(
+    (node) => isLiving(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
+  );
+  if (record === null) return kind === 'mirror' ? living : [];
+  const isOwn = record.writer === engine.node;
+  if (service.ordered.isForced && !isComplete(record, engine.node)) return [];
+  // After a planned move the last transfer has gone to all. A standby of an agent must turn first.
+  const isHandedOver = kind === 'scheduled' && living.includes(record.writer);
+  if (!isOwn && !isHandedOver && !copyingOf(service)!.isWhole) return [];
+  return living.filter((node) => isComplete(record, node));
+}
+
+/** Call this BEFORE the plan of a start is saved and run. */
+export function beginRecord(engine: Engine, service: ServiceRuntime): void {
+  const {copies, replica} = service;
+  if (copyingOf(service) === null) return;
+  const {record} = firstRecord(engine, service);
+  copies.start = {before: replica.record, heirs: heirsOf(engine, service), mayHaveWritten: false};
+  copies.reports.clear();
+  if (record !== undefined) publish(engine, service, record, []);
+}
+
+export function noteCopyStep(service: ServiceRuntime, {rid, action, phase}: PlanProgress): void {
+  const {start} = service.copies;
+  const feed = copyingOf(service)?.feeds.find((one) => one.rid === rid);
+  if (start === null || feed === undefined || action !== 'start') return;
+  // Nothing writes to a mirror before its start has ended.
+  start.mayHaveWritten ||= feed.kind !== 'mirror' || phase === 'done';
+}
+
+/** A start that has failed before it could write leaves the copies as they were. */
+export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanOutcome): void {
+  const {start} = service.copies;
+  const copying = copyingOf(service);
+  if (start === null || copying?.isWhole !== true || outcome.kind === 'done') return;
+  const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
+  if (!outcome.clean || (start.mayHaveWritten && outcome.untouched !== true && !isRefused)) return;
+  const before = start.before ?? {writer: engine.node, ...allOf(otherNodes(engine, service))};
+  publish(engine, service, {...before, epoch: service.epoch + 1, version: 0}, []);
+}
+
+/** Keeps what a probe says about the other copies. A resource that says nothing keeps its word. */
+export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
+    const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
+    const isShared = shared === true || (kind === 'mirror' && state === 'up');
+    const others = otherNodes(engine, service).filter((node) => !isOut(engine, node));
+    const report = quorum ?? (behind === true ? nobody : isShared ? allOf(others) : undefined);
+    if (report !== undefined) service.copies.reports.set(rid, report);
+  }
+}
+
+/** Writes that wait for a lost replica make a mirror unknown. Such a probe shows no effect yet. */
+export function endCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
+  const isUnclear = ({rid, kind}: Feed): boolean =>
+    kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
+  service.copies.isCut &&= copyingOf(service)?.feeds.some(isUnclear) === true;
+}
+
+/** A scheduled transfer from this node has ended well. */
+export function onCopied(
+  engine: Engine,
+  copied: {
+    readonly service: ServiceRuntime['config']['name'];
+    readonly rid: ResourceId;
+    readonly to: NodeName;
+  },
+): void {
+  const service = engine.byName.get(copied.service);
+  if (service === undefined || service.replica.record?.writer !== engine.node) return;
+  const {reports, start} = service.copies;
+  const {copies} = reports.get(copied.rid) ?? service.replica.record;
+  reports.set(copied.rid, allOf([...new Set([...copies, copied.to])]));
+  if (start !== null) start.heirs = start.heirs.filter((node) => node !== copied.to);
+  markDirty(engine, service);
+}
+
+/** Call this whenever the service is looked at. Returns true if its driver may now relax. */
+export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
+  const copying = copyingOf(service);
+  const {copies} = service;
+  const wasOpen = copies.open.length > 0;
+  const before = service.replica.record;
+  if (isDown(service.state)) copies.start = null;
+  // The last transfer of a stop counts too.
+  const sends =
+    service.state === 'STOPPING' &&
+    copying?.kind === 'scheduled' &&
+    before?.writer === engine.node &&
+    before.epoch === service.epoch;
+  const isWriter =
+    copying !== null && (runs(service.state) || sends) && write(engine, service, copying);
+  tell(engine, service);
+  noteStored(engine, service);
+  if (!isWriter) return false;
+  settle(engine, service);
+  const isWeaker = before !== null && !implies(service.replica.record!, before);
+  return copying.kind === 'awaited' && copies.open.length === 0 && (wasOpen || isWeaker);
+}
+
+function tell(engine: Engine, service: ServiceRuntime): void {
+  if (!tellCopies(engine, service)) return;
+  announceService(engine, service);
+  const isAwaited =
+    service.state === 'START_READY' || service.replica.record?.writer === engine.node;
+  const {arbiter} = engine;
+  if (isAwaited && arbiter.lease.id !== null && arbiter.fault === null)
+    arbiter.nextMs = engine.nowMs;
+}
+
+function publish(
+  engine: Engine,
+  service: ServiceRuntime,
+  record: CopyRecord,
+  open: readonly Quorum[],
+): void {
+  service.replica.believe({record, isUnsure: false});
+  service.copies.open = copyingOf(service)?.kind === 'awaited' ? open : [];
+  persistChanged(engine, service);
+  tell(engine, service);
+}
+
+/** Makes the next record of a service that runs here. Returns false if it is not ours to make. */
+function write(engine: Engine, service: ServiceRuntime, copying: Copying): boolean {
+  const {replica, copies, owner} = service;
+  const run = runOf(engine, service);
+  if (run === null) return false;
+  const {record} = replica;
+  const others = otherNodes(engine, service);
+  const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
+  // A service of 0.3 has no record. Its drivers have judged its copies so far, and still do.
+  const found = record === null && copying.kind !== 'agent' ? others : [];
+  const base = isNewRun ? allOf(copies.start?.heirs ?? found) : record;
+  const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
+  const quorum = shared(feeds.map((feed) => reportOf(engine, service, {feed, base})));
+  if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
+    const known = isNewRun || record.version === 0 ? eachAlone(others) : [record];
+    const open = [...copies.open.filter((one) => !isSameQuorum(one, known[0] ?? one)), ...known];
+    const version = isNewRun ? 1 : record.version + 1;
+    publish(engine, service, {...run, version, copies: quorum.copies, acks: quorum.acks}, open);
+  }
+  const isSure = owner && !service.told.isFound && service.lease.suspension === null;
+  if (isSure && replica.doubts.size > 0 && !new Rights(engine).isOver(service))
+    replica.hearWriter();
+  return true;
+}
+
+/** Null if the service runs here, but the record of another writer is the newer one. */
+function runOf(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<CopyRecord, 'epoch' | 'writer'> | null {
+  const {record} = service.replica;
+  const {node: writer} = engine;
+  if (record === null || (service.owner && service.epoch > record.epoch)) {
+    return {epoch: service.epoch, writer};
+  }
+  const isContested = [...service.copies.heard.values()].some((one) => isRival(record, one.record));
+  // If all other nodes are back and leave the service to this one, its copy is the one that counts.
+  const yields = (node: NodeName): boolean =>
+    isLiving(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
+  const isLeft = service.state === 'STARTED' && otherNodes(engine, service).every(yields);
+  if (record.writer === writer && !(isContested && isLeft)) return {epoch: record.epoch, writer};
+  if (!isLeft || new Rights(engine).isOver(service)) return null;
+  service.copies.start = null;
+  service.copies.reports.clear();
+  return {epoch: record.epoch + 1, writer};
+}
+
+/** `base` counts until the feed has reported. */
+function reportOf(
+  engine: Engine,
+  service: ServiceRuntime,
+  {feed, base}: {readonly feed: Feed; readonly base: Quorum},
+): Quorum {
+  const {reports, start, heard} = service.copies;
+  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? nobody : base);
+  const others = otherNodes(engine, service);
+  const isNamed = (node: NodeName): boolean => report.copies.includes(node);
+  switch (feed.kind) {
+    case 'agent':
+      return allOf(
+        others.filter((node) => {
+          const peer = engine.peers.get(node)!;
+          if (peer.state === 'joining') return isNamed(node);
+          // peer 0.3: it does not say whether it follows.
+          const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
+          return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
+        }),
+      );
+    case 'scheduled': {
+      // A copy that has got a transfer counts again when its node is back.
+      const isLost = (node: NodeName): boolean =>
+        isOut(engine, node) && !!start?.heirs.includes(node);
+      const kept = others.filter((node) => isNamed(node) && !isLost(node));
+      reports.set(feed.rid, allOf(kept));
+      const has = (node: NodeName): boolean =>
+        kept.includes(node) || !feed.reaches(engine.node, node);
+      return allOf(others.filter((node) => has(node) && !isOut(engine, node)));
+    }
+    case 'awaited':
+    case 'mirror': {
+      // A node that is out misses writes. It counts again only by a new report.
+      const isGone = (node: NodeName): boolean => !others.includes(node) || isOut(engine, node);
+      if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
+      const rest = allOf(report.copies.filter((node) => !isGone(node)));
+      reports.set(feed.rid, rest);
+      return rest;
+    }
+  }
+}
+
+/** Positions can not be compared across resources, so several of them need whole copies. */
+function shared(reports: readonly Quorum[]): Quorum {
+  if (reports.length === 1) return reports[0]!;
+  const has = (node: NodeName): boolean =>
+    reports.every(({copies, acks}) => acks === copies.length && copies.includes(node));
+  return allOf(reports[0]!.copies.filter(has));
+}
+
+/** Forgets the earlier records by which no node can be promoted any more. */
+function settle(engine: Engine, service: ServiceRuntime): void {
+  const {copies, replica} = service;
+  if (copies.open.length === 0) return;
+  const record = replica.record!;
+  const peers = [...engine.peers.values()];
+  const tells = ({name}: PeerRuntime): boolean => {
+    const {epoch, version} = copies.heard.get(name)?.record ?? {};
+    return epoch === record.epoch && version === record.version;
+  };
+  const isStored =
+    (isLeasedByMajority(engine.config)
+      ? 2 * (peers.filter(tells).length + 1) > peers.length + 1
+      : copies.told?.stored === 'yes') &&
+    leavesByLease(engine, service, engine.node) &&
+    // A write that has hung may have arrived after a takeover.
+    !new Rights(engine).isOver(service);
+  const knows = (peer: PeerRuntime): boolean => {
+    // A node that is out comes back with a new daemon, which needs the word of this node.
+    if (isOut(engine, peer.name)) return true;
+    if (copies.heard.has(peer.name)) return isStored || tells(peer);
+    // peer 0.3: it reads nothing but the flag.
+    const isTold = copies.isAhead && hasHeard(engine, peer, copies.told?.sequence ?? 0);
+    return isComplete(record, peer.name) || (isAlive(peer) && isTold);
+  };
+  const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);
+  copies.open = copies.open.filter((one) => !implies(record, one) && isCoveredBy(one, unaware));
+  if (copies.open.length === 0) persistChanged(engine, service);
+}
+
+function isLiving({peers}: Engine, node: NodeName): boolean {
+  const peer = peers.get(node);
+  return peer !== undefined && isAlive(peer);
+}
+
+function isOut({peers}: Engine, node: NodeName): boolean {
+  const state = peers.get(node)?.state;
+  return state === 'dead' || state === 'left';
+}
