@@ -64,6 +64,8 @@ interface CopyTraits<Config> {
   readonly handsOver?: true;
   /** True if the user's commands keep a copy of the data on each node. */
   keepsCopy?(resource: Config): boolean;
+  /** True if its writes never wait for a copy at the other site. */
+  staysOnSite?(resource: Config): boolean;
   /** Set if the instances of a promotable section copy the data after they have confirmed it. */
   readonly hasStandbys?: true;
   /** The scheduled transfers that bring the data on which it starts. */
@@ -208,6 +210,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     tracked: 'start',
     mayBreak: true,
     keepsCopy: ({part}) => part === 'primary',
+    staysOnSite: ({staysOnSite}) => staysOnSite === true,
   },
   'task': {guardReach: 'always', tracked: 'run'},
   'task.rsync': {guardReach: 'always', isCopy: true},

@@ -34,7 +34,13 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
   const toAll = {rid: resource.rid, reaches: () => true};
   if (traits.mirrors === true) return {...toAll, kind: 'mirror'};
   if (traits.keepsCopy?.(resource) === true) {
-    return {...toAll, kind: 'awaited', ...(resource.part === undefined && {isDoubted: true})};
+    const site = traits.staysOnSite?.(resource) === true && {staysOnSite: true as const};
+    return {
+      ...toAll,
+      ...site,
+      kind: 'awaited',
+      ...(resource.part === undefined && {isDoubted: true}),
+    };
   }
   if (traits.hasStandbys === true && resource.part === 'primary') return {...toAll, kind: 'agent'};
   const copy = traits.startsOn?.(resource);

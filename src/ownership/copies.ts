@@ -72,7 +72,7 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
     return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
   }
   const bids = [...(service.ready.election?.bids ?? [])].filter(([name]) => isLiving(engine, name));
-  const told = bids.filter(([, bid]) => bid.isFinal && bid.score > 0);
+  const told = bids.filter(([, bid]) => bid.isFinal && bid.score > 0 && copying.isWhole);
   if (isComplete(record, node, new Map(told.map(([name, {score}]) => [name, score])))) return null;
   const way = isThere ? `start the service on ${writer}` : `bring ${writer} back online`;
   if (!record.copies.includes(node)) {

@@ -18,6 +18,8 @@ export interface Feed {
   readonly rid: ResourceId;
   /** Set if its copies count as behind until it has said otherwise, as those of a script do. */
   readonly isDoubted?: true;
+  /** Set if it never waits for a copy at the other site, so that no record names one. */
+  readonly staysOnSite?: true;
   /** False if `to` needs nothing from `from`, because the two share their storage. */
   reaches(from: NodeName, to: NodeName): boolean;
 }

@@ -38,8 +38,6 @@ export interface ReadyRuntime {
 
 export interface Election {
   roles: Roles;
-  /** The primary that has fallen silent. */
-  silent: NodeName | null;
   /** The question that the answers belong to. */
   measured: Question | null;
   /** The last bid of each node, also of this one. */

@@ -44,7 +44,7 @@ const on = (node: NodeName) => drivers.get(node)!;
 const diary = async (node: NodeName) => (await folder.read(`${node}.diary`)).trim().split('\n');
 
 function boot(node: NodeName): void {
-  const roles = {primary: null, promoting: null, demoting: null, ahead: null, lapses: 0};
+  const roles = {primary: null, promoting: null, demoting: null};
   const driver = createOcfDriver({
     node,
     ocfRoot: folder.path,

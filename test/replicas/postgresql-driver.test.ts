@@ -23,7 +23,7 @@ const rows = (node: Node, wanted: string) =>
   );
 const untilNames = (node: Node, names: string) =>
   eventually(async () => {
-    await node.probe('primary', {alone: true});
+    await node.probe('primary');
     expect(await node.sql('show synchronous_standby_names')).toBe(names);
   });
 const outdated = {code: 'outdated', untouched: true};
@@ -96,7 +96,7 @@ real('the data of a node', slow, () => {
 });
 
 real('a promotion', slow, () => {
-  test('after a crash of all is for the last writer, once it has seen the other', async () => {
+  test('after a crash of all is for the last writer, and without a record once it has seen the other', async () => {
     const [world, one, two] = await running();
     await one.must('stop', 'primary');
     world.out = [one];
@@ -105,6 +105,8 @@ real('a promotion', slow, () => {
     for (const node of [one, two]) await node.crash();
     world.out = [];
     await two.must('start', 'instance');
+    expect(await two.ready()).toMatchObject({word: 'ready'});
+    world.record = undefined;
     expect(await two.act('start', 'primary')).toMatchObject(outdated);
     await one.must('start', 'instance');
     expect(await one.act('start', 'primary')).toMatchObject(outdated);
@@ -133,13 +135,14 @@ real('a promotion', slow, () => {
     const [world, one, two, three] = await running(3);
     await three.must('stop', 'instance');
     await untilNames(one, '1 ("node2")');
-    world.lapses += 2;
     await world.settle([two]);
     await one.sql('insert into t values (1)');
     await one.crash();
     world.out = [one];
     await three.must('start', 'instance');
+    world.out = [one, two];
     expect(await three.act('start', 'primary')).toMatchObject(outdated);
+    world.out = [one];
     await world.promote(two);
     await world.settle([three]);
     await rows(three, '{1}');
@@ -156,9 +159,11 @@ real('the primary', slow, () => {
     await eventually(async () =>
       expect((await one.probe('instance')).replica?.commitsWait).toContain('node2'),
     );
-    expect(await one.probe('primary')).toMatchObject({shared: true});
+    expect(await one.probe('primary')).toMatchObject({quorum: {acks: 1}});
     world.out = [two];
-    expect(await one.probe('primary', {alone: true})).toMatchObject({behind: true});
+    expect(await one.probe('primary')).toMatchObject({quorum: {acks: 0}});
+    expect(await one.sql('show synchronous_standby_names')).toBe('1 ("node2")');
+    await one.probe('primary');
     await commit;
     await eventually(async () =>
       expect(await one.sql('select active from pg_replication_slots')).toBe('f'),

@@ -72,7 +72,6 @@ export function isComplete(
   positions: ReadonlyMap<NodeName, number> = new Map(),
 ): boolean {
   if (node === record.writer) return true;
-  if (!record.copies.includes(node)) return false;
   const own = positions.get(node) ?? -1;
   const passed = [...positions].filter(([, other]) => other <= own).map(([name]) => name);
   return passed.includes(record.writer) || isCoveredBy(record, [node, ...passed]);

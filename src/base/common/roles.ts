@@ -19,10 +19,8 @@ export interface Roles {
   readonly out: readonly NodeName[];
   /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
   readonly record?: CopyRecord;
-  /** The primary that has said that this node lacks its last writes. */
-  readonly ahead: NodeName | null;
-  /** Grows when this node may have missed writes: `ahead` has changed, or a primary is back. */
-  readonly lapses: number;
+  /** Set if the service has a record, but a living node of release 0.3 does not read it. */
+  readonly isMixed?: true;
 }
 
 /** What a node says about the promotion of its instances. */

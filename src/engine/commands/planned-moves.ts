@@ -47,7 +47,9 @@ export function onSwitch(
 function isOpen(engine: Engine, service: ServiceRuntime, {to}: Switch): boolean {
   if (neededBy(engine, service, {moves: true}) ?? stopRefusal(service, false)) return false;
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
-  return lacksCopy(service) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number';
+  return (
+    lacksCopy(service, to) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number'
+  );
 }
 
 /** The newest switch of a service counts. So one to this node calls off a move that waits. */

@@ -151,7 +151,7 @@ function waitOf(engine: Engine, service: ServiceRuntime, move: Preparation): Wai
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
       return {text, stillMsMax, isShown: isLong};
     }
-    if (found === null && !lacksCopy(service)) return null;
+    if (found === null && !lacksCopy(service, peer.name)) return null;
     if (found === null || found.word === 'behind') {
       const detail = found?.detail ?? 'its copy is catching up';
       later = {text: `${name} waits for ${peer.name}: ${detail}`, stillMsMax, isShown: true};

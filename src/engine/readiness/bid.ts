@@ -73,7 +73,6 @@ function noteBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: B
 function electionOf(engine: Engine, service: ServiceRuntime): Election {
   return (service.ready.election ??= {
     roles: rolesOf(engine, service),
-    silent: null,
     measured: null,
     bids: new Map(),
     bar: null,
@@ -84,11 +83,7 @@ function electionOf(engine: Engine, service: ServiceRuntime): Election {
 
 function followRoles(engine: Engine, service: ServiceRuntime, election: Election): void {
   const roles = rolesOf(engine, service);
-  const last = election.roles;
-  if (JSON.stringify(roles) === JSON.stringify(last)) return;
-  if (roles.primary !== null) election.silent = null;
-  else if (last.primary !== null && !roles.living.includes(last.primary))
-    election.silent = last.primary;
+  if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
   const {ready, plan, side} = service;
   // Answers that change with the roles do not flap.

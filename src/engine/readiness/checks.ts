@@ -6,6 +6,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {unfitFor, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
+import {isUnawaited} from '../service/copy-record.ts';
 import type {Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -20,7 +21,7 @@ export function startChecks(engine: Engine, service: ServiceRuntime): readonly A
     ...standbyChecks(engine, service),
     ...requiredChecks(engine, service),
     ...resourceChecks(engine, service),
-    ...copyChecks(service),
+    ...copyChecks(engine, service),
     ...failureChecks(engine, service),
     ...placementChecks(engine, service),
   ];
@@ -95,7 +96,9 @@ export function believed({check, faults}: Answered, isOverdue: boolean): Check {
 }
 
 /** The active node knows best whether its writes arrive here. */
-function copyChecks({replica, config}: ServiceRuntime): readonly AgedCheck[] {
+function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  if (isUnawaited(service, node)) return [];
+  const {replica, config} = service;
   const {ahead} = replica;
   // A planned move brings a scheduled copy up to date.
   if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];

@@ -7,6 +7,7 @@ import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/commo
 import {isSameQuorum, type CopyRecord, type Quorum} from '../../base/common/copy-record.ts';
 import type {NodeName, ResourceId} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
 import {leavesByLease} from '../../ownership/copies.ts';
@@ -23,10 +24,21 @@ const nobody = allOf([]);
 
 const copyingOf = ({replica, config}: ServiceRuntime): Copying | null => replica.copyingOf(config);
 
-/** True if no other node could take the service over without losing data, as far as this knows. */
-export function lacksCopy(service: ServiceRuntime): boolean {
+/** True if the writer never waits for that node. A start there compares the positions. */
+export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
+  const {writer = node} = service.replica.record ?? {};
+  const staysOnSite = copyingOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
+  return staysOnSite && isAcross(service.config, writer, node);
+}
+
+/**
+ * True if no other node could take the service over without losing data, as far as this knows. `to`
+ * is the target of a planned move.
+ */
+export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): boolean {
   const {replica, copies, state} = service;
-  if (copyingOf(service)?.isWhole !== true) return false;
+  if (copyingOf(service)?.isWhole !== true || (to !== null && isUnawaited(service, to)))
+    return false;
   return copies.isCut || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null);
 }
 
@@ -35,7 +47,9 @@ export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
   if (!runs(service.state) || copyingOf(service)?.isWhole !== true) return false;
   const isBack = (node: NodeName): boolean =>
     isLiving(engine, node) && service.replica.record?.copies.includes(node) !== true;
-  return lacksCopy(service) || otherNodes(engine, service).some(isBack);
+  return otherNodes(engine, service).some(
+    (node) => !isUnawaited(service, node) && (lacksCopy(service) || isBack(node)),
+  );
 }
 
 /** What the drivers of the writer may confirm by. Nothing while an older record may count. */

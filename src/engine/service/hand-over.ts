@@ -86,7 +86,7 @@ export function chooseTarget(
       `${to} is not configured to run ${name}; the configured nodes are: ${nodes.join(' ')}`,
     );
   }
-  if (lacksCopy(service)) {
+  if (lacksCopy(service, to)) {
     const way =
       'To move the service anyway, you must accept ' +
       `the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
@@ -165,7 +165,7 @@ export function firstObstacle(
       if (!nodes.includes(peer.name)) return `${beside} is not configured for ${peer.name}`;
       const needed = neededBy(engine, service, {moves: true});
       if (needed !== null) return needed;
-      if (lacksCopy(service)) return `${beside} has data here that ${peer.name} lacks`;
+      if (lacksCopy(service, peer.name)) return `${beside} has data here that ${peer.name} lacks`;
     }
     const why =
       unfitFor(engine, service.config, peer.name, coming) ?? barrierFor(engine, service, peer.name);

@@ -50,6 +50,13 @@ test('with one of two copies awaited, the further one is complete, or one level 
   expect(isComplete(record, b, new Map([[b, 5]]).set(a, 6))).toBe(false);
 });
 
+test('a copy that no write waits for is complete only by its position', () => {
+  const record = recordOf(allOf([b]));
+  expect(isComplete(record, d, new Map([[b, 5]]))).toBe(false);
+  expect(isComplete(record, d, new Map([[b, 5]]).set(d, 4))).toBe(false);
+  expect(isComplete(record, d, new Map([[b, 5]]).set(d, 5))).toBe(true);
+});
+
 test('the epoch orders records before the version does', () => {
   const record = recordOf(allOf([]));
   expect(isNewer({...record, epoch: 4, version: 0}, record)).toBe(true);

@@ -7,6 +7,7 @@ import {appendFile, chmod, mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {expect, onTestFinished} from 'vitest';
+import {allOf, isSameQuorum, type CopyRecord} from '../../../src/base/common/copy-record.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
 import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
@@ -46,6 +47,8 @@ export async function eventually(check: () => Promise<unknown>): Promise<void> {
   await check();
 }
 
+const listOf = (nodes: readonly Node[]): string => nodes.map(({name}) => name).join(' ');
+
 export class World {
   readonly nodes: Node[] = [];
   readonly lines: string[] = [];
@@ -54,7 +57,9 @@ export class World {
   primary: Node | null = null;
   out: readonly Node[] = [];
   epoch = 0;
-  lapses = 0;
+  record: CopyRecord | undefined;
+  /** The disaster site: the last of the nodes. */
+  far: readonly Node[] = [];
 
   static async of(count: number): Promise<World> {
     const world = new World();
@@ -84,7 +89,12 @@ export class World {
   async promote(node: Node, changes: Partial<DriverContext> = {}): Promise<void> {
     this.primary = null;
     this.epoch += 1;
-    await node.must('start', 'primary', changes);
+    const copies = (this.record === undefined ? [] : this.roles.living).filter(
+      (name) => name !== node.name && !this.far.some((one) => one.name === name),
+    );
+    const record = {epoch: this.epoch, version: 0, writer: node.name, ...allOf(copies)};
+    await node.must('start', 'primary', {record, ...changes});
+    this.record = record;
     this.primary = node;
     await eventually(async () => {
       const {state, impaired, detail} = await node.probe('primary');
@@ -96,7 +106,8 @@ export class World {
     return eventually(async () => {
       for (const node of standbys) await node.probe('instance');
       const seen = await this.primary!.probe('primary');
-      expect(seen.shared, seen.detail).toBe(true);
+      const near = standbys.filter((one) => !this.far.includes(one));
+      expect(seen.quorum?.copies, seen.detail).toEqual(near.map(({name}) => name));
       for (const node of standbys) {
         const {word, detail} = await node.ready();
         expect(word, detail).toBe('ready');
@@ -109,8 +120,7 @@ export class World {
       primary: this.primary?.name ?? null,
       promoting: null,
       demoting: null,
-      ahead: null,
-      lapses: this.lapses,
+      ...(this.record && {record: this.record}),
       living: this.nodes.filter((one) => !this.out.includes(one)).map(({name}) => name),
       out: this.out.map(({name}) => name),
     };
@@ -188,8 +198,15 @@ fsync = off`);
     await asOwner(`${programs}/pg_ctl`, 'stop', '-m', 'immediate', '-D', this.data);
   }
 
-  probe(part: Part, changes: Partial<DriverContext> = {}) {
-    return this.#driver.probe(...this.#order(part, changes));
+  /** What the primary reports is the next record, and counts at once. */
+  async probe(part: Part, changes: Partial<DriverContext> = {}) {
+    const {record} = this.#world;
+    const seen = await this.#driver.probe(
+      ...this.#order(part, {...(record && {record}), ...changes}),
+    );
+    if (record?.writer === this.name && seen.quorum && !isSameQuorum(seen.quorum, record))
+      this.#world.record = {...record, ...seen.quorum, version: record.version + 1};
+    return seen;
   }
 
   ready() {
@@ -207,9 +224,11 @@ fsync = off`);
   }
 
   #order(part: Part, changes: Partial<DriverContext>): [PostgresqlResource, DriverContext] {
-    const {base, nodes, epoch, roles, lines} = this.#world;
-    const names = `nodes = ${nodes.map(({name}) => name).join(' ')}`;
-    const text = `[DEFAULT]\n${names}
+    const {base, nodes, far, epoch, roles, lines} = this.#world;
+    const names = `nodes = ${listOf(nodes)}`;
+    const text = `[DEFAULT]
+nodes = ${listOf(nodes.filter((one) => !far.includes(one)))}
+drpnodes = ${listOf(far)}
 [app#1]
 type = postgresql
 data = ${this.data}

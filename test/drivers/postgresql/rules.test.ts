@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest';
-import {nodeName} from '../../../src/base/common/ids.ts';
+import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
+import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {mendingFor} from '../../../src/drivers/app/postgresql/rules/following.ts';
 import {readLook, type Look, type Standby} from '../../../src/drivers/app/postgresql/rules/look.ts';
 import {
@@ -8,8 +9,13 @@ import {
   readMark,
   type Mark,
 } from '../../../src/drivers/app/postgresql/rules/mark.ts';
-import {doubtAbout, type Candidate} from '../../../src/drivers/app/postgresql/rules/promotion.ts';
-import {slotOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
+import {
+  doubtAbout,
+  scoreOf,
+  sourceFor,
+  type Candidate,
+} from '../../../src/drivers/app/postgresql/rules/promotion.ts';
+import {namesOf, slotOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {
   isCovered,
   toAwait,
@@ -29,6 +35,7 @@ const look = (changes: Partial<Look> = {}): Look => ({
   segmentBytes: 16,
   mark: null,
   hasAsked: true,
+  isSettled: true,
   receives: false,
   isPaused: false,
   standbys: [],
@@ -71,84 +78,151 @@ describe('a copy beside a primary that left timeline 1 at 100', () => {
   });
 });
 
+const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, NodeName, NodeName];
+const sees = (looks: Readonly<Record<string, Partial<Look>>>) => ({
+  others: new Map(Object.entries(looks).map(([node, one]) => [nodeName(node), look(one)])),
+});
+const written = (writer: NodeName, quorum: Quorum) => ({
+  record: {epoch: 4, version: 1, writer, ...quorum},
+});
+const candidate = (changes: Partial<Candidate>): Candidate => ({
+  node: a,
+  nodes: [a, b],
+  own: look(),
+  others: new Map(),
+  record: undefined,
+  hasRun: true,
+  ...changes,
+});
+const later = {timeline: 2, history: [{timeline: 1, end: 90}]};
+const further = {position: 101, applied: 101};
+const whole = written(b, allOf([a]));
+const oneOfTwo = written(c, {copies: [a, b], acks: 1});
+const wrote = {own: look({mark: mark(4)})};
+const cut = {own: look({mark: mark(4, {timeline: 2})})};
+
 describe('the promotion of a copy that', () => {
-  const proof = {system: '7', applied: 100, epoch: 4, lapses: 0};
-  const sees = (other: Partial<Look>) => ({others: new Map([['b', look(other)]])});
-  const ran = (epoch: number) => ({lastRun: {node: nodeName('b'), epoch}});
-  const wrote = {own: look({mark: mark(4)})};
-  const fresh = {own: look({mark: newcomer})};
-  const alone = {
-    own: look({mark: mark(4, {isAlone: true})}),
-    lastRun: {node: nodeName('a'), epoch: 4},
-  };
-  const cut = {own: look({mark: mark(4, {timeline: 2})})};
-  const three = {nodes: ['a', 'b', 'c']};
+  const writer = {...wrote, ...written(a, allOf([b]))};
+  const dropped = written(b, allOf([]));
+  const twoOfThree = written(d, {copies: [a, b, c], acks: 2});
   test.each<[string, Partial<Candidate>, string | undefined]>([
-    ['was in step', {proof, ...ran(4), lapses: 2}, undefined],
-    ['was rebooted', sees({}), 'outdated'],
-    ['has missed a run', {proof, ...ran(5)}, 'outdated'],
-    ['was replaced by a backup', {proof, own: look({position: 99})}, 'outdated'],
-    ['was replaced by another database', {proof, own: look({system: '8'})}, 'outdated'],
-    ['was awaited by a failed start', {proof, ...sees({mark: mark(5)})}, undefined],
-    ['was not awaited by it', {proof, ...sees({mark: mark(5, {isAlone: true})})}, 'outdated'],
-    ['was in step among three', {proof, ...three}, undefined],
-    ['may have been dropped among three', {proof, ...three, lapses: 2}, 'outdated'],
-    ['sees a writer', {proof, ...sees({writes: true})}, 'held-elsewhere'],
-    ['sees another cluster', {proof, ...sees({system: '8'})}, 'mismatch'],
-    ['sees another version', {proof, ...sees({major: 16})}, 'mismatch'],
-    ['wrote last', {...wrote, ...sees({mark: mark(3)})}, undefined],
-    ['wrote earlier', {...wrote, ...sees({mark: mark(5)})}, 'outdated'],
-    ['wrote, and does not see all', {...wrote, ...three, ...sees({})}, 'outdated'],
-    ['wrote, and sees more WAL', {...wrote, ...sees({applied: 101})}, 'outdated'],
-    ['wrote, and sees a later timeline', {...wrote, ...sees({timeline: 2})}, 'outdated'],
-    ['was about to write', {...cut, ...sees({applied: 101, mark: mark(3)})}, undefined],
-    ['wrote alone, beside a node without a server', alone, undefined],
-    ['wrote alone, beside a node that is off', {...alone, living: []}, 'outdated'],
-    ['wrote alone, before another start', {...alone, epoch: 6}, 'outdated'],
-    ['did not write alone', {...alone, ...wrote}, 'outdated'],
-    ['is new on the first node', fresh, undefined],
-    ['is new on the second node', {...fresh, node: 'b'}, 'outdated'],
-    ['is new in a service that has run', {...fresh, ...ran(1)}, 'outdated'],
+    ['each commit waited for', whole, undefined],
+    ['was dropped', dropped, 'outdated'],
+    ['was dropped, and is level with the writer', {...dropped, ...sees({b: {}})}, undefined],
+    [
+      'was dropped, and has other WAL',
+      {...dropped, own: look(later), ...sees({b: {}})},
+      'outdated',
+    ],
+    ['is behind the writer, as after a restore', {...whole, ...sees({b: further})}, 'outdated'],
+    ['wrote before the writer', {...whole, ...wrote, ...sees({b: further})}, undefined],
+    ['sees a writer', {...whole, ...sees({b: {writes: true}})}, 'held-elsewhere'],
+    ['sees another cluster', {...whole, ...sees({b: {system: '8'}})}, 'mismatch'],
+    ['sees another version', {...whole, ...sees({b: {major: 16}})}, 'mismatch'],
+    ['is the writer', writer, undefined],
+    ['is the writer, and was restored', {...writer, ...sees({b: further})}, 'outdated'],
+    ['was about to write', {...writer, ...cut, ...sees({b: further})}, undefined],
+    ['is one of two, and alone', oneOfTwo, 'outdated'],
+    [
+      'is one of two of release 0.3',
+      {record: {...oneOfTwo.record, acks: 2, version: 0}},
+      'outdated',
+    ],
+    ['is one of two, and level', {...oneOfTwo, ...sees({b: {}})}, undefined],
+    ['is one of two, and behind', {...oneOfTwo, ...sees({b: {position: 101}})}, 'outdated'],
+    ['sees one that still replays', {...oneOfTwo, ...sees({b: {isSettled: false}})}, 'outdated'],
+    ['has followed the writer', {...oneOfTwo, own: look(later), ...sees({b: further})}, undefined],
+    [
+      'has more of the old timeline',
+      {...oneOfTwo, ...sees({b: {...later, position: 95}})},
+      'outdated',
+    ],
+    [
+      'has a timeline of its own',
+      {...oneOfTwo, own: look({...later, mark: mark(3)}), ...sees({b: {}})},
+      'outdated',
+    ],
+    ['is level with a stranger to the record', {...oneOfTwo, ...sees({d: {}})}, 'outdated'],
+    ['is behind a stranger to the record', {...oneOfTwo, ...sees({b: {}, d: further})}, undefined],
+    ['is one of three, and level with a second', {...twoOfThree, ...sees({c: {}})}, undefined],
   ])('%s', (_, changes, code) => {
-    const plain = {
-      node: 'a',
-      living: ['b'],
-      epoch: 5,
-      nodes: ['a', 'b'],
-      own: look(),
-      others: new Map<string, Look>(),
-    };
-    expect(doubtAbout({...plain, proof: null, lastRun: null, lapses: 0, ...changes})?.code).toBe(
-      code,
-    );
+    expect(doubtAbout(candidate(changes))?.code).toBe(code);
   });
+});
+
+describe('without a record, the promotion of a copy that', () => {
+  const fresh = {own: look({mark: newcomer}), hasRun: false};
+  test.each<[string, Partial<Candidate>, string | undefined]>([
+    ['was a standby', sees({b: {}}), 'outdated'],
+    ['wrote last', {...wrote, ...sees({b: {mark: mark(3)}})}, undefined],
+    ['wrote earlier', {...wrote, ...sees({b: {mark: mark(5)}})}, 'outdated'],
+    ['wrote, and does not see all', {...wrote, nodes: [a, b, c], ...sees({b: {}})}, 'outdated'],
+    ['wrote, and sees more WAL', {...wrote, ...sees({b: further})}, 'outdated'],
+    ['wrote, and sees a later timeline', {...wrote, ...sees({b: {timeline: 2}})}, 'outdated'],
+    ['was about to write', {...cut, ...sees({b: {...further, mark: mark(3)}})}, undefined],
+    ['is new on the first node', fresh, undefined],
+    ['is new on the second node', {...fresh, node: b}, 'outdated'],
+    ['is new in a service that has run', {...fresh, hasRun: true}, 'outdated'],
+  ])('%s', (_, changes, code) => {
+    expect(doubtAbout(candidate(changes))?.code).toBe(code);
+  });
+});
+
+test.each<[string, Partial<Candidate>, string | undefined]>([
+  ['the furthest', sees({b: further, c: {position: 102}}), 'c'],
+  ['one of the record', sees({b: further, d: {position: 102}}), 'b'],
+  ['none that it has parted from', sees({b: {...later, ...further}}), undefined],
+  ['none that has not followed the writer', sees({b: {...further, mark: mark(3)}}), undefined],
+  ['none if it has written', {...wrote, ...sees({b: further})}, undefined],
+])('a copy fetches the rest from %s', (_, changes, source) => {
+  expect(sourceFor(candidate({...oneOfTwo, ...changes}))).toBe(source);
+});
+
+test('what lies beyond a fork does not count for the score', () => {
+  expect([{}, later].map((other) => scoreOf(candidate(sees({b: other}))))).toEqual([100, 90]);
 });
 
 describe('commits', () => {
   const position = 2 ** 30;
-  const standby = {node: 'b', streams: true, isAwaited: true, position};
-  test.each<[string, Standby[], Partial<Company>, string[]]>([
-    ['wait for a lost standby that does not know it', [], {}, ['b']],
-    ['go on when it knows', [], {alone: true}, []],
-    ['keep waiting for one that streams', [{...standby, position: 0}], {alone: true}, ['b']],
-    ['go on when it is off, whatever its connection says', [standby], {out: ['b']}, []],
-    ['wait again when it is near', [standby], {awaited: []}, ['b']],
-    ['do not wait while it is far behind', [{...standby, position: 0}], {awaited: []}, []],
-  ])('%s', (_, standbys, changes, awaited) => {
-    const company = {others: ['b'], awaited: ['b'], out: [], alone: false, ...changes};
-    expect(toAwait(look({standbys, position}), company)).toEqual(awaited);
+  const on = (node: string, changes: Partial<Standby> = {}): Standby => ({
+    node,
+    streams: true,
+    isAwaited: true,
+    position,
+    ...changes,
+  });
+  const far = on('b', {position: 0});
+  const silent = {living: [c]};
+  test.each<[string, Standby[], Partial<Company>, string]>([
+    ['go on without a lost standby', [], {}, ''],
+    ['keep waiting for one that streams', [far], {}, '1 ("b")'],
+    ['go on when it is off, whatever its connection says', [on('b')], {out: [b]}, ''],
+    ['wait again when it is near', [on('b')], {awaited: []}, '1 ("b")'],
+    ['do not wait while it is far behind', [far], {awaited: []}, ''],
+    ['keep waiting for a silent node that confirms', [on('b')], silent, '1 ("b")'],
+    ['go on if it confirms nothing', [on('b', {position: position - 1})], silent, ''],
+    ['prefer a node that is heard', [on('b'), on('c')], silent, '1 ("c")'],
+    ['wait for one of two', [on('b'), on('c')], {}, 'ANY 1 ("b", "c")'],
+    ['wait for two of three', [on('b'), on('c'), on('d')], {}, 'ANY 2 ("b", "c", "d")'],
+    ['wait for all, if they must', [on('b'), on('c')], {needsAll: true}, '2 ("b", "c")'],
+    ['never wait for a far one', [on('b'), on('c')], {others: [b]}, '1 ("b")'],
+  ])('%s', (_, standbys, changes, names) => {
+    const all = [b, c, d];
+    const company = {others: all, awaited: [b], living: all, out: [], needsAll: false};
+    const primary = look({standbys, position});
+    expect(namesOf(toAwait(primary, {...company, earlier: position, ...changes}))).toBe(names);
   });
 
   test.each<[Partial<Look>, boolean]>([
     [{}, true],
     [{names: ''}, false],
     [{commitLevel: 'remote_write'}, false],
-    [{standbys: [{...standby, isAwaited: false}]}, false],
-    [{standbys: [{...standby, position: position - 1}]}, false],
-  ])('are on the standby with %j: %s', (changes, isSo) => {
-    expect(
-      isCovered(look({names: '1 ("b")', standbys: [standby], ...changes}), ['b'], position),
-    ).toBe(isSo);
+    [{standbys: [on('b'), on('c', {isAwaited: false})]}, false],
+    [{standbys: [on('b'), on('c', {position: position - 1})]}, false],
+  ])('are on two standbys of three with %j: %s', (changes, isSo) => {
+    const awaited = {copies: [b, c, d], acks: 2};
+    const primary = look({names: namesOf(awaited), standbys: [on('b'), on('c')], ...changes});
+    expect(isCovered(primary, awaited, position)).toBe(isSo);
   });
 });
 

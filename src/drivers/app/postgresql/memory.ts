@@ -1,13 +1,11 @@
 /** What the daemon knows about one database between two calls. A new daemon finds it out again. */
 
+import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Mending} from './rules/following.ts';
-import type {Proof} from './rules/promotion.ts';
 
 export class Memory {
   /** The words before a command that make it run as the user of the database. */
   wrapper: readonly string[] | null = null;
-  /** Never saved: a node that was away has not heard what was written meanwhile. */
-  proof: Proof | null = null;
   /** While a start or a stop runs, probes change nothing. */
   actions = 0;
   /** True from the order to promote until its success, or the end of the server. */
@@ -52,5 +50,8 @@ interface Run {
   checkpoint?: Promise<boolean>;
   barrier?: Promise<boolean> | null;
   hasAskedToMove?: boolean;
-  isShared?: boolean;
+  /** See rules/waiting.ts. */
+  shown?: Quorum;
+  told?: Quorum;
+  position?: number;
 }

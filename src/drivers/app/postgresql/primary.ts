@@ -1,18 +1,20 @@
 /**
- * The probe of the primary. It also sets for which standbys commits wait, and tells the engine
- * whether they have all of them: see ownership/copies.ts.
+ * The probe of the primary. It also sets for which standbys commits wait, and reports which of them
+ * have all commits: see rules/waiting.ts.
  */
 
+import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
+import {isAcross} from '../../../config/times/sites.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
 import {fullDisk, hasFile, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {noteProof, seemsStandby} from './promote.ts';
+import {seemsStandby} from './promote.ts';
 import {dropIdleSlots, keepRole} from './replication.ts';
-import {standbyOf, type Look} from './rules/look.ts';
+import {standbyOf, streamsTo, type Look} from './rules/look.ts';
 import {markFile, markText, newcomer, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
-import {isCovered, overridden, toAwait} from './rules/waiting.ts';
+import {isCovered, nobody, overridden, stepToward, toAwait} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
@@ -41,13 +43,13 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (!here.isOurs || own.mark === null) {
     // Nothing says that its commits wait.
     await changeMark(server, own, {isAlone: true});
-    return {...answer('up', 'this copy writes, but ha has not promoted it'), behind: true};
+    return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
   }
   const full = await fullDisk(server, own.segmentBytes);
   if (!isOwner || memory.actions > 0 || run.isLeading === true)
     return answer('up', 'this copy writes');
-  noteProof(server, own, own.mark.epoch);
-  if (full !== null && run.isShared === true && run.hasAskedToMove !== true) {
+  const hasHeir = (): boolean => (run.told?.acks ?? 0) > 0;
+  if (full !== null && hasHeir() && run.hasAskedToMove !== true) {
     // The standbys lose their connection if it crashes now. They must not count as behind for that.
     run.hasAskedToMove = true;
     if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
@@ -57,8 +59,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const found = await lead(leading, here, own)
     .catch(asTrouble)
     .finally(() => (run.isLeading = false));
-  if (full !== null && run.isShared === true) return {...unfit(full), shared: true};
-  const word = run.isShared === true ? ({shared: true} as const) : ({behind: true} as const);
+  const word = {quorum: run.told ?? nobody};
+  if (full !== null && hasHeir()) return {...unfit(full), ...word};
   if (found instanceof Trouble)
     return {...answer('up', found.message, found.code), ...word, impaired: true};
   return {...answer('up', full ?? found), ...word, ...(full !== null && {impaired: true})};
@@ -72,24 +74,24 @@ const unfit = (detail: string): ProbeOutcome => ({
 async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
   const {others, context} = server;
   const {run} = server.memory;
-  const out = context.roles?.out ?? [];
   const before = awaitedIn(readSettings(server));
-  const awaited = toAwait(first, {others, awaited: before, out, alone: context.alone === true});
-  if (!isCovered(first, before) || !before.some((one) => awaited.includes(one))) {
-    run.isShared = false;
-    run.barrier = null;
-  }
+  const wanted = wantedBy(server, first, before);
+  const isHeeded = overridden(first, before) === null;
+  const shown = isHeeded ? (run.shown ?? recorded(server, before)) : nobody;
+  const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
+  Object.assign(run, known, {position: first.position});
+  if (!isHeeded || before.acks === 0) run.barrier = null;
   // The mark is on disk BEFORE a commit is confirmed that no other copy has.
-  if (awaited.length === 0 || overridden(first, before) !== null)
-    await changeMark(server, first, {isAlone: true});
+  if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
-  const dead = out.filter((node) => standbyOf(first, node) !== undefined);
+  const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   const own = first.names === namesOf(awaited) ? first : await server.look(here);
-  if (isCovered(own, awaited)) await share(server, here, own, awaited);
+  const isServed = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
+  if (isServed) await share(server, here, own, awaited);
   // A rewind needs it. While commits wait, it would delay the setting that frees them.
-  else if (awaited.length === 0 && own.checkpointTimeline !== own.timeline)
-    run.checkpoint ??= checkpoint(server, here);
+  if ((isServed || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
+    run.checkpoint ??= run.barrier ?? checkpoint(server, here);
   await keepRole(server, here, own);
   await dropIdleSlots(server, here, own);
   const setting = overridden(own, awaited);
@@ -99,9 +101,32 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
       `${setting} is not as ha needs it: reset it, and reload PostgreSQL`,
     );
   }
-  return awaited.length === 0
-    ? 'this copy writes alone'
-    : `each commit goes to ${awaited.join(', ')}`;
+  const {copies, acks} = awaited;
+  const some = acks < copies.length ? `${acks} of ` : '';
+  return acks === 0 ? 'this copy writes alone' : `each commit goes to ${some}${copies.join(', ')}`;
+}
+
+function wantedBy(server: Server, own: Look, awaited: Quorum): Quorum {
+  const {service, roles} = server.context;
+  // peer 0.3: it takes over only if each standby has each commit.
+  const isMixed = roles?.isMixed === true;
+  const others = server.others.filter((node) => isMixed || server.mayAwait(node));
+  return toAwait(own, {
+    others,
+    awaited: awaited.copies,
+    living: roles?.living ?? [],
+    out: roles?.out ?? [],
+    earlier: server.memory.run.position ?? 0,
+    // A takeover must not depend on an answer from the other site.
+    needsAll: isMixed || others.some((node) => isAcross(service, server.node, node)),
+  });
+}
+
+/** A new daemon, or a new primary, begins with what the record says. */
+function recorded({context, node}: Server, awaited: Quorum): Quorum {
+  const record = context.roles?.record;
+  if (record?.writer !== node || !implies(awaited, record)) return nobody;
+  return {copies: record.copies, acks: record.acks};
 }
 
 /** The connection of a node without power would hold its slot, and delay a stop. */
@@ -110,22 +135,12 @@ function disconnect(node: string): string {
     where application_name = '${node}'`;
 }
 
-/**
- * It is the checkpointer that makes commits wait, once it has read the settings. So the standbys
- * have all commits if they have what was written until the end of a later checkpoint.
- */
-async function share(
-  server: Server,
-  here: Postmaster,
-  own: Look,
-  awaited: readonly string[],
-): Promise<void> {
+/** The standbys have all commits if they have what was written until commits waited for them. */
+async function share(server: Server, here: Postmaster, own: Look, awaited: Quorum): Promise<void> {
   const {run} = server.memory;
-  if (run.isShared !== true) {
-    run.barrier ??= checkpoint(server, here);
-    const isPassed = await Deadline.in(soonMs).race(run.barrier, null);
-    if (isPassed === false) run.barrier = null;
-    if (isPassed !== true) return;
+  const shown = run.shown ?? nobody;
+  if (!implies(shown, awaited)) {
+    if (shown.acks === 0 && !(await passBarrier(server, here))) return;
     let end: number | undefined;
     const hasAll = await server.until(soonMs, async () => {
       const now = await server.look(here);
@@ -133,11 +148,18 @@ async function share(
     });
     if (!hasAll) return;
   }
-  await changeMark(server, own, {
-    isAlone: false,
-    ...(awaited.length === server.others.length && {isForced: false}),
-  });
-  run.isShared = true;
+  const allFollow = server.others.every((node) => streamsTo(own, node));
+  await changeMark(server, own, {isAlone: false, ...(allFollow && {isForced: false})});
+  run.shown = run.told = awaited;
+}
+
+/** It is the checkpointer that makes commits wait at all, once it has read the settings. */
+async function passBarrier(server: Server, here: Postmaster): Promise<boolean> {
+  const {run} = server.memory;
+  run.barrier ??= checkpoint(server, here);
+  const isPassed = await Deadline.in(soonMs).race(run.barrier, null);
+  if (isPassed === false) run.barrier = null;
+  return isPassed === true;
 }
 
 function checkpoint(server: Server, here: Postmaster): Promise<boolean> {

@@ -1,10 +1,11 @@
 /** Makes a standby the primary, and ends a primary. Clients wait for each step of these. */
 
+import {allOf} from '../../../base/common/copy-record.ts';
+import {candidateOf} from './candidate.ts';
 import {hasFile, isNewcomer, signalStandby, writeMark, writeSettings} from './files.ts';
 import {findPostmaster, halt, launch, reload, running, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
-import type {Look} from './rules/look.ts';
-import {doubtAbout, isFirstStart, type Candidate} from './rules/promotion.ts';
+import {doubtAbout} from './rules/promotion.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 
@@ -13,40 +14,6 @@ const untilPromoted =
   'do $$ begin while pg_is_in_recovery() loop perform pg_sleep(0.005); end loop; end $$';
 /** How long a checkpoint may delay a stop. */
 const checkpointMs = 10_000;
-
-export async function candidateOf(server: Server, here: Postmaster): Promise<Candidate> {
-  const {node, context, memory, lastRun} = server;
-  const living = (context.roles?.living ?? []).filter((one) => one !== node);
-  const answers = living.map(async (name) => {
-    const look = await server.look(name).catch(asTrouble);
-    return look instanceof Trouble ? [] : [[name, look] as const];
-  });
-  const [own, ...others] = await Promise.all([server.look(here), ...answers]);
-  return {
-    node,
-    nodes: context.service.nodes,
-    living,
-    epoch: context.epoch,
-    own,
-    others: new Map(others.flat()),
-    proof: memory.proof,
-    lastRun,
-    lapses: context.roles?.lapses ?? 0,
-  };
-}
-
-export function noteProof(
-  {memory, lastRun, context}: Server,
-  {system, applied}: Look,
-  epoch: number,
-): void {
-  memory.proof = {
-    system,
-    applied,
-    epoch: Math.max(epoch, lastRun?.epoch ?? 0),
-    lapses: context.roles?.lapses ?? 0,
-  };
-}
 
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
@@ -60,16 +27,16 @@ export async function promote(server: Server): Promise<string> {
     throw new Trouble(doubt.code, doubt.detail);
   }
   const gone: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
-  const awaited = isFirstStart(candidate) ? [] : server.others.filter((one) => !gone.includes(one));
+  // A restart in place may come while the record changes. The next probe relaxes this.
+  const awaited = context.record ?? allOf(server.others);
   const epoch = Math.max(1, context.epoch);
   server.isTouched = true;
   await writeMark(server, {
     epoch,
     timeline: own.mark?.timeline || own.timeline + 1,
-    isAlone: awaited.length === 0 || own.mark?.isAlone === true,
+    isAlone: awaited.acks === 0 || own.mark?.isAlone === true,
     isForced: context.forced === true || own.mark?.isForced === true,
   });
-  noteProof(server, own, epoch);
   writeSettings(server, {awaited, isPromoting: true});
   reload(here);
   memory.isPromoting = true;

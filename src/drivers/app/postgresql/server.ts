@@ -5,8 +5,10 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
+import {nodeName, type NodeName} from '../../../base/common/ids.ts';
 import {printable} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
+import {isAcross} from '../../../config/times/sites.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, type Call, type DriverHost} from '../../kit/call.ts';
 import {codeOf, sentence} from '../../kit/outcome.ts';
@@ -58,10 +60,9 @@ export class Server implements Site {
   readonly resource: PostgresqlResource;
   readonly context: ActContext;
   readonly memory: Memory;
-  readonly node: string;
-  readonly others: readonly string[];
+  readonly node: NodeName;
+  readonly others: readonly NodeName[];
   readonly folder: string;
-  /** As it was BEFORE any look, so that a proof is never dated later than its facts. */
   readonly lastRun: LastRun | null;
   /** True once the action may have changed the data or the server. */
   isTouched = false;
@@ -71,7 +72,7 @@ export class Server implements Site {
     this.resource = resource;
     this.context = context;
     this.memory = memory;
-    this.node = host.node;
+    this.node = nodeName(host.node);
     this.others = context.service.nodes.filter((node) => node !== host.node);
     this.lastRun = host.lastRun?.((context.service.current ?? context.service).name) ?? null;
     // Not in the run directory of ha: that is closed to other users, and ends with the daemon.
@@ -83,9 +84,14 @@ export class Server implements Site {
   }
 
   /** The other node that is the primary, or is becoming it. */
-  get leader(): string | null {
+  get leader(): NodeName | null {
     const node = this.context.roles?.primary ?? this.context.roles?.promoting ?? null;
     return node === this.node ? null : node;
+  }
+
+  /** False if the commits of one node never wait for the other. */
+  mayAwait(other: NodeName): boolean {
+    return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
   }
 
   /** For work that goes on after this call. The next start or stop cancels it. */

@@ -1,23 +1,25 @@
 /** Lets a standby follow the primary, and finds out whether it could take its place. */
 
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
-import {nodeName} from '../../../base/common/ids.ts';
+import {allOf, isComplete} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
-import {fullDisk, passPassword, removeMark, writeSettings} from './files.ts';
+import {candidateOf} from './candidate.ts';
+import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {candidateOf, noteProof} from './promote.ts';
 import {dropIdleSlots, prepareSlots, renewSlots} from './replication.ts';
 import {mendingFor, type Mending} from './rules/following.ts';
-import {isInStep, standbyOf, strangeness, type Look} from './rules/look.ts';
-import {doubtAbout} from './rules/promotion.ts';
-import {slotOf} from './rules/settings.ts';
+import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
+import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
+import {connectionTo, slotOf} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 
 /** How long a check waits for a promotion, a connection or the last bytes. */
 const soonMs = 1_000;
+/** How long a primary may need to come back as a standby. */
+const returnsMs = 15_000;
 /** A copy that reaches the primary, and gets nothing for so long, is damaged. */
 const stuckMs = 60_000;
 
@@ -44,12 +46,12 @@ async function follow(server: Server, here: Postmaster, own: Look): Promise<void
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
-  const isNew = writeSettings(server, {awaited: server.others, follows: leader});
+  const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader});
   if (isNew || !own.receives) reload(here);
   await measure(
     server,
     own,
-    isNew ? await lookUntil(server, (one) => standbyOf(one, node)?.streams === true) : primary,
+    isNew ? await lookUntil(server, (one) => streamsTo(one, node)) : primary,
   );
   await prepareSlots(server, here, own, primary);
   await dropIdleSlots(server, here, own);
@@ -70,18 +72,18 @@ function whenStuck({memory: {run}}: Server, own: Look, primary: Look): Mending |
   return {way: 'fetch', why: 'this copy reaches the primary, but does not catch up'};
 }
 
-/** Notes the lag. Returns true, and notes the proof, if this copy has all commits. */
+/** Notes the lag. Returns true if this copy keeps up, and is awaited if it may be. */
 async function measure(server: Server, own: Look, primary: Look): Promise<boolean> {
   const {memory, node} = server;
+  const isAwaitable = server.mayAwait(server.leader!);
+  const follows = (look: Look, position = 0): boolean =>
+    isAwaitable ? isInStep(look, node, position) : streamsTo(look, node, position);
   // The primary goes on writing, so a later look must show what it had at this one.
-  const hasAll = (look: Look): boolean => look.writes && isInStep(look, node, primary.position);
-  const isWhole =
-    hasAll(primary) || (isInStep(primary, node) && hasAll(await lookUntil(server, hasAll)));
+  const hasAll = (look: Look): boolean => look.writes && follows(look, primary.position);
+  const isWhole = hasAll(primary) || (follows(primary) && hasAll(await lookUntil(server, hasAll)));
   server.heedCancel();
   const position = standbyOf(primary, node)?.position ?? own.position;
   memory.run.lagBytes = isWhole ? 0 : Math.max(0, primary.position - position);
-  if (isWhole) noteProof(server, own, primary.mark?.epoch ?? 0);
-  else if (!primary.names.includes(`"${node}"`)) memory.proof = null;
   return isWhole;
 }
 
@@ -93,10 +95,35 @@ export async function readiness(server: Server): Promise<Readiness> {
   }
   if (!here.isOurs) return {...notReady(foreignText), bars: true};
   if (server.leader !== null) return besidePrimary(server.apart(server.restMs), here);
-  const candidate = await candidateOf(server, here);
-  const doubt = candidate.own.writes ? null : doubtAbout(candidate);
-  if (doubt !== null) return {...notReady(doubt.detail), bars: true};
-  return (await unfitness(server, candidate.own)) ?? ready('its copy has all commits');
+  const candidate = await compared(server, here);
+  const {own, record} = candidate;
+  const doubt = own.writes ? null : doubtAbout(candidate);
+  const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
+  // Without a record, a node of release 0.3 may be the one to promote, and that has no score.
+  const score = record !== undefined && !grows && {score: scoreOf(candidate)};
+  if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...score};
+  const found = grows ? unknown('its copy may still get WAL') : ready('its copy has all commits');
+  return {...((await unfitness(server, own)) ?? found), ...score};
+}
+
+/** In a move to the other site, only the former primary may be able to show that nothing is lost. */
+async function compared(server: Server, here: Postmaster): Promise<Candidate> {
+  let candidate: Candidate | undefined;
+  await server.until(Math.min(returnsMs, server.restMs / 2), async () => {
+    candidate = await candidateOf(server, here);
+    const writer = candidate.record?.writer;
+    if (writer === undefined || server.mayAwait(writer)) return true;
+    return !server.context.roles?.living.includes(writer) || doubtAbout(candidate) === null;
+  });
+  return candidate!;
+}
+
+/** A writer that is only unheard goes on, and may commit with another standby than this one. */
+function mayStillGrow(server: Server, {node, own, others, record}: Candidate): boolean {
+  if (record === undefined || isComplete(record, node) || !own.receives) return false;
+  const {writer} = record;
+  if (others.has(writer) || server.context.roles?.out.includes(writer) === true) return false;
+  return readSettings(server).includes(connectionTo(server, writer));
 }
 
 async function unfitness(server: Server, own: Look): Promise<Readiness | null> {
@@ -126,10 +153,12 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   const unfit = await unfitness(server, own);
   if (unfit !== null) return unfit;
   const bytes = isWhole ? 0 : (server.memory.run.lagBytes ?? 0);
-  const copy = {writer: nodeName(leader), isWhole: true, lacks: {bytes}};
+  const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
     return copyReadiness(copy, 'cut', {why: 'see the log of PostgreSQL'});
   }
+  if (isWhole && !server.mayAwait(leader))
+    return {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
   if (isWhole || bytes > 0) return copyReadiness(copy, 'flowing');
   return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
 }

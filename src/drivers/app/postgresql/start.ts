@@ -4,6 +4,7 @@
  */
 
 import {dirname} from 'node:path';
+import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, askLeader} from './admit.ts';
 import {
   hasFile,
@@ -35,7 +36,7 @@ export async function startInstance(server: Server): Promise<string> {
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
   // It follows nobody before its history has been compared with that of the primary.
-  writeSettings(server, {awaited: server.others});
+  writeSettings(server, {awaited: allOf(server.others)});
   await launch(server);
   const known = server.memory.mending;
   server.memory.mending = null;
@@ -53,7 +54,6 @@ async function compare(server: Server): Promise<Mending | null> {
 
 async function mend(server: Server, leader: string, {way, why}: Mending): Promise<string> {
   server.context.log(why);
-  server.memory.proof = null;
   if (way === 'rewind') {
     await awaitCheckpoint(server);
     const left = await rewind(server, leader).catch(asTrouble);
@@ -93,7 +93,6 @@ async function rewind(server: Server, leader: string): Promise<Mending | null> {
 async function fetchCopy(server: Server, leader: string, aside: string): Promise<string> {
   const {data} = server.resource;
   const fresh = `${data}.new`;
-  server.memory.proof = null;
   server.memory.mending = null;
   await halt(server);
   await server.run(['rm', '-rf', fresh], logged);
@@ -114,7 +113,7 @@ async function takeIntoUse(server: Server, copy: string, leader: string): Promis
   // The mark of the primary has come with its data.
   await removeMark(server, copy);
   await move(server, copy, server.resource.data);
-  writeSettings(server, {awaited: server.others, follows: leader});
+  writeSettings(server, {awaited: allOf(server.others), follows: leader});
   await launch(server);
 }
 

@@ -32,6 +32,10 @@ const keys = {
         : mustBe('slot_limit', 'at least 1m', `${Number(size) || size}`),
     scoped: true,
   }),
+  await_other_site: key.boolean(
+    'Yes: each commit waits for all standbys, also between `nodes` and `drpnodes`.',
+    {otherwise: 'yes only if `nodes` has one node'},
+  ),
   programs: key.path('The folder with `pg_ctl` and `psql`.', {
     otherwise: 'follows from `data`',
     scoped: true,
@@ -60,10 +64,12 @@ interface Layout {
 
 export type PostgresqlResource = Resource<
   'app.postgresql',
-  Omit<typeof keys, 'address' | 'slot_limit'>
+  Omit<typeof keys, 'address' | 'slot_limit' | 'await_other_site'>
 > &
   Layout & {
     readonly slotLimit: number;
+    /** Set if commits wait only for the standbys at the site of the primary. */
+    readonly staysOnSite?: true;
     /** The address of each node of the service. */
     readonly addresses: ReadonlyMap<string, string>;
   };
@@ -76,7 +82,8 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   type: 'app.postgresql',
   holdsData: true,
   keys,
-  read({address: _address, ...settings}, {values, nodes, base, refuse}) {
+  read({address: _address, awaitOtherSite, ...settings}, reading) {
+    const {values, nodes, drpnodes = [], base, refuse} = reading;
     const data = settings.data.replace(/\/+$/, '');
     // pg_ctl passes it through a shell, and copies are made beside it.
     if (!/^(?:\/[\w+@-][\w.+@-]*){2,}$/.test(data)) {
@@ -100,8 +107,11 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
     const isTimed = values.has('start_timeout') || values.has('timeout');
+    // The only copy of a single node stays whole, unless the file says otherwise.
+    const awaitsAll = awaitOtherSite ?? nodes.length - drpnodes.length === 1;
     return {
       ...settings,
+      ...(drpnodes.length > 0 && !awaitsAll && {staysOnSite: true as const}),
       data,
       programs,
       configFile: settings.configFile ?? layout.configFile ?? `${data}/postgresql.conf`,

@@ -22,6 +22,11 @@ export function mendingFor(own: Look, primary: Look): Mending | null {
   return {way: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
 }
 
+/** True if `other` has all WAL that `own` has replayed. */
+export function isPrefix(own: Look, other: Look): boolean {
+  return !hasOwnTimeline(own, other) && !isPastFork(own, other);
+}
+
 /**
  * Two copies that are promoted one after the other may give their timelines the same number.
  * Neither PostgreSQL nor pg_rewind can then tell that they differ.

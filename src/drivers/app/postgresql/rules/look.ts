@@ -27,6 +27,8 @@ export interface Look extends Identity {
   readonly mark: Mark | null;
   /** True if it has replayed its own WAL, and has asked for more. */
   readonly hasAsked: boolean;
+  /** True if it has replayed its own WAL, so that `position` is all that it has. */
+  readonly isSettled: boolean;
   readonly receives: boolean;
   readonly isPaused: boolean;
   readonly standbys: readonly Standby[];
@@ -76,10 +78,12 @@ export function lookCommands(role: string | null): readonly string[] {
     'segmentBytes', pg_size_bytes(current_setting('wal_segment_size')),
     'mark', ${fileText(`'${markFile}'`)},
     'hasAsked', pg_last_wal_receive_lsn() is not null,
+    'isSettled', pg_last_wal_receive_lsn() is not null or exists(select from pg_stat_activity
+      where backend_type = 'startup' and wait_event = 'RecoveryRetrieveRetryInterval'),
     'receives', exists(select from pg_stat_wal_receiver where status = 'streaming'),
     'isPaused', case when reads then pg_is_wal_replay_paused() else false end,
     'standbys', array(select jsonb_build_object('node', application_name,
-      'streams', state = 'streaming', 'isAwaited', sync_state = 'sync',
+      'streams', state = 'streaming', 'isAwaited', sync_state in ('sync', 'quorum'),
       'position', least(sent_lsn, flush_lsn) - '0/0')
       from pg_stat_replication where flush_lsn is not null),
     'slots', (select coalesce(jsonb_object_agg(slot_name,
@@ -137,10 +141,15 @@ export function standbyOf({standbys}: Look, node: string): Standby | undefined {
   return standbys.find((one) => one.node === node);
 }
 
-/** True if commits wait for the node, and it has all that was written up to `position`. */
-export function isInStep(primary: Look, node: string, position = 0): boolean {
+/** True if the node gets the WAL, and has all that was written up to `position`. */
+export function streamsTo(primary: Look, node: string, position = 0): boolean {
   const one = standbyOf(primary, node);
-  return one !== undefined && one.streams && one.isAwaited && one.position >= position;
+  return one !== undefined && one.streams && one.position >= position;
+}
+
+/** True if commits wait for it too. */
+export function isInStep(primary: Look, node: string, position = 0): boolean {
+  return streamsTo(primary, node, position) && standbyOf(primary, node)!.isAwaited;
 }
 
 /** Says how the local copy differs from that of `node`. Null if both are the same database. */

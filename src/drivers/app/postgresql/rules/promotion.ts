@@ -1,31 +1,22 @@
 /**
- * Decides whether a copy has every confirmed commit. The engine knows if a copy has fallen behind
- * while this daemon ran (ownership/copies.ts). So it is left to show that the copy was complete at
- * some time since the daemon began.
+ * Compares the WAL of the copies while there is no primary. The record says which of them count
+ * (base/common/copy-record.ts). A position says something only beside the same history.
  */
 
-import type {LastRun} from '../../../../base/common/copy-readiness.ts';
+import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
+import type {NodeName} from '../../../../base/common/ids.ts';
+import {isPrefix} from './following.ts';
 import {strangeness, type Look} from './look.ts';
 
-/** The copy was the primary, or was in step with it. */
-export interface Proof extends Pick<Look, 'system' | 'applied'> {
-  readonly epoch: number;
-  readonly lapses: number;
-}
-
 export interface Candidate {
-  readonly node: string;
-  readonly nodes: readonly string[];
-  readonly living: readonly string[];
-  /** That of the start. 0 in a check of readiness. */
-  readonly epoch: number;
+  readonly node: NodeName;
+  readonly nodes: readonly NodeName[];
   readonly own: Look;
   /** The other servers that answer. */
-  readonly others: ReadonlyMap<string, Look>;
-  readonly proof: Proof | null;
-  readonly lastRun: Pick<LastRun, 'node' | 'epoch'> | null;
-  /** See `Roles`. */
-  readonly lapses: number;
+  readonly others: ReadonlyMap<NodeName, Look>;
+  readonly record: CopyRecord | undefined;
+  /** False if no node knows of a start of the service. */
+  readonly hasRun: boolean;
 }
 
 export interface Doubt {
@@ -36,18 +27,13 @@ export interface Doubt {
 
 /** Null if the copy may be promoted. */
 export function doubtAbout(candidate: Candidate): Doubt | null {
-  const {node, nodes, own, others} = candidate;
+  const {own, others, record} = candidate;
   for (const [name, other] of others) {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
     const strange = strangeness(own, other, name);
     if (strange !== null) return {code: 'mismatch', detail: `this copy ${strange}`};
   }
-  if (holds(candidate) || isFirstStart(candidate)) return null;
-  const ahead = nodes.filter((name) => {
-    const other = others.get(name);
-    if (other !== undefined) return !wroteAfter(own, other);
-    return name !== node && !wasLeftBehind(candidate, name);
-  });
+  const ahead = record === undefined ? unrecorded(candidate) : unmatched(candidate, record);
   if (ahead.length === 0) return null;
   const named = ahead.map((name) =>
     others.has(name) ? name : `${name}, whose PostgreSQL does not answer`,
@@ -55,39 +41,78 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
   return {code: 'outdated', detail: `this copy may lack commits of ${named.join(', and of ')}`};
 }
 
-function holds({node, nodes, own, others, proof, lastRun, lapses}: Candidate): boolean {
-  // The data directory may have been replaced, as by a backup.
-  if (proof === null || proof.system !== own.system || own.position < proof.applied) return false;
-  if (lastRun !== null && lastRun.node !== node && lastRun.epoch > proof.epoch) return false;
-  // The primary tells all nodes the same. Among several standbys, "complete" may mean another one.
-  if (nodes.length > 2 && proof.lapses !== lapses) return false;
-  return [...others.values()].every(
-    ({mark}) => mark?.isAlone !== true || mark.epoch <= proof.epoch,
-  );
+/** The nodes that may have confirmed commits which this copy lacks. */
+function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
+  const {node, own, others} = candidate;
+  const {writer, copies} = record;
+  const source = sourceFor(candidate);
+  if (source !== undefined) return [source];
+  if (node === writer) return [...others.keys()].filter((name) => isCut(own, others.get(name)!));
+  const isPassed = (name: NodeName): boolean => {
+    const other = others.get(name);
+    if (other?.isSettled !== true || isFormer(record, node, own)) return name === node;
+    // A copy that has not followed the writer yet has nothing of its timeline.
+    if (copies.includes(node) && other.timeline < own.timeline) return true;
+    return other.position <= own.position && isPrefix(other, own);
+  };
+  // peer 0.3: it does not tell for which of several standbys it waits.
+  const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
+  if (isPassed(writer) || isCoveredBy({copies, acks}, copies.filter(isPassed))) return [];
+  return [writer, ...copies].filter((name) => !isPassed(name));
 }
 
-/** The other nodes have no copy yet that could answer. */
-export function isFirstStart({node, nodes, own, others, lastRun}: Candidate): boolean {
-  return own.mark?.epoch === 0 && node === nodes[0] && lastRun === null && others.size === 0;
+/** True if a standby has replayed more of the WAL of this writer than it has, as after a restore. */
+function isCut(own: Look, other: Look): boolean {
+  // Its promotion was cut short. It was complete then, so what the other has more is unconfirmed.
+  if ((own.mark?.timeline ?? 0) > own.timeline) return false;
+  return other.mark === null && other.applied > own.position && isPrefix(own, other);
+}
+
+/** It has written before the writer, and has not followed it. Its timeline may be a twin. */
+function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Look): boolean {
+  return node !== writer && mark !== null;
 }
 
 /**
- * A node may have no data that can start, as after a power cut during a rewind. If this copy wrote
- * alone, only force can have promoted that node since, and its daemon would tell a later epoch.
+ * The furthest copy of the record that continues the WAL of this one. A standby fetches the rest
+ * from it, so that any of them can take over. A copy that has written keeps its WAL as it is.
  */
-function wasLeftBehind(
-  {node, own: {mark}, living, epoch, lastRun}: Candidate,
-  name: string,
-): boolean {
-  if (mark?.isAlone !== true || !living.includes(name) || lastRun?.node !== node) return false;
-  return lastRun.epoch <= mark.epoch && epoch <= mark.epoch + 1;
+export function sourceFor({own, others, record}: Candidate): NodeName | undefined {
+  if (record === undefined || own.mark !== null) return undefined;
+  const further = [record.writer, ...record.copies].filter((name) => {
+    const other = others.get(name);
+    if (other === undefined || other.writes || isFormer(record, name, other)) return false;
+    return other.system === own.system && other.position > own.position && isPrefix(own, other);
+  });
+  const order = (one: Look, other: Look): number =>
+    other.timeline - one.timeline || other.position - one.position;
+  return further.toSorted((one, other) => order(others.get(one)!, others.get(other)!))[0];
+}
+
+/** Its position, without what lies beyond the fork of a later timeline. */
+export function scoreOf({own, others}: Candidate): number {
+  const forks = [...others.values()].flatMap(({history}) =>
+    history.filter(({timeline}) => timeline === own.timeline),
+  );
+  return Math.min(own.position, ...forks.map(({end}) => end));
+}
+
+/** Before the first record, only the last writer is promoted, once it has seen all other copies. */
+function unrecorded(candidate: Candidate): readonly NodeName[] {
+  const {node, nodes, own, others} = candidate;
+  if (isFirstStart(candidate)) return [];
+  return nodes.filter((name) => name !== node && !wroteAfter(own, others.get(name)));
+}
+
+/** The other nodes have no copy yet that could answer. */
+export function isFirstStart({node, nodes, own, others, hasRun}: Candidate): boolean {
+  return own.mark?.epoch === 0 && node === nodes[0] && !hasRun && others.size === 0;
 }
 
 /** Epochs begin anew if all nodes lose their state, so the WAL must not contradict them. */
-function wroteAfter(own: Look, other: Look): boolean {
-  if (own.mark === null) return false;
+function wroteAfter(own: Look, other: Look | undefined): boolean {
+  if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;
-  // Its promotion was cut short. It was complete then, so what the other has more is unconfirmed.
   if (own.mark.timeline > own.timeline) return own.timeline >= other.timeline;
   return own.timeline === other.timeline
     ? own.position >= other.applied

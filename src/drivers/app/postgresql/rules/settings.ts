@@ -1,5 +1,7 @@
 /** The configuration with which the server runs: defaults, the user's file, and what ha decides. */
 
+import type {Quorum} from '../../../../base/common/copy-record.ts';
+import {nodeName} from '../../../../base/common/ids.ts';
 import type {PostgresqlResource} from '../type.ts';
 
 /** A standby needs each of these as high as its primary has it. With its name in pg_controldata. */
@@ -12,8 +14,7 @@ export const sharedLimits = {
 } as const;
 
 export interface Course {
-  /** Each commit waits for all of these nodes. */
-  readonly awaited: readonly string[];
+  readonly awaited: Quorum;
   /** The node whose WAL it fetches. */
   readonly follows?: string;
   /** A standby without a primary may sleep for one interval before it heeds its promotion. */
@@ -64,13 +65,17 @@ export function connectionTo({resource, folder}: Site, node: string): string {
   return `host=${addresses.get(node) ?? node} port=${port} ${login} ${patience}`;
 }
 
-export function namesOf(nodes: readonly string[]): string {
-  return nodes.length === 0 ? '' : `${nodes.length} (${nodes.map((one) => `"${one}"`).join(', ')})`;
+/** Without `ANY` a standby of release 0.3 sees that it is awaited. */
+export function namesOf({copies, acks}: Quorum): string {
+  const list = copies.map((one) => `"${one}"`).join(', ');
+  return acks === 0 ? '' : `${acks < copies.length ? 'ANY ' : ''}${acks} (${list})`;
 }
 
-export function awaitedIn(settings: string): readonly string[] {
-  const [line = ''] = /^synchronous_standby_names = .*/m.exec(settings) ?? [];
-  return [...line.matchAll(/"([^"]+)"/g)].map(([, node]) => node!);
+export function awaitedIn(settings: string): Quorum {
+  const [, acks = 0, list = ''] =
+    /^synchronous_standby_names = '(?:ANY )?(\d+) (.*)/m.exec(settings) ?? [];
+  const copies = [...list.matchAll(/"([^"]+)"/g)].map(([, node]) => nodeName(node!));
+  return {copies, acks: Number(acks)};
 }
 
 /** The name of a slot has only small letters, digits and `_`. */
