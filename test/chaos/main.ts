@@ -16,6 +16,7 @@ import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {builtVersion} from '../upgrade/version.ts';
 import {Hands} from './hands.ts';
 import {playPostgresql} from './postgresql/play.ts';
+import {postgresqlStages} from './postgresql/stages.ts';
 import {cutIfPromised, playRound, settle} from './round.ts';
 import {stages, variants, type ChaosStage} from './stages.ts';
 import {Totals} from './totals.ts';
@@ -30,17 +31,20 @@ const {values} = parseArgs({
     stage: {type: 'string', default: 'disk'},
     from: {type: 'string', default: '1'},
     seeds: {type: 'string', default: '10'},
+    rounds: {type: 'string', default: '100'},
     parallel: {type: 'string', default: '1'},
     old: {type: 'string'},
   },
 });
 const oldProgram = values.old === undefined ? null : join(await builtVersion(values.old), 'bin/ha');
 const totals = new Totals();
-process.exitCode = await main();
+// A watchdog of a machine that is gone would keep the process alive.
+process.exit(await main());
 
 async function main(): Promise<number> {
   const stage = stages.find(({name}) => name === values.stage);
-  const names = [...stages.map(({name}) => name), 'postgresql'];
+  const database = postgresqlStages.find(({name}) => name === values.stage);
+  const names = [...stages, ...postgresqlStages].map(({name}) => name);
   const isKnown = names.includes(values.stage);
   const wrong = isKnown ? clusterObstacle() : `--stage expected one of ${names.join(', ')}`;
   if (wrong !== null) {
@@ -48,9 +52,11 @@ async function main(): Promise<number> {
     return 2;
   }
   const from = Number(values.from);
-  const seeds = Array.from({length: Number(values.seeds)}, (_, index) => from + index).values();
+  // With PostgreSQL a seed is one round.
+  const length = Number(database === undefined ? values.seeds : values.rounds);
+  const seeds = Array.from({length}, (_, index) => from + index).values();
   const players = Array.from({length: Number(values.parallel)}, async () => {
-    if (stage === undefined) await playPostgresql(seeds, totals);
+    if (stage === undefined) await playPostgresql(database!, seeds, totals);
     else for (const seed of seeds) await playSeed(stage, seed);
   });
   await Promise.all(players);

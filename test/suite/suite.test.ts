@@ -5,6 +5,7 @@ import {globSync} from 'node:fs';
 import {basename, dirname, join, relative} from 'node:path';
 import {promisify} from 'node:util';
 import {expect, test} from 'vitest';
+import {postgresqlStages} from '../chaos/postgresql/stages.ts';
 import {stages} from '../chaos/stages.ts';
 import {projectRoot, readFiles} from '../tidy/files.ts';
 import {essential, isFast, isNamed, long} from './fast.ts';
@@ -59,7 +60,8 @@ test('each folder of tests with a program of its own is a suite', () => {
 
 test('each stage of the chaos is played', () => {
   const played = steps.map((step) => /^chaos --stage (\S+)/.exec(step)?.[1]);
-  expect(played).toEqual(expect.arrayContaining(stages.map(({name}) => name)));
+  const names = [...stages, ...postgresqlStages].map(({name}) => name);
+  expect(played).toEqual(expect.arrayContaining(names));
 });
 
 test('the gate runs the checks and all files, within the deadline of its suites', () => {

@@ -24,6 +24,8 @@ export interface Suite {
 /** As in .ci/run. */
 const gateMinutesMax = 85;
 const chaos = (stage: string): string => `chaos --stage ${stage} --seeds 4 --parallel 2`;
+const database = (kind: string, rounds?: number): string =>
+  `chaos --stage postgresql${kind}${rounds === undefined ? '' : ` --rounds ${rounds}`}`;
 
 export const suites: readonly Suite[] = [
   {name: 'fast', command: 'test', minutesMax: gateMinutesMax, steps: ['test']},
@@ -53,7 +55,7 @@ export const suites: readonly Suite[] = [
     name: 'chaos',
     command: 'nightly',
     minutesMax: 180,
-    steps: ['disk', 'etcd', 'fence', 'majority', 'postgresql'].map(chaos),
+    steps: ['disk', 'etcd', 'fence', 'majority'].map(chaos).concat(database('', 20)),
   },
 
   {name: 'packages', command: 'release', minutesMax: 90, steps: ['test:packages']},
@@ -63,6 +65,12 @@ export const suites: readonly Suite[] = [
     command: 'release',
     minutesMax: 90,
     steps: [`chaos --old ${neighbourCommit} --seeds 8 --parallel 2`],
+  },
+  {
+    name: 'postgresql-chaos',
+    command: 'release',
+    minutesMax: 600,
+    steps: ['', '-witness', '-three'].map((kind) => database(kind)),
   },
   {name: 'load', command: 'release', minutesMax: 45, steps: ['test:load 30']},
   {name: 'mutants', command: 'release', minutesMax: 240, steps: ['mutants']},

@@ -2,7 +2,7 @@
 
 import type {Cluster} from '../../cluster/harness/cluster.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {Machine} from '../../recipes/kit/machine.ts';
+import {Machine, type Equip} from '../../recipes/kit/machine.ts';
 import {untilReady} from '../../recipes/kit/ready.ts';
 import {typeBlocks} from '../../recipes/kit/type-blocks.ts';
 import {Clients, psql} from './clients.ts';
@@ -30,13 +30,19 @@ const keepLog = `setsid tail -s 0.2 -n 0 -F /var/log/postgresql/postgresql-15-ma
 /** A power cut loses the cache of the node, never that of the host: no need to flush that. */
 const noFlush = 'mount -o remount,nobarrier /run/vda';
 
+interface SetUpOptions {
+  readonly pauseMs?: number;
+  readonly isMeasured?: boolean;
+  readonly equip?: Equip;
+}
+
 export async function setUp(
   cluster: Cluster,
   blocks: Blocks,
-  {pauseMs = 50, isMeasured = false} = {},
+  {pauseMs = 50, isMeasured = false, equip}: SetUpOptions = {},
 ): Promise<Database> {
   const setup = isMeasured ? [] : [keepLog, noFlush];
-  const machines = await Machine.install(cluster, {}, {setup});
+  const machines = await Machine.install(cluster, {}, {setup, equip});
   // A folder that shows through from the host could not be renamed in one step.
   await machines[0]!.type(`cd ${dataFolder}/..; mv main own; mv own main`);
   await typeBlocks(machines, blocks);

@@ -9,13 +9,14 @@ import {block, cutPower, dataFolder} from './database.ts';
 export interface Aim {
   readonly cluster: Cluster;
   readonly one: Machine;
-  readonly other: Machine;
+  readonly others: readonly Machine[];
   readonly chance: Chance;
 }
 
 interface Fault {
   readonly name: string;
   readonly weight: number;
+  readonly needsWitness?: true;
   readonly begin: (aim: Aim) => Promise<unknown>;
 }
 
@@ -29,22 +30,38 @@ const order = ({node}: Machine, ...words: readonly string[]): Promise<unknown> =
 const faults: readonly Fault[] = [
   {name: 'power cut', weight: 3, begin: ({cluster, one}) => cutPower(cluster, one)},
   {
-    name: 'power cut of both nodes',
+    name: 'power cut of all nodes',
     weight: 2,
-    async begin({cluster, one, other, chance}) {
+    async begin({cluster, one, others, chance}) {
       await cutPower(cluster, one);
-      // The other one may have written alone by then.
-      await delay(chance.pick([0, chance.between(0, 4_000)]));
-      await cutPower(cluster, other);
+      for (const other of others) {
+        // It may have written alone by then.
+        await delay(chance.pick([0, chance.between(0, 4_000)]));
+        await cutPower(cluster, other);
+      }
     },
   },
   {
     name: 'partition',
     weight: 2,
-    async begin({cluster: {network}, one, other}) {
-      await network.impair({from: one.name, to: other.name});
-      await network.impair({from: other.name, to: one.name});
+    async begin({cluster: {network}, one, others}) {
+      for (const other of others) {
+        await network.impair({from: one.name, to: other.name});
+        await network.impair({from: other.name, to: one.name});
+      }
     },
+  },
+  {
+    name: 'witness lost',
+    weight: 2,
+    needsWitness: true,
+    begin: ({cluster}) => cluster.network.isolate('witness'),
+  },
+  {
+    name: 'cut off from node and witness',
+    weight: 2,
+    needsWitness: true,
+    begin: ({cluster, one}) => cluster.network.isolate(one.name),
   },
   {
     name: 'heartbeats lost one way',
@@ -75,4 +92,6 @@ const faults: readonly Fault[] = [
 
 const weighted = faults.flatMap((fault) => Array.from({length: fault.weight}, () => fault));
 
-export const drawFault = (chance: Chance): Fault => chance.pick(weighted);
+export function drawFault(chance: Chance, {hasWitness}: {readonly hasWitness: boolean}): Fault {
+  return chance.pick(weighted.filter(({needsWitness}) => hasWitness || needsWitness !== true));
+}

@@ -1,7 +1,7 @@
 /**
  * `npm run chaos -- --stage postgresql`: the recipe under faults by chance. A round has a fault,
- * and often a second one during the takeover or during the repair. Only power, network and daemons
- * are given back: nobody forces or confirms anything.
+ * and a second one during the takeover, after it, or during the repair. Only power, network and
+ * daemons are given back: nobody forces or confirms anything.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -16,25 +16,29 @@ import {askStatus} from '../../cluster/kit/status.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {activeIfReady} from '../../recipes/kit/ready.ts';
 import type {Totals} from '../totals.ts';
-import {equipment, faultsOf, setUp, unblock, type Database} from './database.ts';
+import {faultsOf, unblock, type Database} from './database.ts';
 import {drawFault} from './faults.ts';
-import {hurried, recipeSection} from './set-up.ts';
 import {nowMs} from './sightings.ts';
+import type {PostgresqlStage} from './stages.ts';
 
-const roundsPerSeed = 5;
-/** Longer than a takeover for which the standby has to wait before it fences. */
-const enduredMsMax = 9_000;
 /** A node on which a promotion has failed is not ready until its mark ends. */
 const settleMs = markMs + 120_000;
+/** Written without a sync, to show that a power cut loses such data. */
+const unsynced = '/root/unsynced';
 
 interface Run {
+  readonly stage: PostgresqlStage;
   readonly database: Database;
   readonly totals: Totals;
   readonly say: (text: string) => void;
 }
 
-/** One cluster plays seed after seed. After a finding a new one goes on. */
-export async function playPostgresql(seeds: Iterator<number>, totals: Totals): Promise<void> {
+/** One cluster plays a round for each seed. After a finding a new one goes on. */
+export async function playPostgresql(
+  stage: PostgresqlStage,
+  seeds: Iterator<number>,
+  totals: Totals,
+): Promise<void> {
   let next = seeds.next();
   while (next.done !== true) {
     const said: string[] = [];
@@ -42,14 +46,15 @@ export async function playPostgresql(seeds: Iterator<number>, totals: Totals): P
       said.push(`${next.value}: ${new Date().toISOString().slice(11, 21)} ${text}`);
       process.stdout.write(`${said.at(-1)}\n`);
     };
-    const cluster = await startCluster(equipment);
+    const cluster = await startCluster(stage.options);
     try {
-      const database = await setUp(cluster, hurried(recipeSection('Set up'), '1500ms'));
+      const run = {stage, database: await stage.setUp(cluster), totals, say};
+      let primary = await settle(run);
       for (; next.done !== true; next = seeds.next()) {
-        await playSeed({database, totals, say}, new Chance(next.value));
+        primary = await playSeed(run, primary, new Chance(next.value));
       }
     } catch (error) {
-      const path = join(tmpdir(), `ha-chaos-postgresql-${next.value}.txt`);
+      const path = join(tmpdir(), `ha-chaos-${stage.name}-${next.value}.txt`);
       say(`FOUND: ${String(error)}\nkept in ${path}`);
       writeFileSync(path, [...said, ...logsOf(cluster)].join('\n'));
       totals.failed.push(next.value as number);
@@ -60,60 +65,71 @@ export async function playPostgresql(seeds: Iterator<number>, totals: Totals): P
   }
 }
 
-async function playSeed(run: Run, chance: Chance): Promise<void> {
+/** Returns the primary after the round. */
+async function playSeed(run: Run, former: Machine, chance: Chance): Promise<Machine> {
   const {database, totals, say} = run;
-  const {clients} = database;
-  let primary = await settle(run);
-  for (let round = 0; round < roundsPerSeed; round += 1) {
-    const [beganMs, before, former] = [nowMs(), clients.confirmed, primary];
-    totals.rounds += 1;
-    await playRound(run, primary, chance);
-    primary = await settle(run);
-    const found = await faultsOf(database);
-    if (found.length > 0) throw new Error(found.join('\n'));
-    totals.add('confirmed commits', clients.confirmed - before);
-    totals.add('rounds that ended with another primary', Number(primary !== former));
-    say(`well on ${primary.name}, after a gap of ${clients.gapSince(beganMs).toFixed(0)} ms`);
-  }
+  const {clients, machines} = database;
+  const [beganMs, before] = [nowMs(), clients.confirmed];
+  totals.rounds += 1;
+  const write = `rm -f ${unsynced}; echo data >${unsynced}`;
+  await Promise.all(machines.map(({node}) => node.must(['sh', '-c', write])));
+  await playRound(run, former, chance);
+  const primary = await settle(run);
+  const found = await faultsOf(database);
+  if (found.length > 0) throw new Error(found.join('\n'));
+  const kept = await Promise.all(machines.map(({node}) => node.exec(['test', '-s', unsynced])));
+  totals.add('nodes that lost an unsynced file', kept.filter(({code}) => code === 1).length);
+  totals.add('confirmed commits', clients.confirmed - before);
+  totals.add('rounds that ended with another primary', Number(primary !== former));
+  say(`well on ${primary.name}, after a gap of ${clients.gapSince(beganMs).toFixed(0)} ms`);
+  return primary;
 }
 
 async function playRound(run: Run, primary: Machine, chance: Chance): Promise<void> {
-  const {database} = run;
-  const standby = database.machines.find((one) => one !== primary)!;
-  await strike(run, chance.percent(70) ? primary : standby, chance.fork());
-  const second = chance.pick(['none', 'none', 'at once', 'during the repair']);
-  await (second === 'at once' ? delay(chance.between(200, 2_500)) : endure(database, chance));
-  if (second === 'none') return;
+  const {database, say} = run;
+  const {machines} = database;
+  const standby = chance.pick(machines.filter((one) => one !== primary));
+  const first = chance.percent(70) ? primary : standby;
+  await strike(run, first, chance.fork());
+  const second = chance.pick(['at once', 'later', 'later', 'during the repair']);
+  await (second === 'at once' ? delay(chance.between(200, 2_500)) : endure(run, chance));
   if (second === 'during the repair') {
     await mend(database);
-    run.say('all is mended');
+    say('all is mended');
     await delay(chance.between(0, 3_000));
   }
-  await strike(run, chance.pick([primary, standby]), chance.fork());
-  await endure(database, chance);
+  await strike(run, chance.pick(machines), chance.fork());
+  await endure(run, chance);
+  if (chance.percent(40) || machines.filter(({node}) => !node.isUp).length < 2) return;
+  // It has probably the oldest copy, and no other node can tell it that.
+  say(`${first.name} comes back first`);
+  await mend(database, [first]);
+  await endure(run, chance);
 }
 
 /** Most faults last until commits go on in spite of them. The others end in the middle. */
-async function endure({machines, clients}: Database, chance: Chance): Promise<void> {
-  const endMs = nowMs() + (chance.percent(80) ? enduredMsMax : chance.between(0, 3_000));
+async function endure({stage, database}: Run, chance: Chance): Promise<void> {
+  const {machines, clients} = database;
+  const endMs = nowMs() + (chance.percent(80) ? stage.takeoverMs : chance.between(0, 3_000));
   // Some faults disturb no commit before the dead time, or before the fencing.
   await delay(Math.min(endMs - nowMs() + 1, chance.pick([1_000, 2_500, 6_000])));
   const enough = clients.confirmed + 5;
   const isOver = (): boolean =>
     clients.confirmed > enough || nowMs() > endMs || !machines.some(({node}) => node.isUp);
-  await waitFor('the fault has lasted', isOver);
+  await waitFor('the fault has lasted', isOver, 2 * stage.takeoverMs);
 }
 
 async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
-  const {database, totals, say} = run;
+  const {stage, database, totals, say} = run;
   const {cluster, machines} = database;
   const one = aim.node.isUp ? aim : machines.find(({node}) => node.isUp);
   if (one === undefined) return;
-  const {name, begin} = drawFault(chance);
+  const {name, begin} = drawFault(chance, stage);
   say(`${one.name}: ${name}`);
   one.node.thaw();
+  const others = machines.filter((other) => other !== one && other.node.isUp);
   try {
-    await begin({cluster, one, other: machines.find((other) => other !== one)!, chance});
+    await begin({cluster, one, others, chance});
     totals.add(name, 1);
   } catch (error) {
     // A node that is off, or is fenced meanwhile, can not be hit.
@@ -121,10 +137,10 @@ async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   }
 }
 
-async function mend({cluster, machines}: Database): Promise<void> {
+async function mend({cluster, machines}: Database, which = machines): Promise<void> {
   for (const {node} of machines) node.thaw();
   await cluster.network.heal();
-  const mended = machines.map((machine) =>
+  const mended = which.map((machine) =>
     // A fencing that was on its way may hit the boot.
     waitFor(`${machine.name} is back`, async () => {
       await revive(machine);

@@ -28,6 +28,10 @@ const diskBytes = 8 * 1_024 * 1_024;
 
 const chainOf = (directory: string, station: string): string => join(directory, `path-${station}`);
 
+/** A line of sh that does what `fail` does, for each own path whose name begins with `station-`. */
+export const failOwnPaths = (directory: string, station: string): string =>
+  `for chain in ${chainOf(directory, station)}-*; do : >"$chain/inject"; done`;
+
 /** Makes the image and one device per station. It is removed by the sweep of the run. */
 export async function createDisk(
   directory: string,

@@ -6,10 +6,18 @@
 
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
+import {failOwnPaths} from './disk.ts';
 import type {ClusterNode} from './node.ts';
 
 /** What it knows of its node: the power is what keeps these processes. */
 export type Powered = Pick<ClusterNode, 'name' | 'processesFile'>;
+
+const coldMark = (shared: string): string => join(shared, 'fencing-loses-caches');
+
+/** Otherwise the kernel, which outlives a fenced machine, writes out what that had not synced. */
+export function loseCachesWhenFenced(shared: string): void {
+  writeFileSync(coldMark(shared), '');
+}
 
 /**
  * Writes it into a folder of its own, and returns its path. Each call is a line of `log` beside it,
@@ -26,6 +34,10 @@ runs() { [ -n "$(pids)" ]; }
 [ "$1" = set ] && [ ! -e lie ] && ! runs || echo "$*" >>log
 power() { if [ -e lie ]; then cat lie; elif runs; then echo 1; else echo 0; fi; }
 pull() {
+  if [ -e ${coldMark(shared)} ]; then
+    for pid in $(pids); do kill -STOP "$pid"; done
+    ${failOwnPaths(dirname(shared), node.name)}
+  fi
   for pid in $(pids); do kill -KILL "$pid"; done
   cd ${dirname(procs)}
   if [ -e freezer.state ]; then echo THAWED >freezer.state; else echo 0 >cgroup.freeze; fi

@@ -18,12 +18,16 @@ type OpenDisk = (node: ClusterNode, name: string) => Promise<OwnPath>;
 /** Name below /dev -> size in MiB of a disk that all machines see, or a disk of each machine. */
 export type Disks = Readonly<Record<string, number | OpenDisk>>;
 
+/** Adds hardware to a machine that has just got its power. The result removes it again. */
+export type Equip = (machine: Machine) => Promise<() => void>;
+
 interface Equipment {
   /** Name below /dev -> file of the host with its contents, or how to open it. */
   readonly images: Readonly<Record<string, string | OpenDisk>>;
   readonly setup: readonly string[];
   /** The programs of the host that it lacks. */
   readonly lacked: readonly string[];
+  readonly equip: Equip | undefined;
 }
 
 interface Software {
@@ -31,6 +35,7 @@ interface Software {
   readonly setup?: readonly string[] | undefined;
   /** What is installed on that machine. With `BARE=1` it has no other programs, if there is any. */
   readonly packages?: (name: string) => readonly string[];
+  readonly equip?: Equip | undefined;
 }
 
 const mebibyte = 1_024 * 1_024;
@@ -48,10 +53,14 @@ export class Machine {
   readonly #hosts: string;
   readonly #setup: readonly string[];
   readonly #lacked: readonly string[];
+  readonly #equip: Equip | undefined;
+  #unequip: (() => void) | undefined;
   #paths: OwnPath[] = [];
   #boots = 0;
 
-  private constructor(cluster: Cluster, node: ClusterNode, {images, setup, lacked}: Equipment) {
+  private constructor(cluster: Cluster, node: ClusterNode, equipment: Equipment) {
+    const {images, setup, lacked, equip} = equipment;
+    this.#equip = equip;
     this.node = node;
     this.#images = images;
     this.#setup = setup;
@@ -64,7 +73,7 @@ export class Machine {
   static async install(
     cluster: Cluster,
     disks: Disks,
-    {setup = [], packages}: Software = {},
+    {setup = [], packages, equip}: Software = {},
   ): Promise<readonly Machine[]> {
     const folder = join(cluster.shared, 'disks');
     mkdirSync(folder);
@@ -85,7 +94,7 @@ export class Machine {
       const images = {[ownDisk]: own, ...Object.fromEntries(shared)};
       const names = process.env['BARE'] === '1' ? (packages?.(node.name) ?? []) : [];
       const lacked = names.length === 0 ? [] : await lackedPrograms(names);
-      const machine = new Machine(cluster, node, {images, setup, lacked});
+      const machine = new Machine(cluster, node, {images, setup, lacked, equip});
       await machine.#boot();
       machines.push(machine);
     }
@@ -124,6 +133,7 @@ export class Machine {
 
   /** It boots, and starts what is enabled. */
   async powerOn(): Promise<void> {
+    this.#unequip?.();
     for (const path of this.#paths) await path.close();
     this.#paths = [];
     await this.node.powerOn();
@@ -132,6 +142,7 @@ export class Machine {
 
   async #boot(): Promise<void> {
     this.#boots += 1;
+    this.#unequip = await this.#equip?.(this);
     const makeDisks: string[] = [];
     for (const [index, [name, image]] of Object.entries(this.#images).entries()) {
       const unique = `${this.name}-${this.#boots}-${index}`;

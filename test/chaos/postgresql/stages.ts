@@ -1,0 +1,73 @@
+/** The clusters on which PostgreSQL is put under stress. */
+
+import type {Cluster, ClusterOptions} from '../../cluster/harness/cluster.ts';
+import {loseCachesWhenFenced} from '../../cluster/harness/power-switch.ts';
+import {watchdogPath, WatchdogStandIn} from '../../cluster/harness/reset-line.ts';
+import {Witness, witnessAddress} from '../../cluster/kit/witness.ts';
+import type {Machine} from '../../recipes/kit/machine.ts';
+import {cutPower, equipment, setUp, type Database} from './database.ts';
+import {hurried, recipeSection, replaced, withThirdNode, type Blocks} from './set-up.ts';
+
+export interface PostgresqlStage {
+  readonly name: string;
+  readonly options: ClusterOptions;
+  /** Longer than its slowest takeover. */
+  readonly takeoverMs: number;
+  readonly hasWitness: boolean;
+  readonly setUp: (cluster: Cluster) => Promise<Database>;
+}
+
+const dead = '1500ms';
+const watchdogMs = 3_000;
+
+const fenced = (blocks: () => Blocks) => ({
+  takeoverMs: 9_000,
+  hasWitness: false,
+  setUp(cluster: Cluster): Promise<Database> {
+    loseCachesWhenFenced(cluster.shared);
+    return setUp(cluster, hurried(blocks(), dead));
+  },
+});
+
+export const postgresqlStages: readonly PostgresqlStage[] = [
+  {name: 'postgresql', options: equipment, ...fenced(() => recipeSection('Set up'))},
+  {
+    name: 'postgresql-witness',
+    options: {disk: 'none'},
+    takeoverMs: 18_000,
+    hasWitness: true,
+    setUp: setUpWithWitness,
+  },
+  {
+    name: 'postgresql-three',
+    options: {...equipment, nodes: ['node1', 'node2', 'node3']},
+    ...fenced(() => withThirdNode(recipeSection('Set up'))),
+  },
+];
+
+/** No fence device: each machine has a watchdog, and holds a lease at the witness. */
+async function setUpWithWitness(cluster: Cluster): Promise<Database> {
+  const witness = await Witness.plug(cluster);
+  await witness.setUp('create', witnessAddress);
+  const code = (await witness.must('witness', 'add', 'blue')).trim();
+  const more = `cat >>/etc/ha/cluster.conf <<'END'
+[watchdog]
+device = ${watchdogPath}
+mode = required
+timeout = ${watchdogMs}ms
+assume = external-watchdog
+END
+ha witness use ${code}
+sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf
+`;
+  const timed = hurried(recipeSection('Set up'), dead);
+  const unfenced = replaced(timed, /^\[fence#node\d\]\n(?:.* = .*\n)*/gm, '');
+  const blocks = replaced(unfenced, /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);
+  const equip = async (machine: Machine): Promise<() => void> => {
+    // The machine may have lost its power since the last feed.
+    const reset = (): Promise<void> => cutPower(cluster, machine).catch(() => undefined);
+    const watchdog = await WatchdogStandIn.into(machine.node, watchdogMs, reset);
+    return () => watchdog.close();
+  };
+  return setUp(cluster, blocks, {equip});
+}
