@@ -16,7 +16,7 @@ import {markOf} from './arbiter-right.ts';
 import {no, ours, type Refusal} from './refusal.ts';
 import {slotDoubt} from './slot-trust.ts';
 
-interface Question {
+export interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly copying: Copying;
@@ -90,7 +90,7 @@ function isLiving({node, peers}: Engine, name: NodeName): boolean {
 }
 
 /** Looks for a node that may have made a newer record than this node knows. */
-function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
+export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
   const {engine, service, copying} = question;
   const {record, doubts} = service.replica;
   const {nodes, drpnodes} = service.config;

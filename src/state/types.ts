@@ -43,6 +43,8 @@ export type Command =
        * operator accepts the loss of data.
        */
       readonly force?: boolean;
+      /** For the journal: the loss that the operator was shown. */
+      readonly accepted?: string;
     }
   /**
    * A planned move, carried out by the node that runs the service. If `to` is null, the service

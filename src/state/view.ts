@@ -115,6 +115,8 @@ export interface InstanceView {
   readonly readiness?: ReadinessView;
   /** Absent unless the service has a promotable resource. */
   readonly role?: RoleView;
+  /** Absent unless the service keeps a copy of its data on each node, and has run. */
+  readonly copy?: CopyState;
   /** Further data about the service on this node. Null for other nodes. */
   readonly local: LocalInstanceView | null;
 }
@@ -124,6 +126,20 @@ export interface RoleView {
   readonly word: 'primary' | 'standby' | 'changing' | 'down' | 'unknown';
   /** What a standby lacks. Null if that is not known now. Absent if its type does not tell. */
   readonly lag?: CopyOrigin['lacks'];
+}
+
+export interface CopyState {
+  /**
+   * Whether it has every confirmed write. `in-quorum`: it is one of several, of which the furthest
+   * has. `asynchronous`: it gets each write after its confirmation.
+   */
+  readonly word: 'complete' | 'in-quorum' | 'asynchronous' | 'incomplete' | 'unknown';
+  readonly why: string;
+  /** At least so many bytes, and the writes of at most so long. What is not known is absent. */
+  readonly lacks: CopyOrigin['lacks'];
+  /** While the service is down: the living nodes whose copy is newer, and those whose may be. */
+  readonly newer: readonly NodeName[];
+  readonly uncompared: readonly NodeName[];
 }
 
 /** The numbers of a clone: those of its configuration, and its instances now. */

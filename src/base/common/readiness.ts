@@ -29,6 +29,8 @@ export interface Readiness {
   readonly score?: number;
   /** Set if this instance must not be promoted now. Only `--force` passes that. */
   readonly bars?: true;
+  /** How far its copy is, if it can tell that while the service runs nowhere. */
+  readonly reach?: Reach;
 }
 
 /** What each kind of copy says about itself. Null stands for "not known". */
@@ -41,6 +43,14 @@ export interface CopyOrigin {
   readonly lacks: {readonly bytes?: number; readonly ms?: number} | null;
   /** Set if both sides were written since they were last the same. */
   readonly isDiverged?: true;
+}
+
+export interface Reach {
+  /** Grows with each promotion, like a timeline of PostgreSQL. It counts before `bytes`. */
+  readonly era: number;
+  readonly bytes: number;
+  /** The age of the last write that it is known to have. */
+  readonly ms: number;
 }
 
 export interface Check extends Readiness {

@@ -3,14 +3,16 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {CopyState, ServiceView} from '../../state/view.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {acceptedCharsMax} from '../../operator/control/text-limits.ts';
+import {copyOn, copySentences, lossSentences} from '../../operator/status/copy-states.ts';
 import {isPresent} from '../../operator/status/model.ts';
-import {printableLines} from '../../operator/status/text.ts';
+import {printable, printableLines} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
-import {ask, explainFailure} from './ask.ts';
+import {ask, askPart, explainFailure, viewOf} from './ask.ts';
 import {confirm} from './confirm.ts';
 
 /**
@@ -31,37 +33,89 @@ export function changesSite(service: ServiceView, node: NodeName): boolean {
   return drpnodes.includes(node) !== wasThere;
 }
 
-/**
- * Shows which data a forced start would lose, and asks for confirmation. Returns null if the start
- * may continue, otherwise an exit code.
- */
-export async function confirmLoss(
-  invocation: Invocation,
-  service: ServiceView,
-  node: NodeName,
-): Promise<number | null> {
-  const exit = await showLoss(invocation, service, node);
-  // Here `noSuch` means that the service has no replicas, so a start can not lose any data.
-  if (exit === exitCodes.noSuch) return null;
-  if (exit !== exitCodes.done) return exit;
-  const warning =
-    `This starts ${service.name} on ${node}, ` +
-    "using that node's replica. The data listed above will be lost.";
-  return confirm(invocation, {flag: 'yes', warning});
+/** A start on one node. */
+export interface Start {
+  readonly view: DaemonView;
+  readonly service: ServiceView;
+  readonly node: NodeName;
+}
+
+export interface Consent {
+  /** What the operator was shown. */
+  readonly loss: readonly string[];
+  /** Absent if nothing is lost, or if the daemon of that node could not read it. */
+  readonly accepted?: string;
+}
+
+/** The state of all copies, and what the start may lose. Empty if it loses nothing. */
+export function copyLoss({view, service, node}: Start): readonly string[] {
+  const loss = service.owner === null ? lossSentences(view, service, node) : [];
+  return loss.length === 0 ? [] : [...copySentences(view, service), ...loss];
 }
 
 /**
- * Asks for a confirmation before a start at the other site, even if no data would be lost. Returns
- * null if the start may continue, otherwise an exit code.
+ * Shows which data a forced start may lose, and asks. A start at the other site asks even if none
+ * is lost. Returns an exit code if the start must not go on.
  */
-export async function confirmSite(
+export async function confirmLoss(invocation: Invocation, start: Start): Promise<Consent | number> {
+  const {view, service, node} = start;
+  const {flags, world} = invocation;
+  const copy = copyOn(service, node);
+  const isAcross = changesSite(service, node);
+  if (!isAcross && (service.owner === node || copy?.word === 'complete')) return {loss: []};
+  const listed = await listedLoss(invocation, start);
+  if (typeof listed === 'number') return listed;
+  const loss = [...copyLoss(start), ...listed, ...(isAcross ? siteLoss(start) : [])];
+  if (loss.length === 0 && !isAcross) return {loss};
+  if (loss.length > 0) world.stderr.write(`${printableLines(loss.join('\n'))}\n`);
+  // Scripts have never needed --yes for a copy that follows each write. They do if it is not the
+  // best one that can be had.
+  const isBest = copy?.newer.length === 0 && copy.uncompared.length === 0;
+  const isScript = !world.canAsk || flags['json'] === true;
+  if (!isScript || !isBest || isAcross || listed.length > 0) {
+    const warning = warningOf(start, loss);
+    const refused = await confirm(invocation, {flag: 'yes', warning});
+    if (refused !== null) return refused;
+  }
+  if (loss.length === 0 || flags['dry-run'] === true) return {loss};
+  const now = await copyNow(invocation, start);
+  // peer 0.3: it refuses a field that it does not know, and tells no copy.
+  if (now === undefined) return {loss};
+  const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
+  const [better] = now.newer.filter((other) => !known.includes(other));
+  if (better !== undefined) {
+    const text = `${better} has a newer copy by now. Nothing was done: type the command again`;
+    world.stderr.write(`ha: refused: ${text}\n`);
+    return exitCodes.unsafe;
+  }
+  const accepted = [...lossSentences(view, service, node), ...listed].join(' ');
+  return {loss, accepted: printable(accepted.replaceAll('\n', ' ')).slice(0, acceptedCharsMax)};
+}
+
+function warningOf({service, node}: Start, loss: readonly string[]): string {
+  const what = `This starts ${service.name} on ${node}`;
+  if (!changesSite(service, node)) {
+    return `${what}, using that node's replica. The data listed above may be lost.`;
+  }
+  const site = service.drpnodes?.includes(node) === true ? 'its disaster site' : 'its main site';
+  return `${what} at ${site}, using that node's data${loss.length > 0 ? ': see above' : ''}.`;
+}
+
+/** What the node itself says after the question, during which another one may have come back. */
+async function copyNow(
   invocation: Invocation,
-  {view, service}: {readonly view: DaemonView; readonly service: ServiceView},
-  node: NodeName,
-): Promise<number | null> {
+  {view, service: {name}, node}: Start,
+): Promise<CopyState | undefined> {
+  const question = {node: node === view.node ? null : node, about: name, withChecks: true};
+  const answer = await askPart(invocation, question);
+  const service = (answer.ok ? viewOf(answer.value) : null)?.services.find(
+    (one) => one.name === name,
+  );
+  return service && copyOn(service, node);
+}
+
+function siteLoss({view, service, node}: Start): readonly string[] {
   const {name, nodes, drpnodes = []} = service;
-  const exit = await showLoss(invocation, service, node);
-  if (exit !== exitCodes.done && exit !== exitCodes.noSuch) return exit;
   const ages = (view.copies ?? [])
     .filter((copy) => copy.service === name && !copy.disabled)
     .flatMap(({rid, lags = []}) => lags.map((lag) => ({rid, ...lag})))
@@ -72,7 +126,7 @@ export async function confirmSite(
     const seen = view.nodes.find((one) => one.name === other);
     return drpnodes.includes(other) !== isThere && seen !== undefined && !isPresent(seen);
   });
-  const lines = [
+  return [
     ...ages.map((text) => `replica on ${node} of ${text}`),
     ...silent.map(
       (other) =>
@@ -80,27 +134,20 @@ export async function confirmSite(
         `only on ${other} will be missing on ${node}`,
     ),
   ];
-  if (lines.length > 0) invocation.world.stderr.write(`${printableLines(lines.join('\n'))}\n`);
-  const site = isThere ? 'its disaster site' : 'its main site';
-  const what = `This starts ${name} on ${node} at ${site}, using that node's data`;
-  const warning = exit === exitCodes.done || lines.length > 0 ? `${what}: see above.` : `${what}.`;
-  return confirm(invocation, {flag: 'yes', warning});
 }
 
-/**
- * Asks the daemon what would be lost, and prints the answer. Returns the exit code, which is
- * `noSuch` if the service has no copies.
- */
-async function showLoss(
+/** What the `sync#` resources say about the loss. Returns an exit code if they can not be asked. */
+async function listedLoss(
   invocation: Invocation,
-  {name}: ServiceView,
-  node: NodeName,
-): Promise<number> {
+  {service: {name}, node}: Start,
+): Promise<readonly string[] | number> {
   const question = {op: 'sync', node, service: name, verb: 'verify', rid: null} as const;
   const how = {force: true, dryRun: true} as const;
   const answer = await ask(invocation, {...question, ...how}, {silenceMs: lossMs});
   if (!answer.ok) return explainFailure(invocation, answer.error);
   const {exit, text} = answer.value;
-  if (exit !== exitCodes.noSuch) invocation.world.stderr.write(`${printableLines(text)}\n`);
+  if (exit === exitCodes.noSuch) return [];
+  if (exit === exitCodes.done) return [text];
+  invocation.world.stderr.write(`${printableLines(text)}\n`);
   return exit;
 }

@@ -48,6 +48,8 @@ export interface Step {
    * not reached over TCP, this node gives the order, and the heartbeats carry it.
    */
   readonly orHere?: boolean;
+  /** What a start by force may lose, for `--json`. */
+  readonly loss?: readonly string[];
 }
 
 interface StepEnd {
@@ -109,9 +111,14 @@ export async function runSteps(
   for (const step of isCut ? left : []) note(step, notOrdered(step));
   const exit = isCut ? exitCodes.failed : worstExit(steps, ends);
   const afterword = exit === exitCodes.done ? after() : '';
-  if (json) printJson(invocation.world, {exit, steps: ends});
+  if (json) printJson(invocation.world, {exit, ...lossOf(steps), steps: ends});
   else if (afterword !== '') invocation.world.stdout.write(`${afterword}\n`);
   return exit;
+}
+
+function lossOf(steps: readonly Step[]): Pick<Step, 'loss'> {
+  const loss = steps.flatMap((step) => step.loss ?? []);
+  return loss.length === 0 ? {} : {loss};
 }
 
 /** `exit` is the result of the steps so far. */
@@ -233,7 +240,7 @@ async function planSteps(invocation: Invocation, steps: readonly Step[]): Promis
     for (const text of answer.value.text.split('\n')) world.stdout.write(`  ${printable(text)}\n`);
   }
   const exit = worstExit(steps, ends);
-  if (flags['json'] === true) printJson(world, {exit, dryRun: true, steps: ends});
+  if (flags['json'] === true) printJson(world, {exit, dryRun: true, ...lossOf(steps), steps: ends});
   return exit;
 }
 

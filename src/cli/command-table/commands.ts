@@ -136,7 +136,7 @@ export const commands: readonly CommandSpec[] = [
         'ha start web --upto fs --dry-run',
         'show the commands that would start web up to and including its file systems',
       ],
-      ['ha start web --force', "start web even if the node's replica lacks the latest writes"],
+      ['ha start web --force', 'start web on its newest copy, even if that lacks writes'],
     ],
     load: change('start'),
   },

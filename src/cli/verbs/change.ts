@@ -5,9 +5,10 @@ import type {ServiceView, InstanceView} from '../../state/view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
+import {copyOn, newestNode} from '../../operator/status/copy-states.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
-import {changesSite, confirmLoss, confirmSite} from '../ask-daemon/confirm-loss.ts';
+import {changesSite, confirmLoss, copyLoss, type Consent} from '../ask-daemon/confirm-loss.ts';
 import {findService} from '../config/find-service.ts';
 import {freezeInfo} from '../ask-daemon/freeze-info.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -27,11 +28,11 @@ interface Target {
   readonly asked: NodeName | null;
 }
 
-async function targetOf(invocation: Invocation): Promise<Target | number> {
+async function targetOf(invocation: Invocation, withChecks = false): Promise<Target | number> {
   // Drop `--node` for this query, so that the status comes from the local daemon. Here `--node`
   // only selects where the service is started or stopped.
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
-  const seen = needDaemon(invocation, await askView(local, invocation.operands[0]));
+  const seen = needDaemon(invocation, await askView(local, invocation.operands[0], {withChecks}));
   if (typeof seen === 'number') return seen;
   const service = findService(invocation.world, seen, invocation.operands[0]!);
   if (typeof service === 'number') return service;
@@ -49,29 +50,25 @@ function isWholeClone({service, asked}: Target): boolean {
  * the other nodes.
  */
 export async function start(invocation: Invocation): Promise<number> {
-  const target = await targetOf(invocation);
+  const isForced = invocation.flags['force'] === true;
+  const target = await targetOf(invocation, isForced);
   if (typeof target === 'number') return target;
   if (isWholeClone(target)) return runSteps(invocation, cloneSteps(invocation, 'start', target));
   const {view, service} = target;
   // Choose the node if `--node` is not given. `ha start` picks the best node. When called under an
   // OpenSVC name such as `svcmgr`, we start the service on the local node, as OpenSVC does.
   const isOurs = ownNames.has(invocation.world.programName);
-  const node = target.asked ?? (isOurs ? bestNode(view, service) : view.node);
+  const node = target.asked ?? (isOurs ? withData(target, isForced) : view.node);
   const select = selectionOf(invocation);
   if (select !== null) {
     const where = target.asked ?? service.owner ?? node;
     return actOnPart(invocation, {verb: 'start', service, node: where, select});
   }
   const launchers = runningLaunchers(target, node);
-  const isAcross = changesSite(service, node);
-  const force = invocation.flags['force'] === true || isAcross ? {force: true} : {};
-  const refused = isAcross
-    ? await confirmSite(invocation, target, node)
-    : force.force === true
-      ? await confirmLoss(invocation, service, node)
-      : null;
-  if (refused !== null) return refused;
-  const steps = startSteps(target, node, force);
+  const needsConsent = isForced || changesSite(service, node);
+  const consent = needsConsent ? await confirmLoss(invocation, {view, service, node}) : null;
+  if (typeof consent === 'number') return consent;
+  const steps = startSteps(target, node, consent);
   if (launchers === null) return runSteps(invocation, steps);
   const {hasNewLaunchers} = await import('./new-launchers.ts');
   const {state} = invocation.paths;
@@ -81,6 +78,13 @@ export async function start(invocation: Invocation): Promise<number> {
     `${service.name} was running already, so no new launcher was called. ` +
     `To call them: ha restart ${service.name} --rid ${launchers}`;
   return runSteps(invocation, steps, () => (hasNew === null ? note : ''));
+}
+
+/** Without force, only a complete copy is a reason to leave the best node. */
+function withData({view, service}: Target, isForced: boolean): NodeName {
+  const best = bestNode(view, service);
+  const newest = newestNode(service, best);
+  return isForced || copyOn(service, newest)?.word === 'complete' ? newest : best;
 }
 
 /** The launchers are called right before the start, so that it reports STARTED only after them. */
@@ -93,12 +97,13 @@ function withLaunchers(steps: readonly Step[], rid: string): readonly Step[] {
   });
 }
 
-function startSteps(
-  target: Target,
-  node: NodeName,
-  force: {readonly force?: boolean},
-): readonly Step[] {
+function startSteps(target: Target, node: NodeName, consent: Consent | null): readonly Step[] {
   const {view, service} = target;
+  // A refused start tells a client of the HTTP port what its confirmation would accept.
+  const {loss, ...accepted} = consent ?? {
+    loss: copyLoss({view, service, node: target.asked ?? withData(target, true)}),
+  };
+  const force = consent !== null && {force: true, ...accepted};
   const frozen = service.instances.filter(isFrozenInstance).map((instance) => instance.node);
   // If the node that `--node` names does not start the service, no other node may do it instead.
   const duty = target.asked === null ? 'finally' : 'unless-failed';
@@ -128,6 +133,7 @@ function startSteps(
       node,
       command: {verb: 'start', service: service.name, ...force},
       title: `start ${service.name} on ${node}`,
+      loss,
       duty: 'needed',
     },
     ...(service.flex === undefined && orders.some((one) => one.node !== node) ? [everywhere] : []),

@@ -11,6 +11,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {ServiceView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {newestNode} from '../../operator/status/copy-states.ts';
 import {isPresent} from '../../operator/status/model.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
@@ -27,7 +28,7 @@ interface Seen {
 }
 
 async function look(invocation: Invocation, name: string): Promise<Seen | number> {
-  const view = needDaemon(invocation, await askView(invocation));
+  const view = needDaemon(invocation, await askView(invocation, name, {withChecks: true}));
   if (typeof view === 'number') return view;
   const service = findService(invocation.world, view, name);
   return typeof service === 'number' ? service : {view, service};
@@ -64,8 +65,8 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
   const isThere = (node: NodeName): boolean =>
     view.nodes.some((one) => one.name === node && isPresent(one));
   const {to} = invocation.flags;
-  const node =
-    typeof to === 'string' ? to : service.nodes.find((one) => one !== owner && isThere(one));
+  const first = service.nodes.find((one) => one !== owner && isThere(one));
+  const node = typeof to === 'string' ? to : first && newestNode(service, first);
   if (node === undefined) {
     invocation.world.stderr.write(`ha: no other node can start ${name} now\n`);
     return exitCodes.noProof;

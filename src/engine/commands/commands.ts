@@ -55,10 +55,11 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
     if (service !== undefined) vouch(engine, service, command, asked);
     return;
   }
+  const loss = 'accepted' in command ? `, who accepts: ${command.accepted}` : '';
   record(engine, {
     kind: 'command',
     service: 'service' in command ? command.service : null,
-    cause: cause('operator-order', `${orderText(command)} ordered by ${asked.actor}`),
+    cause: cause('operator-order', `${orderText(command)} ordered by ${asked.actor}${loss}`),
     data: {command, actor: asked.actor},
   });
   if (isOneTooMany(engine, command)) reply(engine, asked.id, tooManyOrders());

@@ -20,6 +20,7 @@ import {keepRisk} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';
+import {copyStates} from './copy-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {takeoverView} from './takeover-view.ts';
 import type {
@@ -219,12 +220,15 @@ function labelOf(engine: Engine, medium: MediumRuntime): string {
 }
 
 export function serviceView(engine: Engine, service: ServiceRuntime, inFull = false): ServiceView {
-  const instances = service.config.nodes.map((node) => {
-    const instance = instanceView(engine, service, node);
+  const plain = service.config.nodes.map((node) => instanceView(engine, service, node));
+  const running = plain.find((instance) => isUpState(instance.state));
+  const copies = copyStates(engine, service, running?.node ?? null);
+  const instances = plain.map((instance) => {
+    const {node} = instance;
+    const copy = copies.get(node);
     const readiness = readinessView(engine, service, {node, inFull});
-    return {...instance, ...readiness, ...roleView(engine, service, instance)};
+    return {...instance, ...readiness, ...roleView(engine, service, instance), ...(copy && {copy})};
   });
-  const running = instances.find((instance) => isUpState(instance.state));
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);
   return {

@@ -60,6 +60,7 @@ const check = object({
   // A part of a command could do something else than the whole.
   remedy: ifFits(only(anyText, 'a command', ({length}) => length <= textCharsMax)),
   copy: ifFits(origin),
+  reach: ifFits(object({era: amount, bytes: amount, ms: amount})),
   isProof: isSet,
   isMendedByMove: isSet,
 });

@@ -16,6 +16,7 @@ import {
   service,
   text,
 } from '../../base/common/fields.ts';
+import {acceptedCharsMax} from './text-limits.ts';
 import type {Field} from '../../base/common/fields.ts';
 
 /**
@@ -48,7 +49,7 @@ const freeze = object({
 });
 
 const verbs = {
-  'start': {service, select, force},
+  'start': {service, select, force, accepted: optional(text(acceptedCharsMax))},
   'stop': {service, select, force},
   'restart': {service, select, force},
   'switch': {service, to: orNull(node), force},

@@ -9,3 +9,6 @@ export const runDetailCharsMax = 200;
  * valid name: a user who types an overlong name gets a specific error, not "invalid request".
  */
 export const aboutCharsMax = 200;
+
+/** The loss of data that an operator accepts with a start. */
+export const acceptedCharsMax = 1_000;

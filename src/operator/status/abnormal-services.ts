@@ -13,6 +13,7 @@ import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isDown, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
+import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
@@ -187,6 +188,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   const peer = peerOf(own.local, waiting, view);
   const context = {service: service.name, node: own.node, peer};
   const why = reasons[waiting.reason];
+  const isOfCopy = /^copy-|^not-promotable$/.test(waiting.reason);
+  const reason = isOfCopy && lacksCompleteCopy(view, service) ? 'copy-behind' : waiting.reason;
   return [
     {
       ...common,
@@ -196,9 +199,10 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
       sentences: [
         ...(elsewhere === null ? [] : [`${own.node} does not start ${service.name}: ${why}.`]),
         ...causeSentence(waiting),
+        ...(isOfCopy ? copySentences(view, service) : []),
         ...waitSentence(own.local.waitMs),
       ],
-      commands: relativeCommands(view, service, waiting) ?? remediesFor(waiting.reason, context),
+      commands: relativeCommands(view, service, waiting) ?? remediesFor(reason, context),
     },
   ];
 }

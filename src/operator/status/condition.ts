@@ -31,9 +31,9 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha start (?<service>\S+) --force/,
     ({service}) =>
-      `Run the next command only if ${service} is not running anywhere else, and the other ` +
-      "node's copy of the data is permanently lost. Changes that were not replicated from that " +
-      'copy will be lost.',
+      `Run the next command only if ${service} is not running anywhere else, and no node with ` +
+      'a complete copy can come back. It takes the newest copy that it can reach, says what may ' +
+      'be lost, and asks.',
   ],
   [
     /^ha fence (?<node>\S+) --yes/,

@@ -13,6 +13,7 @@ import {reasons} from '../../base/common/reasons.ts';
 import {causeSentence, peerOf} from './abnormal-services.ts';
 import {readinessTexts} from './checks.ts';
 import {conditionOf} from './condition.ts';
+import {copyText} from './copy-states.ts';
 import {failbackItems} from './failback.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
@@ -145,7 +146,10 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
   const {local} = instance;
   const said =
     local === null ? heardLines(explanation, node) : localLines(view, service, instance, local);
-  return [title, ...said, ...readyLines(instance, explanation.view.node)];
+  // One daemon compares all copies, so that the lines agree.
+  const {copy} = explanation.service.instances.find((one) => one.node === node) ?? {};
+  const copyLines = field('copy', copy === undefined ? [] : [copyText(copy)]);
+  return [title, ...copyLines, ...said, ...readyLines(instance, explanation.view.node)];
 }
 
 /** Only what the other fields do not say: a failed or unknown state is already explained. */

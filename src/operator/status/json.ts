@@ -121,11 +121,13 @@ function serviceJson(view: DaemonView, service: ServiceView) {
   };
 }
 
-type InstanceJson = Pick<InstanceView, 'state'> & Partial<ReturnType<typeof knownInstanceJson>>;
+type InstanceJson = Pick<InstanceView, 'state' | 'copy'> &
+  Partial<ReturnType<typeof knownInstanceJson>>;
 
 function instanceJson(view: DaemonView, instance: InstanceView): InstanceJson {
-  if (instance.state === 'UNKNOWN' && instance.local === null) return {state: 'UNKNOWN'};
-  return knownInstanceJson(view, instance);
+  const {state, local, copy} = instance;
+  const isSilent = state === 'UNKNOWN' && local === null;
+  return {...(isSilent ? {state} : knownInstanceJson(view, instance)), ...(copy && {copy})};
 }
 
 function knownInstanceJson(view: DaemonView, instance: InstanceView) {

@@ -4,20 +4,31 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
+import type {CopyState, InstanceView, ServiceView} from '../../state/view.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
 import type {ProcessView, ServiceProcesses} from '../../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
 import {alarmItem, problemOf} from './problems.ts';
 import {checkLines} from './checks.ts';
+import {copyReason, copySentences} from './copy-states.ts';
 import {holdSentences} from './guard.ts';
 import {itemLines, withoutRepeats} from './item.ts';
-import {blank, dim, faded, paragraph, type Line, type Piece} from './lines.ts';
+import {
+  blank,
+  dim,
+  faded,
+  pageWidth,
+  paragraph,
+  type Line,
+  type Piece,
+  type Tone,
+} from './lines.ts';
 import {instanceCell, instanceLines} from './matrix.ts';
 import type {Stale} from './model.ts';
 import {staleLines} from './overview.ts';
 import {table} from './table.ts';
+import {displayWidth, wrap} from './text.ts';
 import {tree} from './tree.ts';
 
 export function servicePage(
@@ -30,7 +41,12 @@ export function servicePage(
   const sentences = stale === null ? holdSentences(view, service) : [];
   const held = sentences.flatMap((sentence) => paragraph(sentence, 0));
   const guard = held.length === 0 ? [] : [blank, ...held];
-  const below = [...checkLines(service.instances), ...processLines(processes), ...guard];
+  const below = [
+    ...copyLines(service),
+    ...checkLines(service.instances),
+    ...processLines(processes),
+    ...guard,
+  ];
   const body = [...tree(view, service), blank, ...instances(service), ...below];
   if (stale !== null) return [...staleLines(stale), blank, ...faded(body)];
   const alarms = view.alarms.filter((alarm) => alarm.service === service.name);
@@ -39,7 +55,10 @@ export function servicePage(
   const remedies = readinessItems(narrowed)
     .filter(({commands}) => commands.length > 1)
     .map((item) => ({...item, sentences: [], commands: item.commands.slice(0, 1)}));
-  const own = serviceItems(narrowed).filter(({isImplied}) => isImplied !== true);
+  const inTable = copySentences(view, service);
+  const own = serviceItems(narrowed)
+    .filter(({isImplied}) => isImplied !== true)
+    .map((item) => ({...item, sentences: item.sentences.filter((one) => !inTable.includes(one))}));
   const items = [...alarms.map(alarmItem), ...own, ...remedies].map((one) =>
     problemOf(one, service.name),
   );
@@ -59,6 +78,27 @@ function instanceRow(instance: InstanceView): readonly Piece[] {
     String(instance.epoch),
     instance.local === null ? (instance.owner ? 'owner' : '') : instance.local.cause.reason,
   ];
+}
+
+const copyTones: Readonly<Record<CopyState['word'], Tone>> = {
+  'complete': 'good',
+  'in-quorum': 'good',
+  'asynchronous': 'warn',
+  'incomplete': 'bad',
+  'unknown': 'warn',
+};
+
+function copyLines({instances: all, nodes}: ServiceView): readonly Line[] {
+  const header = ['copy on', 'is', 'because'];
+  const nodeWidth = Math.max(...[header[0]!, ...nodes].map((text) => displayWidth(text)));
+  const width = Math.max(30, pageWidth - nodeWidth - '  asynchronous  '.length);
+  const rows = all.flatMap(({node, copy}): (readonly Piece[])[] => {
+    if (copy === undefined) return [];
+    const [first = '', ...rest] = wrap(copyReason(copy), width);
+    const word = {text: copy.word, tone: copyTones[copy.word]};
+    return [[node, word, first], ...rest.map((text) => ['', '', text])];
+  });
+  return rows.length === 0 ? [] : [blank, ...table([header.map(dim), ...rows])];
 }
 
 // The processes of a service, for `ha status SVC`.

@@ -9,6 +9,7 @@ import type {
   AlarmView,
   ArbiterView,
   FenceView,
+  CopyState,
   FlexView,
   MediumView,
   OrderView,
@@ -20,7 +21,6 @@ import type {
   WatchdogView,
 } from '../../state/view.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {LagTrace} from '../../base/common/lag-trace.ts';
 import {proofClasses} from '../../base/common/proof.ts';
@@ -28,30 +28,7 @@ import {readyWords, type AgedCheck} from '../../base/common/readiness.ts';
 import {serviceStates} from '../../base/common/words.ts';
 import {levels} from '../status/headline.ts';
 import {treeStates} from '../status/merge.ts';
-
-type Name = DiskId | LinkId | NodeName | ResourceId | ServiceName;
-
-/**
- * The type that a value has after a round trip through JSON: branded names become plain strings,
- * and `readonly` is dropped.
- */
-type Json<Value> = Value extends Name
-  ? string
-  : Value extends readonly (infer Item)[]
-    ? Json<Item>[]
-    : Value extends object
-      ? {-readonly [Key in keyof Value]: Json<Value[Key]>}
-      : Value;
-
-/**
- * Ties a schema to the type `View`. A call compiles only if the schema and the type allow exactly
- * the same values.
- */
-function of<View>() {
-  return <Schema extends z.ZodType<Json<View>>>(
-    schema: Json<View> extends z.output<Schema> ? Schema : never,
-  ): Schema => schema;
-}
+import {of} from './schema-of.ts';
 
 const object = z.strictObject;
 const texts = z.array(z.string());
@@ -244,6 +221,7 @@ const check = of<AgedCheck>()(
     remedy: z.string().exactOptional(),
     ageMs: ms,
     isMendedByMove: z.literal(true).exactOptional(),
+    reach: object({era: z.number(), bytes: z.number(), ms}).exactOptional(),
     isProof: z.literal(true).exactOptional(),
     copy: object({
       writer: z.string().nullable(),
@@ -271,6 +249,16 @@ const role = of<RoleView>()(
   }),
 ).meta({id: 'Role'});
 
+const copyState = of<CopyState>()(
+  object({
+    word: z.enum(['complete', 'in-quorum', 'asynchronous', 'incomplete', 'unknown']),
+    why: z.string(),
+    lacks,
+    newer: texts,
+    uncompared: texts,
+  }),
+).meta({id: 'CopyState'});
+
 const count = z.int();
 const flex = of<FlexView>()(
   object({min: count, max: count, target: count, up: count, starting: count, unknown: count}),
@@ -290,6 +278,7 @@ const instance = object({
   unguarded: z.boolean().exactOptional(),
   readiness: readiness.nullable().exactOptional(),
   role: role.exactOptional(),
+  copy: copyState.exactOptional(),
   reason: z.string().exactOptional(),
   detail: z.string().exactOptional(),
   waiting: object({reason: z.string(), detail: z.string()}).nullable().exactOptional(),
@@ -477,6 +466,8 @@ export const outcome = object({
   /** The exit code of the command, see docs/exit-codes.md. */
   exit: z.int(),
   dryRun: z.literal(true).exactOptional(),
+  /** What a start by force may lose. */
+  loss: texts.exactOptional(),
   steps: z.array(
     object({
       title: z.string(),

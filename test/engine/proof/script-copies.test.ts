@@ -1,8 +1,10 @@
 /** Copies that a script keeps: its last word holds, and it writes alone only if the others know. */
 
 import {describe, expect, it} from 'vitest';
+import {view} from '../../../src/engine/index.ts';
 import type {ProbeOutcome} from '../../../src/failover/types.ts';
 import {appResource} from '../../drivers/scripts.ts';
+import {naming} from '../../naming.ts';
 import {clusterConfig, Desk, exchange, node1, node2, web} from '../rig.ts';
 
 const script = appResource({keepsCopy: true});
@@ -123,5 +125,33 @@ describe('a copy that a script keeps', () => {
     expect(isAlone(one)).toBe(false);
     lose(one, node2);
     expect(isAlone(one)).toBe(true);
+  });
+});
+
+describe('for the operator', () => {
+  const words = ({engine, nowMs}: Desk): readonly unknown[] =>
+    view(engine, nowMs).services[0]!.instances.map(({copy}) => copy?.word);
+
+  it('both nodes say whether the copy is complete', () => {
+    expect(running({shared: true}).map(words)).toEqual(Array(2).fill(['complete', 'complete']));
+    expect(running({behind: true}).map(words)).toEqual(Array(2).fill(['complete', 'incomplete']));
+  });
+
+  it('no copy is called complete while a silent writer may still go on', () => {
+    const [, two] = running({shared: true});
+    two.runUntil(two.nowMs + 10_000);
+    expect(words(two)).toEqual(['unknown', 'unknown']);
+    two.command({verb: 'confirm-dead', node: node1});
+    expect(words(two)[1]).toBe('complete');
+  });
+
+  it('the journal keeps the loss that was accepted', () => {
+    const [, two] = running({behind: true});
+    lose(two);
+    two.take();
+    two.command({verb: 'start', service: web, force: true, accepted: '24 kB'});
+    expect(two.effects.find(({type}) => type === 'record')).toMatchObject({
+      entry: {kind: 'command', cause: {detail: naming('24 kB')}},
+    });
   });
 });

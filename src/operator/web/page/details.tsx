@@ -9,6 +9,7 @@ import {holdText, stateText} from '../../status/guard.ts';
 import {ask, errorOf} from './ask.ts';
 import {State} from './marks.tsx';
 import {runsOn, shownState, type InstanceStatus, type Status} from './status.ts';
+import {copyText} from '../../status/copy-states.ts';
 import {countText, roleWord} from '../../status/instances.ts';
 
 interface DialogProps {
@@ -112,7 +113,7 @@ function Instance({
   readonly state: InstanceStatus;
   readonly held: string | null;
 }): JSX.Element {
-  const {reason, detail, waiting, freeze, readiness} = state;
+  const {reason, detail, waiting, freeze, readiness, copy} = state;
   return (
     <div class="instance">
       <h3>{node}</h3>
@@ -120,6 +121,7 @@ function Instance({
       {reason !== undefined && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}
+      {copy && <p>Copy: {copyText(copy)}</p>}
       {readiness && readinessTexts(readiness).map((text) => <p key={text}>Readiness: {text}</p>)}
       {freeze && (
         <p>

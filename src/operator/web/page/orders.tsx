@@ -204,11 +204,16 @@ function titleOf(status: number, title: string): string {
 }
 
 function Outcome({title, reply, retry, children}: OutcomeProps): JSX.Element {
-  const {steps} = (reply.body ?? {}) as {readonly steps?: readonly Step[]};
+  const {steps, loss} = (reply.body ?? {}) as {steps?: readonly Step[]; loss?: readonly string[]};
   const isGood = reply.status === 200 || reply.status === 202;
   return (
     <div class={`outcome ${isGood ? '' : 'refused'}`} role="status">
       <h4>{titleOf(reply.status, title)}</h4>
+      {loss?.map((text) => (
+        <p key={text} class="bad">
+          {text}
+        </p>
+      ))}
       {steps?.map((step) => (
         <div key={step.title}>
           <b>{step.title}</b>

@@ -1,0 +1,161 @@
+/** Whether each copy of a service is complete, and which is the newest. No decision reads it. */
+
+import {lackText} from '../../base/common/copy-readiness.ts';
+import {isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {AgedCheck, Reach} from '../../base/common/readiness.ts';
+import type {CopyKind} from '../../state/copies.ts';
+import type {CopyState} from '../../state/view.ts';
+
+export interface CopyFacts {
+  readonly record: CopyRecord | null;
+  readonly kind: CopyKind;
+  /** Why a newer record may exist. Null if none can. */
+  readonly doubt: string | null;
+  /** True if two nodes have written in one epoch, so that no position says which has more. */
+  readonly isDisputed: boolean;
+  /** The nodes whose saved state was lost or restored. */
+  readonly unsure: readonly NodeName[];
+  /** The node that has started the service last. It only counts without a record. */
+  readonly owner: NodeName | null;
+  /** The living node that runs the service. */
+  readonly active: NodeName | null;
+  readonly nodes: readonly NodeName[];
+  /** What the resources of each living node have answered. */
+  readonly checks: ReadonlyMap<NodeName, readonly AgedCheck[]>;
+  /** See `isComplete`. */
+  readonly positions: ReadonlyMap<NodeName, number>;
+}
+
+/** What a node has measured of its own copy. */
+interface Measured {
+  readonly flaw: string | null;
+  /** True if each resource says that it lacks nothing. */
+  readonly hasAll: boolean;
+  readonly reach: Reach | undefined;
+  readonly bytes: number;
+  /** The age of its data. 0 if it is not known. */
+  readonly ms: number;
+}
+
+interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
+  readonly node: NodeName;
+  readonly isNamed: boolean;
+  readonly score: number | undefined;
+}
+
+/** Two receivers of one transfer report ages that differ by up to this. */
+const sameAgeMs = 2_000;
+
+export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState> {
+  const {record, nodes, checks, active, owner, positions} = facts;
+  const measured = new Map(nodes.map((node) => [node, measure(checks.get(node) ?? [])]));
+  const copies = nodes.map((node): Copy => {
+    const isNamed = [record?.writer ?? owner, ...(record?.copies ?? [])].includes(node);
+    const score = positions.get(node);
+    return {node, isNamed, score, ...measured.get(node)!, ...judge(facts, node, measured)};
+  });
+  const living = active === null ? copies.filter(({node}) => checks.has(node)) : [];
+  const lead = facts.isDisputed ? () => null : leadOf;
+  const viewOf = (own: Copy): CopyState => {
+    const {word, why} = own;
+    if (word === 'complete') return {word, why, lacks: {}, newer: [], uncompared: []};
+    const others = living.includes(own) ? living.filter((other) => other !== own) : [];
+    const newer = others.filter((other) => (lead(other, own) ?? 0) > 0);
+    const gaps = newer.map(({reach}) => (reach && own.reach ? reach.bytes - own.reach.bytes : 0));
+    const [bytes, ms] = [Math.max(own.bytes, ...gaps), Math.round(own.ms)];
+    return {
+      word,
+      why,
+      lacks: bytes + ms === 0 ? null : {...(bytes > 0 && {bytes}), ...(ms > 0 && {ms})},
+      newer: newer.map(({node}) => node),
+      uncompared: others.filter((other) => lead(other, own) === null).map(({node}) => node),
+    };
+  };
+  return new Map(copies.map((own) => [own.node, viewOf(own)]));
+}
+
+/** Of several resources the worst counts. Their positions can not be added. */
+function measure(checks: readonly AgedCheck[]): Measured {
+  const flawed = checks.find(({copy}) => copy?.isDiverged === true || copy?.isWhole === false);
+  const reaches = checks.flatMap(({reach}) => reach ?? []);
+  const lacks = checks.flatMap(({copy}) => (copy === undefined ? [] : [copy.lacks]));
+  const ages = checks.map(({copy, reach, ageMs}) => {
+    const ms = reach?.ms ?? copy?.lacks?.ms ?? 0;
+    return ms === 0 ? 0 : ms + ageMs;
+  });
+  return {
+    flaw: flawed === undefined ? null : `${flawed.about}: ${flawed.detail}`,
+    hasAll: lacks.length > 0 && lacks.every((one) => one !== null && lackText(one) === null),
+    reach: reaches.length === 1 ? reaches[0] : undefined,
+    bytes: checks.reduce((sum, {copy}) => sum + (copy?.lacks?.bytes ?? 0), 0),
+    ms: Math.max(0, ...ages),
+  };
+}
+
+type Judged = Pick<CopyState, 'word' | 'why'>;
+
+function judge(
+  facts: CopyFacts,
+  node: NodeName,
+  measured: ReadonlyMap<NodeName, Measured>,
+): Judged {
+  const {record, kind, doubt, active, unsure} = facts;
+  const {flaw, reach, hasAll} = measured.get(node)!;
+  if (node === active) return {word: 'complete', why: 'the service runs on it'};
+  if (flaw !== null) return {word: 'incomplete', why: flaw};
+  if (record === null) return {word: 'unknown', why: 'there is no record of who wrote last'};
+  const {writer, copies} = record;
+  const isNamed = node === writer || copies.includes(node);
+  if (!isNamed && kind !== 'scheduled' && !facts.isDisputed) {
+    const verb = active === null ? 'has gone on' : 'goes on';
+    return {word: 'incomplete', why: `${writer} ${verb} without it`};
+  }
+  if (doubt !== null) return {word: 'unknown', why: doubt};
+  if (unsure.includes(node)) {
+    return {word: 'unknown', why: 'the saved state of its node was lost or restored'};
+  }
+  if (node === writer) {
+    const further = copies.find((other) => (byReach(measured.get(other)?.reach, reach) ?? 0) > 0);
+    if (further === undefined) return {word: 'complete', why: 'it wrote last'};
+    return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
+  }
+  if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
+  // The last check may be older than the last writes of a node that is gone.
+  if (kind === 'scheduled' && hasAll && (isNamed || facts.checks.has(writer))) {
+    return {word: 'complete', why: `it has all writes of ${writer}`};
+  }
+  return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};
+}
+
+function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: NodeName): Judged {
+  const {writer, copies, acks} = record;
+  if (isComplete(record, node, positions)) {
+    return {word: 'complete', why: `it has every write that ${writer} has confirmed`};
+  }
+  const why = `each write of ${writer} is on ${acks} of ${copies.join(', ')}`;
+  if (active !== null) return {word: 'in-quorum', why: `${why}; a takeover picks the furthest`};
+  const untold = copies.filter((other) => !positions.has(other));
+  if (untold.length === 0) return {word: 'incomplete', why: `${why}, and it is not the furthest`};
+  return {word: 'unknown', why: `${why}, and it is not known how far ${untold.join(' or ')} is`};
+}
+
+/** Positive if `one` is newer, 0 if they are alike, and null if that is not known. */
+function leadOf(one: Copy, other: Copy): number | null {
+  const by = (holds: (copy: Copy) => boolean): number => Number(holds(one)) - Number(holds(other));
+  const sure = by(({word}) => word === 'complete') || by(({flaw}) => flaw === null);
+  if (sure !== 0) return sure;
+  const far = byReach(one.reach, other.reach);
+  if (far !== null) return far;
+  // The age of a position says when somebody wrote, and not what the copy has.
+  if (one.ms > 0 && other.ms > 0 && (one.reach ?? other.reach) === undefined) {
+    return Math.abs(other.ms - one.ms) <= sameAgeMs ? 0 : other.ms - one.ms;
+  }
+  const scored =
+    one.score === undefined || other.score === undefined ? null : one.score - other.score;
+  return by(({isNamed}) => isNamed) || scored;
+}
+
+function byReach(one: Reach | undefined, other: Reach | undefined): number | null {
+  return one && other ? one.era - other.era || one.bytes - other.bytes : null;
+}

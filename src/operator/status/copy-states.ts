@@ -1,0 +1,81 @@
+/** Says whether each copy of a service is complete, and what a start on one of them may lose. */
+
+import type {DaemonView} from '../control/daemon-view.ts';
+import type {CopyState, ServiceView} from '../../state/view.ts';
+import {lackText} from '../../base/common/copy-readiness.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {formatBytes} from '../../base/common/size.ts';
+import {isPresent} from './model.ts';
+
+type Nodes = Pick<DaemonView, 'nodes'>;
+/** Also as the web page has it. */
+type Said = Pick<CopyState, 'word' | 'why' | 'lacks'> & {readonly newer: readonly string[]};
+
+export function copyOn({instances}: ServiceView, node: NodeName): CopyState | undefined {
+  return instances.find((one) => one.node === node)?.copy;
+}
+
+export function isReached({nodes}: Nodes, node: NodeName): boolean {
+  return nodes.some((one) => one.name === node && isPresent(one));
+}
+
+/** What follows the word of a copy. */
+export function copyReason({why, lacks, newer}: Said): string {
+  const bytes = lackText({bytes: lacks?.bytes ?? 0});
+  const others = newer.length === 0 ? [] : [`it is older than that of ${newer.join(' and ')}`];
+  return [
+    why,
+    ...others,
+    ...(bytes === null ? [] : [`it lacks at least ${bytes}`]),
+    ...(lacks?.ms ? [`its data is ${formatAge(lacks.ms)} old`] : []),
+  ].join('; ');
+}
+
+export const copyText = (copy: Said): string => `${copy.word}: ${copyReason(copy)}`;
+
+/** One sentence for each copy. */
+export function copySentences(view: Nodes, {instances}: ServiceView): readonly string[] {
+  return instances.flatMap(({node, copy}) => {
+    const where = isReached(view, node) ? node : `${node} (not reachable)`;
+    return copy === undefined ? [] : [`The copy on ${where} is ${copyText(copy)}.`];
+  });
+}
+
+/** True if the service has copies, and none that can be reached is known to be complete. */
+export function lacksCompleteCopy(view: Nodes, {instances}: ServiceView): boolean {
+  const reached = instances.filter(({node, copy}) => copy !== undefined && isReached(view, node));
+  return reached.length > 0 && reached.every(({copy}) => copy!.word !== 'complete');
+}
+
+/** `wished`, unless a node of its site has a newer copy. */
+export function newestNode(service: ServiceView, wished: NodeName): NodeName {
+  const isFar = (node: NodeName): boolean => service.drpnodes?.includes(node) === true;
+  const newerThan = (node: NodeName): readonly NodeName[] =>
+    (copyOn(service, node)?.newer ?? []).filter((other) => isFar(other) === isFar(wished));
+  const newer = newerThan(wished);
+  return newer.find((node) => newerThan(node).length === 0) ?? newer[0] ?? wished;
+}
+
+/** What a start on the node may lose. Empty if its copy is complete, or the service has none. */
+export function lossSentences(view: Nodes, service: ServiceView, node: NodeName): string[] {
+  const copy = copyOn(service, node);
+  if (copy === undefined || copy.word === 'complete') return [];
+  const {bytes = 0, ms = 0} = copy.lacks ?? {};
+  const absent = service.nodes.filter((other) => !isReached(view, other));
+  const unasked = `${absent.join(' and ')} can not be asked`;
+  const unknown = `not known, because ${absent.length > 0 ? unasked : 'the copies do not tell'}`;
+  const size = bytes > 0 ? `at least ${formatBytes(bytes, 1_000)}` : `the bytes are ${unknown}`;
+  const time =
+    ms > 0
+      ? `the writes of up to the last ${formatAge(ms)}`
+      : 'the time is not known, because this copy does not tell when it got its last write';
+  const other = (one: NodeName): string => `ha start ${service.name} --node ${one} --force`;
+  return [
+    `A start on ${node} may lose confirmed writes: ${size}; ${time}.`,
+    ...copy.newer.map((one) => `${one} has a newer copy. To start on that: ${other(one)}`),
+    ...copy.uncompared.map(
+      (one) => `${one} may have a newer copy: it is not known how far both of them are.`,
+    ),
+  ];
+}
