@@ -99,6 +99,13 @@ export type Provided = {readonly folder: string} | 'devices' | 'anything';
 /** An array copies without the nodes, and knows by itself which side may be written. */
 const byArray = ({rid}: ResourceConfig) => ({rid, targets: []});
 
+/** False for a backup: the files arrive in another folder than the one that the service uses. */
+function landsInPlace({src, dst}: ResourceOf<'task.rsync'>): boolean {
+  const folderOf = (path: string): string =>
+    path.replace(path.endsWith('/') || path === dst ? /\/+$/ : /\/+[^/]*$/, '');
+  return src.every((path) => folderOf(path) === dst.replace(/\/+$/, ''));
+}
+
 /** A type without a row has none of these traits. */
 const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Type>>} = {
   'script': {
@@ -164,7 +171,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     guardReach: 'always',
     isCopy: true,
     handsOver: true,
-    startsOn: ({copy}) => copy,
+    startsOn: ({copy}) => (landsInPlace(copy) ? copy : {rid: copy.rid, targets: []}),
     startsAfter: 'fs',
   },
   // The server, and rpcbind, which a client of version 3 asks before it mounts.

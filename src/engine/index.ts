@@ -97,15 +97,20 @@ export function runningEpoch(engine: Engine, name: ServiceName): number | null {
   return runs ? service.epoch : null;
 }
 
-/** Where a service is up, here or on a node that is heard. Null if it is up on none of them. */
-export function runOf(engine: Engine, name: ServiceName): Omit<LastRun, 'upMs'> | null {
+/** Where a service has written last, by the record of its copies. Null if that is not known. */
+export function runOf(engine: Engine, name: ServiceName): LastRun | null {
   const service = engine.byName.get(name);
   if (service === undefined) return null;
+  const {replica, copies, state} = service;
+  const record =
+    state === 'STARTING' && copies.start !== null ? copies.start.before : replica.record;
+  if (record === null || record.isBlank === true) return null;
+  const {writer: node, epoch} = record;
   const isHere = runningEpoch(engine, name) !== null;
-  const node = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
-  return node === null
-    ? null
-    : {node, epoch: service.epoch, isAhead: service.replica.ahead === node && lacksCopy(service)};
+  const runner = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  const sinceMs = engine.peers.get(node)?.claims.get(name)?.sinceMs ?? service.sinceMs;
+  const upMs = runner === node ? engine.nowMs - sinceMs : null;
+  return {node, epoch, upMs, isAhead: upMs !== null && !isHere && lacksCopy(service)};
 }
 
 /** True if this node tells the others that it could take the service over. */

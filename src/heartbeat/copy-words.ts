@@ -26,6 +26,7 @@ export function writeCopies(
     const {epoch, version, writer, copies, acks} = copy.record ?? noRecord;
     const bits =
       (copy.record === null ? 0 : copyBit.record) |
+      (copy.record?.isBlank === true ? copyBit.blank : 0) |
       (copy.isUnsure ? copyBit.unsure : 0) |
       (copy.follows ? copyBit.follows : 0);
     for (const byte of [index, bits, acks, copies.length]) view.setUint8(position++, byte);
@@ -53,6 +54,7 @@ export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim
       writer: view.getUint32(at + 12),
       copies: Array.from({length}, (_, place) => view.getUint32(at + copyWordBytes + 4 * place)),
       acks: view.getUint8(at + 2),
+      ...((bits & copyBit.blank) !== 0 && {isBlank: true as const}),
     };
     const copy = {
       record: (bits & copyBit.record) === 0 ? null : record,

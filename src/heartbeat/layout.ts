@@ -114,7 +114,7 @@ export const heldWordsMax = 12;
  */
 export const extensionCopies = 0x800d;
 export const copyWordBytes = 16;
-export const copyBit = {record: 1, unsure: 2, follows: 4} as const;
+export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8} as const;
 
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;

@@ -112,6 +112,7 @@ export interface CopyWord {
     readonly writer: number;
     readonly copies: readonly number[];
     readonly acks: number;
+    readonly isBlank?: true;
   } | null;
   /** True if the record names the sender, but its saved state was lost or restored since. */
   readonly isUnsure: boolean;

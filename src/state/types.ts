@@ -26,7 +26,7 @@ import type {Cause} from '../base/common/words.ts';
 import type {FreezeInfo, NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {Copied, CopyRecord} from '../base/common/copy-record.ts';
 
 /**
  * A command from an operator, another node or a system event. The input that carries the command
@@ -182,13 +182,7 @@ type News =
       readonly id: number;
       readonly fault: string | null;
     }
-  /** A scheduled transfer from this node has brought the copy on `to` up to date. */
-  | {
-      readonly type: 'copied';
-      readonly service: ServiceName;
-      readonly rid: ResourceId;
-      readonly to: NodeName;
-    }
+  | ({readonly type: 'copied'} & Copied)
   /** The response to `try-transfers`: its progress, and at last `faults`. */
   | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
   /**

@@ -101,7 +101,7 @@ function pair(
       heardNodes: () => [],
       startedEpoch: () => 3,
       tree: () => new Map(),
-      runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null, recheck}),
+      runs: new LastRuns({state: stateOf(node), config: () => config, runOf: () => null}),
       recheck,
       saysReady: () => true,
       give: () => undefined,

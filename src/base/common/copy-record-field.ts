@@ -1,7 +1,7 @@
 /** Reads a record of copies from the saved state, the arbiter or a heartbeat. */
 
 import type {CopyRecord} from './copy-record.ts';
-import {count, list, node, object, only, type Field} from './fields.ts';
+import {choice, count, list, node, object, only, optional, type Field} from './fields.ts';
 import {nodesMax} from './limits.ts';
 
 const number = count(0, 0xffff_ffff);
@@ -13,6 +13,7 @@ export const copyRecordField: Field<CopyRecord> = only(
     writer: node,
     copies: list(node, nodesMax),
     acks: count(),
+    isBlank: optional(choice([true])),
   }),
   'a record of copies',
   ({writer, copies, acks}) =>

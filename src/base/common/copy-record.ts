@@ -21,7 +21,7 @@
  * while it can still receive from that node: a writer that is only unheard goes on confirming.
  */
 
-import type {NodeName} from './ids.ts';
+import type {NodeName, ResourceId, ServiceName} from './ids.ts';
 
 /** Every confirmed write is on at least `acks` of the nodes in `copies`. */
 export interface Quorum {
@@ -38,6 +38,15 @@ export interface CopyRecord extends Quorum {
   readonly version: number;
   /** It has every confirmed write. */
   readonly writer: NodeName;
+  /** Set if the first start has failed, and nothing was written yet. It names all nodes. */
+  readonly isBlank?: true;
+}
+
+/** The report of a scheduled transfer: it has brought the copy on `to` up to date. */
+export interface Copied {
+  readonly service: ServiceName;
+  readonly rid: ResourceId;
+  readonly to: NodeName;
 }
 
 /** Each of these copies has every confirmed write. */

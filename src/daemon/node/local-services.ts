@@ -36,7 +36,7 @@ export interface LocalServicesPorts {
   readonly wallMs: () => number;
   readonly config: () => ClusterConfig;
   readonly engine: () => Engine | null;
-  readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun'>;
+  readonly copies: () => Pick<Copies, 'hostIds' | 'data' | 'lastRun' | 'copied'>;
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly record: WakeSetup['record'];
@@ -84,6 +84,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     findArray: (name) => config().arrays.find((one) => one.name === name) ?? null,
     hostIds: () => copies().hostIds().others,
     folders: () => copies().data(),
+    copied: (copied) => copies().copied(copied),
     lastRun: (service) => copies().lastRun(service),
     ...peersForDrivers({...ports, node, log: (line) => news.line(known.renamed(line))}),
     relabelled: () => {

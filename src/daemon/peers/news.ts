@@ -40,6 +40,7 @@ interface News {
   /** Undefined if the node has no ZFS pool. */
   readonly hostId: HostId | undefined;
   readonly alarms: readonly ToldAlarm[];
+  /** peer 0.3: where each service with copies ran last. */
   readonly runs: unknown;
 }
 
@@ -48,7 +49,7 @@ export interface NewsPorts extends PeerPorts {
   readonly wallMs: () => number;
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
-  readonly runs: {told(): unknown; take(told: unknown): void};
+  readonly runs: {told(): unknown};
   readonly changed: () => void;
   readonly digestOfFiles: () => Promise<string>; // peer 0.3
 }
@@ -172,7 +173,6 @@ export class PeerNews {
     if (told === null) return void this.#answering.delete(node);
     this.#known.set(node, told);
     this.#answering.add(node);
-    this.#ports.runs.take(told.runs);
   }
 }
 

@@ -40,6 +40,7 @@ import {filesTargets, sendFiles, syncedSums, type FilesOrder} from './send-files
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
+import type {Copied} from '../../base/common/copy-record.ts';
 
 type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
 export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
@@ -152,7 +153,6 @@ export class Copies {
   async apply(): Promise<void> {
     await this.noteLoaded();
     await this.#readReplicas();
-    this.#ports.runs.heard();
     this.#replicas?.timetable.changed();
     await this.#replicas?.data.noteUse();
   }
@@ -170,7 +170,6 @@ export class Copies {
 
   /** Call this after a change that the engine reports. */
   heard(): void {
-    this.#ports.runs.heard();
     this.#compare.heard();
     this.#news.heard();
     this.#replicas?.timetable.changed();
@@ -231,6 +230,10 @@ export class Copies {
       all: () => this.#replicas?.data.all() ?? [],
       views: () => this.#replicas?.data.views() ?? [],
     };
+  }
+
+  copied(copied: Copied): void {
+    this.#ports.give({...copied, type: 'copied'});
   }
 
   lastRun(service: ServiceName): LastRun | null {

@@ -30,6 +30,7 @@ import {instanceOf, type Roles} from '../../base/common/roles.ts';
 import type {AgentNews} from '../../base/common/agent-news.ts';
 import type {ActContext} from './context.ts';
 import type {Ran} from './outcome.ts';
+import type {Copied} from '../../base/common/copy-record.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {
@@ -67,6 +68,8 @@ export interface DriverHost {
   };
   /** Where a service with copied data ran last. Null if that is not known. */
   readonly lastRun?: (service: ServiceName) => LastRun | null;
+  /** Reports the last transfer of a stop. */
+  readonly copied?: (copied: Copied) => void;
   /** Asks another node for the UUIDs of a service's storage. Null if it does not answer. */
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */

@@ -8,7 +8,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {CopyOrigin, Readiness} from '../../base/common/readiness.ts';
 import type {DriverHost} from './call.ts';
 
-type Host = Pick<DriverHost, 'node' | 'lastRun'>;
+type Host = Pick<DriverHost, 'node' | 'lastRun' | 'copied'>;
 type Asked = Pick<DriverContext, 'service'>;
 
 export function lastRunOf({lastRun}: Pick<Host, 'lastRun'>, {service}: Asked): LastRun | null {
@@ -35,6 +35,14 @@ export function senderOf({host, resource: {targets}, context}: Scheduled): LastR
   const run = lastRunOf(host, context);
   if (run === null) return null;
   return copyReceivers(context.service, {targets, from: run.node}).includes(host.node) ? run : null;
+}
+
+/** Call this when the last transfer of a stop has arrived on `to`. */
+export function reportCopied(
+  {host, resource: {rid}, context: {service}}: Scheduled,
+  to: NodeName,
+): void {
+  host.copied?.({service: (service.current ?? service).name, rid, to});
 }
 
 /** The answer where `senderOf` is null, so that no data is expected here. */

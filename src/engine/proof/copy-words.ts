@@ -57,10 +57,10 @@ export function tellCopies(engine: Engine, service: ServiceRuntime): boolean {
   return true;
 }
 
-function toWire({epoch, version, writer, copies, acks}: CopyRecord): CopyWord['record'] {
+function toWire(record: CopyRecord): CopyWord['record'] {
   const hashOf = (node: NodeName): number =>
     /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
-  return {epoch, version, writer: hashOf(writer), copies: copies.map(hashOf), acks};
+  return {...record, writer: hashOf(record.writer), copies: record.copies.map(hashOf)};
 }
 
 function fromWire(engine: Engine, service: ServiceRuntime, word: CopyWord): HeardCopies {
@@ -138,12 +138,17 @@ function take(
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
   const isNamed = record.writer === engine.node || record.copies.includes(engine.node);
   // A power cut can cost the last record. More is only missing after a reinstall or a restore.
-  const isNext =
-    own !== null &&
-    (record.version === 0 || (own.epoch === record.epoch && own.version + 1 >= record.version));
-  const isGap = !isLive && !isNext && [...replica.doubts.values()].includes('unheard');
-  replica.believe({record, isUnsure: isNamed && (isGap || replica.isUnsure)});
+  const isRepeated = record.version === 0 && record.writer === own?.writer;
+  const isNext = isRepeated || (own?.epoch === record.epoch && own.version + 1 >= record.version);
+  const isGap =
+    !isLive &&
+    !isNext &&
+    record.isBlank !== true &&
+    [...replica.doubts.values()].includes('unheard');
+  replica.believe({record, isUnsure: replica.isUnsure || (isNamed && isGap)});
   copies.open = record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
+  // The drivers judge their copies by the last writer.
+  if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
   // The writer waits until this node tells the record too.
   if (tellCopies(engine, service)) announceService(engine, service);

@@ -4,8 +4,13 @@
  */
 
 import {allOf, implies, isComplete, isCoveredBy, isRival} from '../../base/common/copy-record.ts';
-import {isSameQuorum, type CopyRecord, type Quorum} from '../../base/common/copy-record.ts';
-import type {NodeName, ResourceId} from '../../base/common/ids.ts';
+import {
+  isSameQuorum,
+  type Copied,
+  type CopyRecord,
+  type Quorum,
+} from '../../base/common/copy-record.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
@@ -77,7 +82,7 @@ function heirsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const living = otherNodes(engine, service).filter(
     (node) => isLiving(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
   );
-  if (record === null) return kind === 'mirror' ? living : [];
+  if (record === null || record.isBlank === true) return kind === 'mirror' ? living : [];
   const isOwn = record.writer === engine.node;
   if (service.ordered.isForced && !isComplete(record, engine.node)) return [];
   // After a planned move the last transfer has gone to all. A standby of an agent must turn first.
@@ -111,7 +116,11 @@ export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanO
   if (start === null || copying?.isWhole !== true || outcome.kind === 'done') return;
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   if (!outcome.clean || (start.mayHaveWritten && outcome.untouched !== true && !isRefused)) return;
-  const before = start.before ?? {writer: engine.node, ...allOf(otherNodes(engine, service))};
+  const before = start.before ?? {
+    writer: engine.node,
+    isBlank: true,
+    ...allOf(otherNodes(engine, service)),
+  };
   publish(engine, service, {...before, epoch: service.epoch + 1, version: 0}, []);
 }
 
@@ -120,7 +129,10 @@ export function noteReports(engine: Engine, service: ServiceRuntime, probe: Serv
   for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
     const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
     const isShared = shared === true || (kind === 'mirror' && state === 'up');
-    const others = otherNodes(engine, service).filter((node) => !isOut(engine, node));
+    // Such a word names nobody, so it adds no node that is silent.
+    const others = otherNodes(engine, service).filter(
+      (node) => isLiving(engine, node) || service.replica.record?.copies.includes(node) === true,
+    );
     const report = quorum ?? (behind === true ? nobody : isShared ? allOf(others) : undefined);
     if (report !== undefined) service.copies.reports.set(rid, report);
   }
@@ -134,14 +146,7 @@ export function endCut(service: ServiceRuntime, {resources}: ServiceProbe): void
 }
 
 /** A scheduled transfer from this node has ended well. */
-export function onCopied(
-  engine: Engine,
-  copied: {
-    readonly service: ServiceRuntime['config']['name'];
-    readonly rid: ResourceId;
-    readonly to: NodeName;
-  },
-): void {
+export function onCopied(engine: Engine, copied: Copied): void {
   const service = engine.byName.get(copied.service);
   if (service === undefined || service.replica.record?.writer !== engine.node) return;
   const {reports, start} = service.copies;

@@ -34,7 +34,7 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
     config: () => config,
     wallMs: () => 10_000,
     alarms: () => [],
-    runs: {told: () => ({}), take: () => undefined},
+    runs: {told: () => ({})},
     changed: () => undefined,
     digestOfFiles: () => Promise.resolve('files'),
     peer: () => ({
@@ -72,19 +72,16 @@ function pair(ofOne: Partial<NewsPorts>, ofTwo: Partial<NewsPorts> = {}): [PeerN
   return [one, two];
 }
 
-test('one question tells both nodes the host ids and the last runs', async () => {
-  const [runs, taken] = [{web: {node: node1, epoch: 3}}, [] as unknown[]];
-  const [one, two] = pair(
-    {runs: {told: () => runs, take: () => undefined}},
-    {runs: {told: () => ({}), take: (told) => void taken.push(told)}},
-  );
+test('one question tells both nodes the host ids, and a node of 0.3 the last runs', async () => {
+  const runs = {web: {node: node1, epoch: 3}};
+  const [one, two] = pair({runs: {told: () => runs}}, {});
   one.poll();
   const id = await hostIdHere();
   await eventually(() => {
     expect(one.hostIds()).toEqual({own: id, others: new Map([[node2, id]])});
     expect(two.hostIds().others.get(node1)).toEqual(id);
   });
-  expect(taken).toEqual([runs]);
+  expect((await one.answer(node2, '')).runs).toEqual(runs);
 });
 
 test('an alarm is told when it comes and goes, unless the states tell it', async () => {

@@ -16,7 +16,7 @@ import type {End} from '../../../src/daemon/sync/ports.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/all-drivers.ts';
 import type {Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
-import {nodeName} from '../../../src/base/common/ids.ts';
+import {type NodeName, nodeName} from '../../../src/base/common/ids.ts';
 import type {Readiness} from '../../../src/base/common/readiness.ts';
 import type {ReasonCode} from '../../../src/base/common/reasons.ts';
 import {accept} from '../../config/support.ts';
@@ -38,6 +38,8 @@ export class FolderRig {
   beforeDone?: () => Promise<unknown>;
   #owner: string | null = null;
   #epoch = 0;
+  /** What the record of each node says. */
+  readonly #runs = new Map<string, {node: NodeName; epoch: number}>();
   #reason: ReasonCode | null = null;
   readonly #nodes = new Map<
     string,
@@ -91,7 +93,7 @@ export class FolderRig {
     this.#owner = node;
     for (const name of names.filter((one) => !this.off.includes(one))) {
       await (await this.#of(name)).noteUse();
-      this.#nodes.get(name)!.runs.heard();
+      this.#runs.set(name, {node: nodeName(node), epoch: this.#epoch});
     }
     return kind;
   }
@@ -129,12 +131,9 @@ export class FolderRig {
     return driver.ready(resource, {...context, isElsewhere: true});
   }
 
-  /** The daemons compare their files, and tell each other where the service ran last. */
-  async meet(node: string, other: string): Promise<void> {
-    await Promise.all([this.#of(node), this.#of(other)]);
-    const [one, two] = [this.#nodes.get(node)!.runs, this.#nodes.get(other)!.runs];
-    one.take(two.told());
-    two.take(one.told());
+  /** `node` hears the record of `other`. */
+  meet(node: string, other: string): void {
+    this.#runs.set(node, this.#runs.get(other)!);
   }
 
   /** The refusals on a node's status, and the remedies of their alarms. */
@@ -191,11 +190,14 @@ export class FolderRig {
     const registry = createRegistry({node, folders: () => copies});
     const state = join(this.base, 'state', name);
     const recheck = (): void => void this.rechecks.push(name);
-    const runOf = () =>
-      this.#owner === null
+    const runOf = () => {
+      const owner = this.#owner === null ? undefined : this.#runs.get(this.#owner);
+      const run = owner ?? this.#runs.get(name);
+      return run === undefined
         ? null
-        : {node: nodeName(this.#owner), epoch: this.#epoch, isAhead: false};
-    const runs = new LastRuns({state, config: () => config, runOf, recheck});
+        : {...run, upMs: owner === undefined ? null : 0, isAhead: false};
+    };
+    const runs = new LastRuns({state, config: () => config, runOf});
     const copies: DataCopies = new DataCopies({
       ...registry,
       node,

@@ -304,8 +304,7 @@ describe.skipIf(!hasRsync)('the readiness of a copied folder', {timeout: 60_000}
     await rig.stop('node2', 'shutdown');
     rig.off = ['node3'];
     for (const node of ['node1', 'node2']) await rig.reboot(node);
-    await rig.meet('node1', 'node2');
-    expect(rig.rechecks).toContain('node1');
+    rig.meet('node1', 'node2');
     const found = await rig.ready('node1');
     expect(found).toMatchObject(diverged);
     expect(found).not.toHaveProperty('isMendedByMove');
@@ -313,6 +312,16 @@ describe.skipIf(!hasRsync)('the readiness of a copied folder', {timeout: 60_000}
     await rig.start('node2');
     await rig.sync('force');
     expect(await rig.ready('node1')).toMatchObject({word: 'ready'});
+  });
+
+  test('keeps a service from starting on diverged data, unless that is forced', async () => {
+    await copied();
+    rig.write('node1', {late: 'never copied'});
+    await rig.takeOver('node2');
+    await rig.stop('node2', 'resource-failed');
+    const gone = [nodeName('node2')];
+    expect(await rig.start('node1', {gone})).toBe('failed');
+    expect(await rig.start('node1', {gone, forced: true})).toBe('done');
   });
 
   test('stays with a failed node that has nothing of its own', async () => {

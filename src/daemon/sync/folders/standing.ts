@@ -48,6 +48,13 @@ export class FolderStanding {
     return from === null || home === null || (await this.#isWhole(copy, home, from)) ? null : from;
   }
 
+  /** The node that ran the service last, if this folder has changes that it lacks. Else null. */
+  async divergedFrom(copy: FolderCopy): Promise<NodeName | null> {
+    const from = senderOf(this.scheduled(copy))?.node ?? null;
+    const home = from === null ? null : await this.#homeOf(copy);
+    return home !== null && (await this.#isDiverged(copy, home)) ? from : null;
+  }
+
   scheduled({service, resource}: FolderCopy): Scheduled {
     return {host: this.#ports, resource, context: {service}};
   }
@@ -72,10 +79,8 @@ export class FolderStanding {
   async #held(copy: FolderCopy, home: Home, run: LastRun): Promise<Held> {
     const {records, status} = this.#ports;
     const key = keyOf(copy);
-    const {isOwn, end, ran} = await records.of(key);
-    const wasLeft = isOwn === true && end !== 'sent';
-    if (status.refusalOf(key) === 'foreign-data') return {kind: 'diverged'};
-    if (wasLeft && (await this.#hasUnsent(copy, home, ran))) return {kind: 'diverged'};
+    const {isOwn} = await records.of(key);
+    if (await this.#isDiverged(copy, home)) return {kind: 'diverged'};
     if (!(await this.#isWhole(copy, home, run.node))) return {kind: 'never-whole'};
     // Between the end of a first transfer and its sender's word, "unknown" would refuse a move.
     const isRecent = (): boolean => Math.abs(Date.now() - (home.folder?.cleanMs ?? 0)) < toldMsMax;
@@ -83,6 +88,13 @@ export class FolderStanding {
     while (isUntold() && isRecent()) await sleep(lookMs);
     const asOfMs = status.lastWith(key, run.node)?.begunMs ?? null;
     return {kind: 'whole', asOfMs, final: home.folder?.whole ?? null};
+  }
+
+  async #isDiverged(copy: FolderCopy, home: Home): Promise<boolean> {
+    const {records, status} = this.#ports;
+    if (status.refusalOf(keyOf(copy)) === 'foreign-data') return true;
+    const {isOwn, end, ran} = await records.of(keyOf(copy));
+    return isOwn === true && end !== 'sent' && this.#hasUnsent(copy, home, ran);
   }
 
   #hasUnsent(copy: FolderCopy, {path, folder}: Home, ran: number): Promise<boolean> {

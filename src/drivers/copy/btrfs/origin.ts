@@ -16,7 +16,13 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
-import {byOrder, scheduledReadiness, senderOf, withoutSender} from '../../kit/last-run.ts';
+import {
+  byOrder,
+  scheduledReadiness,
+  reportCopied,
+  senderOf,
+  withoutSender,
+} from '../../kit/last-run.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {neutral} from '../../kit/verdict.ts';
 import {callAt} from '../place.ts';
@@ -223,6 +229,7 @@ async function handOver(job: BtrfsJob): Promise<Untimed> {
   const sent = others.map(async (node) => {
     const {kind, detail} = await copyTo(job, node);
     if (kind !== 'done') return `${node} lacks the last changes: ${detail}`;
+    reportCopied(job, node);
     return isFinal ? `${node} has all data` : `${node} ${unfinishedText}`;
   });
   const detail = (await Promise.all(sent)).join('; ');

@@ -21,6 +21,7 @@ import {
   byOrder,
   neverWholeText,
   scheduledReadiness,
+  reportCopied,
   senderOf,
   withoutSender,
 } from '../../kit/last-run.ts';
@@ -329,6 +330,7 @@ async function sendLast(job: CopyJob, node: NodeName): Promise<string | null> {
   // service can start on `node`.
   if (hasArrived === true) job.context.log(`${node}: ${detail}`);
   else if (kind !== 'done') return detail;
+  reportCopied(job, node);
   const last = job.context.stillRuns === true ? 0 : job.context.epoch;
   const words = ['zfs', 'set', `${finalProperty}=${last}`, job.resource.dst];
   return order(job, node, words);

@@ -1,0 +1,300 @@
+/** A copy is promoted only by the newest record that can exist, wherever that record is. */
+
+import {describe, expect, it} from 'vitest';
+import {allOf} from '../../../src/base/common/copy-record.ts';
+import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
+import {primaryRid} from '../../../src/base/common/roles.ts';
+import type {ClusterConfig, ResourceConfig} from '../../../src/config/types.ts';
+import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
+import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';
+import {appResource} from '../../drivers/scripts.ts';
+import {clusterConfig, node1, node2, web} from '../rig.ts';
+import {arbiter, Site, type Machine} from './copy-site.ts';
+
+const node3 = nodeName('node3');
+const script = appResource({keepsCopy: true});
+const service = {resources: [script], monitorMs: 1_000};
+const stores = {
+  arbiter: clusterConfig({serviceClass: 'exclusive', service, change: {arbiter}}),
+  disk: clusterConfig({serviceClass: 'exclusive', service, disk: true}),
+};
+const bare = clusterConfig({serviceClass: 'data', service});
+
+function pair(config: ClusterConfig): readonly [Site, Machine, Machine, Machine] {
+  const site = new Site(config);
+  const [one, two, three] = [...site.machines.values()] as [Machine, Machine, Machine];
+  expect(one.state).toBe('STARTED');
+  return [site, one, two, three];
+}
+
+function cut(machine: Machine, isCut = true): void {
+  machine.hasLink = machine.hasStore = !isCut;
+}
+
+/** The machine loses its power, and an operator says so on the others. */
+function lose(site: Site, node = node1): void {
+  site.machines.get(node)!.desk = null;
+  site.run(10_000);
+  for (const {desk} of site.machines.values()) desk?.command({verb: 'confirm-dead', node});
+  site.run(10_000);
+}
+
+function start(site: Site, machine: Machine, force = false): string {
+  machine.desk!.command({verb: 'start', service: web, force});
+  site.run(4_000);
+  return machine.state;
+}
+
+describe.each(Object.entries(stores))('with the record on the %s', (_, config) => {
+  it('a complete standby takes over', () => {
+    const [site, one, two] = pair(config);
+    one.desk = null;
+    site.run(40_000);
+    expect(two.starts).toMatchObject([{record: {writer: node2, copies: []}}]);
+  });
+
+  it('a writer that was cut off does not come back on its old copy', () => {
+    const [site, one, two] = pair(config);
+    cut(one);
+    site.run(40_000);
+    expect(two.state).toBe('STARTED');
+    two.desk = null;
+    cut(one, false);
+    site.run(90_000);
+    expect([one.state, one.starts.length]).toEqual(['copy-behind', 1]);
+    expect(start(site, one, true)).toBe('STARTED');
+  });
+
+  it('it does come back if the other node has died without a takeover', () => {
+    const [site, one, two] = pair(config);
+    cut(one);
+    two.desk = null;
+    site.run(40_000);
+    cut(one, false);
+    site.run(90_000);
+    expect([one.state, one.starts.length]).toEqual(['STARTED', 2]);
+  });
+
+  it('a takeover is stored before it begins', () => {
+    const [site, one, two] = pair(config);
+    cut(one);
+    site.run(40_000, () => (two.hasStore &&= two.state !== 'START_READY'));
+    expect([two.hasStore, two.starts]).toEqual([false, []]);
+  });
+
+  it('commits go on without a silent standby, which then takes nothing over', () => {
+    const [site, one, two] = pair(config);
+    cut(two);
+    one.says = {behind: true};
+    site.run(10_000);
+    expect(one.isAlone).toBe(true);
+    one.desk = null;
+    cut(two, false);
+    site.run(90_000);
+    expect([two.state, two.starts]).toEqual(['copy-behind', []]);
+  });
+
+  it('commits wait while the record can not be stored', () => {
+    const [site, one, two] = pair(config);
+    cut(one);
+    one.says = {behind: true};
+    site.run(40_000, () => expect(one.isAlone).toBe(false));
+    expect(two.state).toBe('STARTED');
+  });
+
+  it('a confirmation does not replace a record that can not be read', () => {
+    const [site, one, two] = pair(config);
+    cut(two);
+    one.says = {behind: true};
+    site.run(10_000);
+    lose(site);
+    expect([two.state, two.starts]).toEqual(['copy-unheard', []]);
+  });
+});
+
+describe('a node with a new daemon', () => {
+  function afterBoth(prepare: (one: Machine, two: Machine) => void): ReturnType<typeof pair> {
+    const found = pair(bare);
+    const [site, one, two] = found;
+    const early = one.facts;
+    lose(site);
+    site.boot(node1);
+    site.run(15_000);
+    two.refuses = true;
+    site.boot(node2);
+    one.facts = early;
+    prepare(one, two);
+    return found;
+  }
+
+  it.each([
+    ['restored', (): void => undefined],
+    ['lost', (one: Machine): void => void (one.facts = undefined)],
+  ])('is not promoted by a record that its %s state knows nothing of', (_, prepare) => {
+    const [site, one, two] = afterBoth(prepare);
+    expect(two.facts?.copies?.record).toMatchObject({writer: node2, copies: [node1]});
+    site.boot(node1);
+    site.run(10_000);
+    expect([two.state, start(site, one)]).toEqual(['START_FAILED', 'copy-behind']);
+    two.refuses = false;
+    two.desk!.command({verb: 'clear', service: web, confirmStopped: false});
+    expect(start(site, two)).toBe('STARTED');
+    lose(site, node2);
+    expect(one.state).toBe('STARTED');
+  });
+
+  it('does not forget the last writer when an edit takes that out of the service', () => {
+    const [site, one, two] = afterBoth(() => undefined);
+    two.desk = null;
+    const alone = {nodes: [node1]};
+    site.config = clusterConfig({
+      serviceClass: 'data',
+      service: {...service, ...alone},
+      change: alone,
+    });
+    site.boot(node1);
+    site.run(40_000);
+    expect(start(site, one)).toBe('copy-unheard');
+  });
+
+  it('promotes nothing while two records name different writers of one epoch', () => {
+    const [site, one, two] = pair(bare);
+    const {record} = one.facts!.copies!;
+    two.facts = {...two.facts!, copies: {record: {...record, writer: node2, ...allOf([node1])}}};
+    for (const node of [node1, node2]) site.boot(node);
+    site.run(30_000);
+    expect([one.state, two.state]).toEqual(['copy-behind', 'copy-behind']);
+    expect(start(site, two, true)).toBe('STARTED');
+  });
+
+  it('starts again after a takeover that has failed before it wrote', () => {
+    const [site, one, two] = pair(bare);
+    two.refuses = true;
+    lose(site);
+    site.boot(node1);
+    site.run(30_000);
+    expect([two.state, one.state]).toEqual(['START_FAILED', 'STARTED']);
+  });
+});
+
+describe('a peer of 0.3', () => {
+  function beOld(machine: Machine): void {
+    const {auth} = machine.desk!.engine;
+    machine.garble = (bytes) => {
+      const frame = decodeFrame(bytes, auth);
+      if (!frame.ok) throw new Error(frame.error);
+      const claims = frame.value.claims.map(({copy: _copy, ...claim}) => claim);
+      return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
+    };
+  }
+
+  it.each([
+    [{shared: true}, 'STARTED'],
+    [{behind: true}, 'copy-behind'],
+  ] as const)('tells and hears %o by its flag', (says, state) => {
+    const [site, one, two] = pair(bare);
+    for (const machine of [one, two]) beOld(machine);
+    one.says = says;
+    site.run(5_000);
+    expect(one.isAlone).toBe('behind' in says);
+    lose(site);
+    expect(two.state).toBe(state);
+  });
+
+  it('is not left behind by a record that it can not read', () => {
+    const [site, one, two] = pair(stores.arbiter);
+    beOld(two);
+    site.run(3_000);
+    cut(two);
+    one.says = {behind: true};
+    site.run(20_000);
+    expect([one.state, one.isAlone]).toEqual(['STARTED', false]);
+  });
+});
+
+function promotable(resource: ResourceConfig, nodes = [node1, node2]): ClusterConfig {
+  const resources = [
+    {...resource, keepsCopy: false, part: 'instance', standby: true},
+    {...resource, rid: primaryRid(resource.rid), part: 'primary'},
+  ] as ResourceConfig[];
+  return clusterConfig({
+    serviceClass: 'data',
+    service: {...service, resources, nodes},
+    change: {nodes},
+  });
+}
+
+describe('a record that awaits one of two copies', () => {
+  function three(): ReturnType<typeof pair> {
+    const found = pair(promotable(script, [node1, node2, node3]));
+    const [site, one, two, third] = found;
+    one.says = {quorum: {copies: [node2, node3], acks: 1}};
+    two.desk!.ready = {word: 'ready', detail: '', score: 7};
+    third.desk!.ready = {word: 'ready', detail: '', score: 9};
+    site.run(3_000);
+    return found;
+  }
+
+  it('promotes the further one', () => {
+    const [site, , two, third] = three();
+    lose(site);
+    expect([two.starts, third.state]).toEqual([[], 'STARTED']);
+  });
+
+  it('promotes none that can not compare itself with the other', () => {
+    const [site, one, , third] = three();
+    one.desk = null;
+    lose(site, node2);
+    lose(site);
+    expect([third.state, third.starts]).toEqual(['copy-behind', []]);
+  });
+});
+
+describe('a copy that gets its writes later', () => {
+  const agent = promotable({
+    ...script,
+    type: 'app.ocf',
+    parameters: new Map(),
+  } as unknown as ResourceConfig);
+  const copy = {rid: resourceId('sync#1'), targets: ['nodes'], src: ['/srv/'], dst: '/srv'};
+  const folder = (change = {}): ClusterConfig => {
+    const resources = [{...script, type: 'fs.handover', copy: {...copy, ...change}}];
+    return clusterConfig({
+      serviceClass: 'data',
+      service: {...service, resources: resources as unknown as ResourceConfig[]},
+    });
+  };
+
+  it('of an agent is not promoted after it has missed a writer, however high its score', () => {
+    const [site, one, two] = pair(agent);
+    lose(site);
+    expect(two.state).toBe('STARTED');
+    for (const node of [node1, node2]) site.boot(node);
+    one.desk!.ready = {word: 'ready', detail: '', score: 1_000};
+    site.run(30_000);
+    expect([one.starts.length, two.state]).toEqual([1, 'STARTED']);
+    lose(site, node2);
+    expect(one.state).toBe('STARTED');
+  });
+
+  it('of an agent comes back alone if no other one has followed it', () => {
+    const [site, one] = pair(agent);
+    lose(site, node2);
+    site.boot(node1);
+    lose(site, node2);
+    expect([one.state, one.starts.length]).toEqual(['STARTED', 2]);
+  });
+
+  it.each([
+    ['no transfer', {}, false, 'copy-behind'],
+    ['a transfer', {}, true, 'STARTED'],
+    ['no transfer of a backup', {dst: '/backup'}, false, 'STARTED'],
+    ['transfers only to another site', {targets: ['drpnodes']}, false, 'STARTED'],
+  ])('by schedule, after %s', (_, change, isCopied, state) => {
+    const [site, one, two] = pair(folder(change));
+    if (isCopied) one.desk!.give({type: 'copied', service: web, rid: copy.rid, to: node2});
+    site.run(1_000);
+    lose(site);
+    expect(two.state).toBe(state);
+  });
+});
