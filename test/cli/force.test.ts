@@ -57,6 +57,11 @@ describe('without a node', () => {
     expect(starts).toMatchObject([{node: 'node3', force: true, accepted: naming('node1', '60 s')}]);
   });
 
+  test('of two that are alike it takes the one that may be complete', async () => {
+    const view = viewOf({...lossless, doubt: 'why', node2: lossless.node3!});
+    expect((await type(view, forced)).starts).toMatchObject([{node: 'node3'}]);
+  });
+
   test('a script is told the loss, and gets the newest copy', async () => {
     const {stderr, starts} = await type(viewOf(lossy), forced);
     expect(stderr).toEqual(naming('node3', '60 s'));

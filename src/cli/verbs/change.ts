@@ -83,7 +83,7 @@ export async function start(invocation: Invocation): Promise<number> {
 /** Without force, only a complete copy is a reason to leave the best node. */
 function withData({view, service}: Target, isForced: boolean): NodeName {
   const best = bestNode(view, service);
-  const newest = newestNode(service, best);
+  const newest = newestNode(view, service, best);
   return isForced || copyOn(service, newest)?.word === 'complete' ? newest : best;
 }
 

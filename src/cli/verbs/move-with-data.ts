@@ -66,7 +66,7 @@ export async function failover(invocation: Invocation, name: string): Promise<nu
     view.nodes.some((one) => one.name === node && isPresent(one));
   const {to} = invocation.flags;
   const first = service.nodes.find((one) => one !== owner && isThere(one));
-  const node = typeof to === 'string' ? to : first && newestNode(service, first);
+  const node = typeof to === 'string' ? to : first && newestNode(view, service, first);
   if (node === undefined) {
     invocation.world.stderr.write(`ha: no other node can start ${name} now\n`);
     return exitCodes.noProof;

@@ -48,13 +48,18 @@ export function lacksCompleteCopy(view: Nodes, {instances}: ServiceView): boolea
   return reached.length > 0 && reached.every(({copy}) => copy!.word !== 'complete');
 }
 
-/** `wished`, unless a node of its site has a newer copy. */
-export function newestNode(service: ServiceView, wished: NodeName): NodeName {
+/** `wished`, unless a node of its site has a newer copy, or one as new that may be complete. */
+export function newestNode(view: Nodes, service: ServiceView, wished: NodeName): NodeName {
   const isFar = (node: NodeName): boolean => service.drpnodes?.includes(node) === true;
+  const isNear = (node: NodeName): boolean => isFar(node) === isFar(wished);
   const newerThan = (node: NodeName): readonly NodeName[] =>
-    (copyOn(service, node)?.newer ?? []).filter((other) => isFar(other) === isFar(wished));
-  const newer = newerThan(wished);
-  return newer.find((node) => newerThan(node).length === 0) ?? newer[0] ?? wished;
+    copyOn(service, node)?.newer.filter(isNear) ?? [];
+  const isNewest = (node: NodeName): boolean => newerThan(node).length === 0;
+  const newest = newerThan(wished).find(isNewest) ?? newerThan(wished)[0] ?? wished;
+  if (service.owner !== null || copyOn(service, newest)?.word !== 'incomplete') return newest;
+  const mayBeComplete = (node: NodeName): boolean =>
+    copyOn(service, node)?.word === 'unknown' && isReached(view, node);
+  return service.nodes.filter(isNear).filter(isNewest).find(mayBeComplete) ?? newest;
 }
 
 /** What a start on the node may lose. Empty if its copy is complete, or the service has none. */

@@ -44,6 +44,7 @@ const look = (changes: Partial<Look> = {}): Look => ({
   names: '',
   commitLevel: 'on',
   waitsSince: null,
+  replayedAgeMs: 1,
   pending: [],
   limits: {},
   isRaised: false,

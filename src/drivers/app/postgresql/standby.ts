@@ -101,9 +101,11 @@ export async function readiness(server: Server): Promise<Readiness> {
   const grows = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
   // Without a record, a node of release 0.3 may be the one to promote, and that has no score.
   const score = record !== undefined && !grows && {score: scoreOf(candidate)};
-  if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...score};
+  const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
+  const measured = {...score, ...(own.isSettled && {reach})};
+  if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...measured};
   const found = grows ? unknown('its copy may still get WAL') : ready('its copy has all commits');
-  return {...((await unfitness(server, own)) ?? found), ...score};
+  return {...((await unfitness(server, own)) ?? found), ...measured};
 }
 
 /** In a move to the other site, only the former primary may be able to show that nothing is lost. */

@@ -39,6 +39,8 @@ export interface Look extends Identity {
   readonly commitLevel: string;
   /** When the oldest statement began that waits for a standby, if that is over a second ago. */
   readonly waitsSince: string | null;
+  /** The age of the last commit or checkpoint that a standby has replayed. */
+  readonly replayedAgeMs: number;
   /** Changed settings that need a restart. It would not lower a raised limit of a standby. */
   readonly pending: readonly string[];
   readonly limits: Readonly<Record<string, number>>;
@@ -93,6 +95,8 @@ export function lookCommands(role: string | null): readonly string[] {
     'commitLevel', current_setting('synchronous_commit'),
     'waitsSince', (select min(query_start) from pg_stat_activity
       where wait_event = 'SyncRep' and query_start < now() - interval '1s'),
+    'replayedAgeMs', greatest(1, round(1000 * extract(epoch
+      from now() - greatest(pg_last_xact_replay_timestamp(), checkpoint_time)))),
     'pending', array(select name from pg_settings where pending_restart
       and not (reads and source = 'command line')),
     'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
