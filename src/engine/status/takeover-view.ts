@@ -5,7 +5,7 @@
 
 import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
-import {lacksCopy} from '../service/copy-record.ts';
+import {isUnawaited, lacksCopy} from '../service/copy-record.ts';
 import {Reading} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/pass-peers.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
@@ -38,7 +38,7 @@ export function takeoverView(engine: Engine): TakeoverView {
     [...engine.peers.values()].map((peer) => [peer, meansAgainst(engine, peer)]),
   );
   const forecasts = wanted.map((service) =>
-    lacksCopy(service) || needsOrder(service) || isHeldBack(engine, service, reading)
+    lacksHeir(engine, service) || needsOrder(service) || isHeldBack(engine, service, reading)
       ? null
       : forecastOf(engine, service, means),
   );
@@ -55,6 +55,11 @@ export function takeoverView(engine: Engine): TakeoverView {
     except: wanted.filter((_, at) => forecasts[at] === null).map(({config}) => config.name),
     ...(damping !== null && {damping}),
   };
+}
+
+/** A node whose own copy is never awaited speaks for the other site. */
+function lacksHeir({node}: Engine, service: ServiceRuntime): boolean {
+  return isUnawaited(service, node) ? service.replica.record!.acks === 0 : lacksCopy(service);
 }
 
 function most(forecasts: readonly Forecast[], size: (one: Forecast) => number): Forecast {

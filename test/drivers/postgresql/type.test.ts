@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest';
+import type {PostgresqlResource} from '../../../src/drivers/app/postgresql/type.ts';
 import {accept, parse, withDisk} from '../../config/support.ts';
 
 const head =
@@ -28,4 +29,20 @@ test.each([
 ])('%j is refused at its line', (lines) => {
   const errors = parse(files(lines)).findings.filter(({severity}) => severity === 'error');
   expect(errors).toMatchObject([{code: 'HA_CONF_BAD_VALUE', line: 6}]);
+});
+
+test.each([
+  ['node1 node2', '', true],
+  ['node1 node2', 'await_other_site = yes', undefined],
+  ['node1', '', undefined],
+  ['node1', 'await_other_site = no', true],
+])('with the main site %s and %j, commits stay on their site: %s', (main, line, stays) => {
+  const [instance] = accept({
+    'cluster.conf': '[cluster]\nnodes = node1 node2 far\n[hb#1]\ntype = multicast\n',
+    'db.conf': `${head}\ndata = /var/lib/pgsql/data\n${line}\n`.replace(
+      'node1 node2',
+      `${main}\ndrpnodes = far`,
+    ),
+  }).services[0]!.resources as readonly PostgresqlResource[];
+  expect(instance!.staysOnSite).toBe(stays);
 });

@@ -3,40 +3,45 @@ import {cutPower, sql, untilSql} from '../../chaos/postgresql/database.ts';
 import {recipeSection, withThirdNode} from '../../chaos/postgresql/set-up.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
-import {instanceOn, storiesOn} from './story.ts';
+import {storiesOn} from './story.ts';
 
 const story = storiesOn(withThirdNode(recipeSection('Set up')), {
   nodes: ['node1', 'node2', 'node3'],
 });
-const awaited =
-  "select application_name from pg_stat_replication where sync_state = 'sync' order by 1";
+const names = 'show synchronous_standby_names';
+const eitherOf = (machines: readonly Machine[]): string =>
+  `ANY 1 (${machines.map(({name}) => `"${name}"`).join(', ')})`;
 
-async function untilCheckedAnew(machine: Machine): Promise<void> {
-  const beganMs = performance.now();
-  await waitFor(`a new check finds ${machine.name} ready`, async () => {
-    const passedMs = performance.now() - beganMs;
-    const {readiness} = await instanceOn(machine, machine);
-    return readiness?.word === 'ready' && (readiness.ageMs ?? Infinity) < passedMs;
+story('the only standby that may take over fetches what the other has more', async (scene) => {
+  const {cluster, machines, primary, standby: behind, clients} = scene;
+  const whole = machines[2]!;
+  await untilSql(primary, names, eitherOf([behind, whole]));
+  await whole.type(`ha drain ${whole.name}`);
+  // The heartbeats have another link.
+  await cluster.network.impair({from: primary.name, to: behind.name, link: 0});
+  await sql(primary, 'create table late ()');
+  expect(await sql(behind, "select to_regclass('late') is null")).toBe('t');
+  expect(await sql(primary, names)).toBe(eitherOf([behind, whole]));
+  await cutPower(cluster, primary);
+  await clients.served(behind.node);
+  expect(await sql(behind, 'select count(*) from late')).toBe('0');
+  await cluster.network.heal();
+  await whole.type('ha undrain');
+  await primary.powerOn();
+  await untilSql(behind, names, eitherOf([primary, whole]));
+});
+
+story('after the loss of a standby, the other one takes over alone', async (scene) => {
+  const {cluster, machines, primary, standby: lost, clients} = scene;
+  const last = machines.find((one) => one !== primary && one !== lost)!;
+  await cutPower(cluster, lost);
+  await untilSql(primary, names, `1 ("${last.name}")`);
+  await waitFor(`${last.name} has saved that it is the only copy`, async () => {
+    const saved = await last.type('cat /var/lib/ha/facts*.log');
+    return saved.match(/"copies":\[.*?\]/g)?.at(-1) === `"copies":["${last.name}"]`;
   });
-}
-
-story(
-  'of two standbys, the one with all commits is promoted, and the others follow',
-  async (scene) => {
-    const {cluster, machines, primary, standby: behind, clients} = scene;
-    const whole = machines[2]!;
-    expect(await sql(primary, awaited)).toBe('node2\nnode3');
-    // The heartbeats have another link.
-    await cluster.network.impair({from: behind.name, to: primary.name, link: 0});
-    await untilSql(primary, awaited, whole.name);
-    await clients.served(primary.node);
-    await untilSql(primary, "select pg_read_file('ha-wrote') ~ 'shared'");
-    // node3 compares its copy anew once it has heard that. One check may have begun before.
-    for (let count = 0; count < 2; count += 1) await untilCheckedAnew(whole);
-    await cutPower(cluster, primary);
-    await clients.served(whole.node);
-    await cluster.network.heal();
-    await primary.powerOn();
-    await untilSql(whole, awaited, 'node1\nnode2');
-  },
-);
+  await cutPower(cluster, primary);
+  await clients.served(last.node);
+  await cluster.network.heal();
+  for (const machine of [primary, lost]) await machine.powerOn();
+});

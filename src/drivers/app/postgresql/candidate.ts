@@ -29,7 +29,7 @@ export async function candidateOf(server: Server, here: Postmaster): Promise<Can
     nodes: context.service.nodes,
     own,
     others: new Map(others.flat()),
-    record: context.roles?.record,
+    record: context.roles?.record?.isBlank === true ? undefined : context.roles?.record,
     hasRun: lastRun !== null,
   };
   const source = sourceFor(found);
