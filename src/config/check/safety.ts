@@ -56,11 +56,16 @@ function checkFences({config}: ClusterDraft, report: Report): void {
 
 /** A lease proves nothing about a standby, which holds none. */
 function checkStandbys({config}: ClusterDraft, report: Report): void {
-  for (const {name, nodes, resources} of config.services) {
+  for (const service of config.services) {
+    const {name, resources, drpnodes} = service;
     const primary = resources.find(
       (one) => one.part === 'primary' && !one.disabled && traitsOf(one).keepsCopy?.(one) === true,
     );
-    if (primary === undefined || nodes.length === 1) continue;
+    if (primary === undefined) continue;
+    const awaitsFar = drpnodes.length > 0 && traitsOf(primary).staysOnSite?.(primary) !== true;
+    const nodes = awaitsFar ? service.nodes : mainNodes(service);
+    // Of several standbys at one site, no commit waits for a particular one.
+    if (!awaitsFar && nodes.length !== 2) continue;
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
     if (without.length === 0) continue;
     const message =

@@ -37,12 +37,15 @@ test.each([
   ['node1', '', undefined],
   ['node1', 'await_other_site = no', true],
 ])('with the main site %s and %j, commits stay on their site: %s', (main, line, stays) => {
-  const [instance] = accept({
+  const texts = {
     'cluster.conf': '[cluster]\nnodes = node1 node2 far\n[hb#1]\ntype = multicast\n',
     'db.conf': `${head}\ndata = /var/lib/pgsql/data\n${line}\n`.replace(
       'node1 node2',
       `${main}\ndrpnodes = far`,
     ),
-  }).services[0]!.resources as readonly PostgresqlResource[];
+  };
+  const [instance] = accept(texts).services[0]!.resources as readonly PostgresqlResource[];
   expect(instance!.staysOnSite).toBe(stays);
+  const unfenced = parse(texts).findings.find(({code}) => code === 'HA_CONF_FENCE_STANDBY');
+  expect(unfenced?.message.includes('far') ?? false).toBe(stays === undefined);
 });
