@@ -5,7 +5,7 @@
 import {contestsIn} from '../config/service/claims.ts';
 import {fromText} from '../config/as-text.ts';
 import {renamesBetween} from '../config/service/renames.ts';
-import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
+import type {ServiceConfig} from '../config/types.ts';
 import {PeerView, type PeerViewOptions} from '../heartbeat/peer-view.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
@@ -41,7 +41,6 @@ import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
 import {savedCopies} from './create-copies.ts';
 import {tellCopies} from './proof/copy-words.ts';
-import {traitsOf} from '../drivers/traits.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';

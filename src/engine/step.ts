@@ -111,9 +111,8 @@ function handle(engine: Engine, input: Input): void {
     case 'command-result':
       return onCommandResult(engine, input);
     case 'transfers':
-      return onTransfers(engine, input);
     case 'copied':
-      return onCopied(engine, input);
+      return input.type === 'copied' ? onCopied(engine, input) : onTransfers(engine, input);
     case 'peer-checks':
       return onPeerChecks(engine, input);
     case 'leftover':

@@ -150,8 +150,11 @@ function unseenBy(question: Question, peer: PeerRuntime): Refusal | string | nul
  */
 function hasRead(engine: Engine, peer: PeerRuntime): boolean {
   const {config, arbiter, media, peers} = engine;
-  if (isLeasedByMajority(config))
-    return 2 * ([...peers.values()].filter(isAlive).length + 1) > peers.size + 1;
+  // A node that was off when the silent one was last heard has stored nothing since.
+  const isKnown = (one: PeerRuntime): boolean =>
+    isAlive(one) || (['dead', 'left'].includes(one.state) && one.stateSinceMs < peer.signMs);
+  const knownCount = [...peers.values()].filter(isKnown).length + 1;
+  if (isLeasedByMajority(config)) return 2 * knownCount > peers.size + 1;
   const isAfter = (atMs: number | null): boolean => (atMs ?? -Infinity) >= peer.stateSinceMs;
   const read = config.disks.filter(({id}) =>
     media.some((one) => one.id === id && isAfter(one.readMs) && slotDoubt(peer, id) === null),

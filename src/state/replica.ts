@@ -32,7 +32,7 @@ export class Replica {
     this.copyingOf = copyingOf;
     this.#node = node;
     this.#belief = belief;
-    this.#doubts = new Map(unheard.map((node) => [node, 'unheard']));
+    this.#doubts = new Map(unheard.map((name) => [name, 'unheard']));
   }
 
   get record(): CopyRecord | null {

@@ -7,8 +7,8 @@
  *
  * 1. A start gets the first record of its epoch (`Grounds.record`), and confirms by that.
  * 2. Each probe reports a quorum (`ProbeOutcome.quorum`) that IS TRUE ALREADY, and by which the
- *    driver wants to go on. To add a copy or raise `acks`, it first makes its commits wait for that,
- *    then sees the copies catch up, and only then reports it. To drop a copy or lower `acks`, it
+ *    driver wants to go on. To add a copy or raise `acks`, it makes its commits wait for that, then
+ *    sees the copies catch up, and only then reports it. To drop a copy or lower `acks`, it
  *    reports that and changes nothing yet. The engine makes the report the next record.
  * 3. A probe gets `Grounds.record` only if that record is the newest, and no node can act on an
  *    older one any more. Then, and only in that probe, the driver may relax to anything that

@@ -87,9 +87,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     copied: (copied) => copies().copied(copied),
     lastRun: (service) => copies().lastRun(service),
     ...peersForDrivers({...ports, node, log: (line) => news.line(known.renamed(line))}),
-    relabelled: () => {
-      labels = null;
-    },
+    relabelled: () => void (labels = null),
   });
   expectAtFirst(registry, config(), node);
   const leftovers = leftoversOf(prepared, {

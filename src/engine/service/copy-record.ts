@@ -209,11 +209,11 @@ function write(engine: Engine, service: ServiceRuntime, copying: Copying): boole
   const {record} = replica;
   const others = otherNodes(engine, service);
   const isNewRun = record?.epoch !== run.epoch || record.writer !== engine.node;
-  // A service of 0.3 has no record. Its drivers have judged its copies so far, and still do.
-  const found = record === null && copying.kind !== 'agent' ? others : [];
+  // A service of 0.3 has no record. Its next transfer may be hours away.
+  const found = record === null && copying.kind === 'scheduled' ? others : [];
   const base = isNewRun ? allOf(copies.start?.heirs ?? found) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
-  const quorum = shared(feeds.map((feed) => reportOf(engine, service, {feed, base})));
+  const quorum = common(feeds.map((feed) => reportOf(engine, service, {feed, base})));
   if (isNewRun || record.version === 0 || !isSameQuorum(quorum, record)) {
     const known = isNewRun || record.version === 0 ? eachAlone(others) : [record];
     const open = [...copies.open.filter((one) => !isSameQuorum(one, known[0] ?? one)), ...known];
@@ -292,7 +292,7 @@ function reportOf(
 }
 
 /** Positions can not be compared across resources, so several of them need whole copies. */
-function shared(reports: readonly Quorum[]): Quorum {
+function common(reports: readonly Quorum[]): Quorum {
   if (reports.length === 1) return reports[0]!;
   const has = (node: NodeName): boolean =>
     reports.every(({copies, acks}) => acks === copies.length && copies.includes(node));

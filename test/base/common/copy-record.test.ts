@@ -41,7 +41,7 @@ test('a copy that lacks a confirmed write is never complete, whoever tells a pos
   }
 });
 
-test('with one of two copies awaited, the further one is complete, or one level with the writer', () => {
+test('of two copies the further one is complete, or one that is level with the writer', () => {
   const record = recordOf({copies: [b, c], acks: 1});
   expect(isComplete(record, a)).toBe(true);
   expect(isComplete(record, b)).toBe(false);

@@ -149,9 +149,9 @@ export class FolderMoves {
     const here = record.folders.filter(({place}) => places.includes(place));
     const has = Math.max(record.ran, ...here.map(({whole}) => whole));
     const what = `${resource.src.join(' ')} on ${node}`;
-    const other = await this.#standing.divergedFrom(copy);
+    const writer = await this.#standing.divergedFrom(copy);
     if (record.due > has) return `${what} lacks the last changes: their transfer did not succeed`;
-    if (other !== null) return `${what} has changes of its own, and lacks those of ${other}`;
+    if (writer !== null) return `${what} has changes of its own, and lacks those of ${writer}`;
     if (gone.length > 0 || isWhole(epoch, has)) return null;
     const sendsHere = (from: NodeName): boolean =>
       copyReceivers(service, {targets: resource.targets, from}).includes(node);
