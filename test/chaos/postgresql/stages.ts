@@ -64,9 +64,12 @@ sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf
   const unfenced = replaced(timed, /^\[fence#node\d\]\n(?:.* = .*\n)*/gm, '');
   const blocks = replaced(unfenced, /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);
   const equip = async (machine: Machine): Promise<() => void> => {
-    // The machine may have lost its power since the last feed.
-    const reset = (): Promise<void> => cutPower(cluster, machine).catch(() => undefined);
-    const watchdog = await WatchdogStandIn.into(machine.node, watchdogMs, reset);
+    const {node} = machine;
+    const reset = async (): Promise<void> => {
+      // It may have lost its power since the last feed. Left frozen, it would never boot again.
+      if (node.isUp) await cutPower(cluster, machine).catch(() => node.thaw());
+    };
+    const watchdog = await WatchdogStandIn.into(node, watchdogMs, reset);
     return () => watchdog.close();
   };
   return setUp(cluster, blocks, {equip});
