@@ -49,6 +49,7 @@ export function copiesOf(scene: Scene): ReturnType<typeof compareCopies> {
     active: null,
     positions: new Map(),
     nodes: [n1, n2, n3],
+    receivers: [n2, n3],
     checks,
     ...rest,
   });

@@ -38,7 +38,7 @@ describe('the words of three copies, of which node1 wrote last', () => {
     ],
     [
       'an array was in step at the last check before the writer was lost',
-      {quorum: allOf([]), kind: 'scheduled', node2: [aged(0)]},
+      {quorum: allOf([n2, n3]), kind: 'scheduled', receivers: [], node2: [aged(0)]},
       'complete asynchronous asynchronous',
     ],
     ['there is no record', {quorum: null}, 'unknown unknown unknown'],

@@ -21,6 +21,8 @@ export interface CopyFacts {
   /** The living node that runs the service. */
   readonly active: NodeName | null;
   readonly nodes: readonly NodeName[];
+  /** Those that get their data from the node of the writer, and not from its array. */
+  readonly receivers: readonly NodeName[];
   /** What the resources of each living node have answered. */
   readonly checks: ReadonlyMap<NodeName, readonly AgedCheck[]>;
   /** See `isComplete`. */
@@ -121,8 +123,9 @@ function judge(
     return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
   }
   if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
-  // The last check may be older than the last writes of a node that is gone.
-  if (kind === 'scheduled' && hasAll && (isNamed || facts.checks.has(writer))) {
+  // The last check of an array may be older than the last writes of a node that is gone.
+  const isCurrent = facts.receivers.includes(node) || facts.checks.has(writer);
+  if (kind === 'scheduled' && hasAll && isCurrent) {
     return {word: 'complete', why: `it has all writes of ${writer}`};
   }
   return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};

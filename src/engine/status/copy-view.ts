@@ -34,10 +34,12 @@ export function copyStates(
   const bids = [...(ready.election?.bids ?? [])].filter(
     ([node, {isFinal, score}]) => checks.has(node) && isFinal && score > 0,
   );
+  const receivers = config.nodes.filter(
+    (node) => record === null || copying.feeds.some((feed) => feed.reaches(record.writer, node)),
+  );
   const hasCopy = (node: NodeName): boolean =>
-    record === null ||
-    node === record.writer ||
-    copying.feeds.some((feed) => feed.reaches(record.writer, node)) ||
+    node === record?.writer ||
+    receivers.includes(node) ||
     checks.get(node)?.some(({copy}) => copy !== undefined) === true;
   return compareCopies({
     record,
@@ -53,6 +55,7 @@ export function copyStates(
     owner: lastOwner(engine, service),
     active,
     nodes: config.nodes.filter(hasCopy),
+    receivers,
     checks,
     positions: new Map(bids.map(([node, {score}]) => [node, score])),
   });

@@ -133,8 +133,10 @@ describe('for the operator', () => {
     view(engine, nowMs).services[0]!.instances.map(({copy}) => copy?.word);
 
   it('both nodes say whether the copy is complete', () => {
-    expect(running({shared: true}).map(words)).toEqual(Array(2).fill(['complete', 'complete']));
-    expect(running({behind: true}).map(words)).toEqual(Array(2).fill(['complete', 'incomplete']));
+    for (const desk of running({shared: true}))
+      expect(words(desk)).toEqual(['complete', 'complete']);
+    for (const desk of running({behind: true}))
+      expect(words(desk)).toEqual(['complete', 'incomplete']);
   });
 
   it('no copy is called complete while a silent writer may still go on', () => {
