@@ -96,7 +96,7 @@ real('the data of a node', slow, () => {
 });
 
 real('a promotion', slow, () => {
-  test('after a crash of all is for the last writer, and without a record once it has seen the other', async () => {
+  test('is for the last writer, and without a record once it has seen the other', async () => {
     const [world, one, two] = await running();
     await one.must('stop', 'primary');
     world.out = [one];

@@ -108,7 +108,7 @@ export async function readiness(server: Server): Promise<Readiness> {
   return {...((await unfitness(server, own)) ?? found), ...measured};
 }
 
-/** In a move to the other site, only the former primary may be able to show that nothing is lost. */
+/** In a move to the other site, perhaps only the former primary can show that nothing is lost. */
 async function compared(server: Server, here: Postmaster): Promise<Candidate> {
   let candidate: Candidate | undefined;
   await server.until(Math.min(returnsMs, server.restMs / 2), async () => {

@@ -61,7 +61,7 @@ function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[
   return [writer, ...copies].filter((name) => !isPassed(name));
 }
 
-/** True if a standby has replayed more of the WAL of this writer than it has, as after a restore. */
+/** True if a standby has replayed more of this writer's WAL than it has, as after a restore. */
 function isCut(own: Look, other: Look): boolean {
   // Its promotion was cut short. It was complete then, so what the other has more is unconfirmed.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
