@@ -85,6 +85,15 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
     : no('waiting-for-probe', `${detail}, and the copies are being compared`);
 }
 
+/** True if the node has lost its saved state, and so can not tell whether it has written. */
+export function hasForgotten({copies, replica, config}: ServiceRuntime, node: NodeName): boolean {
+  const word = copies.heard.get(node);
+  const {kind} = replica.copyingOf(config)!;
+  // The other kinds compare their copy with that of a living node.
+  if (word === undefined || (kind !== 'awaited' && kind !== 'agent')) return false;
+  return word.isUnsure || (word.record === null && replica.record !== null);
+}
+
 function isLiving({node, peers}: Engine, name: NodeName): boolean {
   return name === node || (peers.has(name) && isAlive(peers.get(name)!));
 }
@@ -95,7 +104,13 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
   const {record, doubts} = service.replica;
   const {nodes, drpnodes} = service.config;
   // Only force can have promoted another copy, and these kinds accept the loss of writes.
-  if (!copying.isWhole && record?.writer === engine.node && record.acks === 0) return null;
+  const isAlone = record?.writer === engine.node && record.acks === 0;
+  if (!copying.isWhole && isAlone && service.copies.open.length === 0) return null;
+  const lost = nodes.find((name) => doubts.has(name) && hasForgotten(service, name));
+  if (lost !== undefined) {
+    const why = `${lost} has lost its saved state, and its replica might have newer data`;
+    return unsafe('copy-unheard', `${why}: compare the two`);
+  }
   const named = record === null ? [] : [record.writer, ...record.copies];
   const removed = named.filter((name) => !nodes.includes(name));
   for (const name of [...gone.map((peer) => peer.name), ...removed]) {

@@ -12,6 +12,7 @@ import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {CopyWord, ServiceClaim} from '../../heartbeat/types.ts';
+import {hasForgotten} from '../../ownership/copies.ts';
 import type {Rights} from '../../ownership/rights.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
@@ -96,7 +97,7 @@ export function hearCopies(
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null) take(engine, service, record, {isLive, isDerived: word === undefined});
-  if (isCurrent) replica.hear(peer.name);
+  if (isCurrent && !hasForgotten(service, peer.name)) replica.hear(peer.name);
   const isNewest = isWriter && runs(claim.state) && !isNewer(replica.record!, record);
   const wasUnsure = replica.isUnsure;
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();

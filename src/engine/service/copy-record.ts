@@ -196,7 +196,7 @@ function publish(
   open: readonly Quorum[],
 ): void {
   service.replica.believe({record, isUnsure: false});
-  service.copies.open = copyingOf(service)?.kind === 'awaited' ? open : [];
+  service.copies.open = copyingOf(service)?.kind === 'mirror' ? [] : open;
   persistChanged(engine, service);
   tell(engine, service);
 }
