@@ -6,6 +6,7 @@
 
 import type {ArbiterMode} from './arbiter.ts';
 import type {BmcMode} from './bmc.ts';
+import type {CopyAction} from './copies/replication.ts';
 import type {PathMode} from './disk.ts';
 import {formatEdit, type Edit} from './files.ts';
 import type {GuardFault} from './guard/guards.ts';
@@ -101,6 +102,7 @@ export type Action =
   | {readonly verb: 'skew'; readonly node: string; readonly kind: SkewKind}
   | {readonly verb: 'unskew'; readonly node: string}
   | Maintenance
+  | CopyAction
   /**
    * A command of the operator. `ha` gives it to the engine of one node. `ha-all` gives it to each
    * node that this node hears, as a daemon does with `stop`, `freeze` and `unfreeze`.
@@ -174,7 +176,10 @@ export function formatAction(action: Action): string {
     case 'bmc':
     case 'ping':
     case 'clients':
+    case 'copy':
       return `${action.verb} ${action.node} ${action.mode}`;
+    case 'crash-after':
+      return `crash-after ${action.node} ${action.moment} ${action.ms}`;
     case 'etcd-members':
       return `etcd-members ${action.state}`;
     case 'clock':

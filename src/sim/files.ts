@@ -3,10 +3,10 @@
 import {serviceClasses} from '../config/types.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../config/types.ts';
 import {digestText} from '../base/common/hash.ts';
-import {serviceName} from '../base/common/ids.ts';
 import {isRewrite, rewritten} from './texts/rewrite.ts';
 import {hasTexts, readTexts, textsOf, type Texts} from './texts/texts.ts';
 import {configOf, type ClusterShape} from './shape.ts';
+import {nodeName, serviceName} from '../base/common/ids.ts';
 import {withTimesScaled} from './skew.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 
@@ -25,6 +25,8 @@ export type Edit =
   | {readonly key: 'ports' | 'disks'}
   /** Multiplies the dead times and the disk leases. */
   | {readonly key: 'times'; readonly factor: number}
+  /** `to` is a list such as `node2+node1`. */
+  | {readonly key: 'nodes'; readonly service: string; readonly to: string}
   | {readonly key: 'class'; readonly service: string; readonly to: ServiceClass}
   | {readonly key: 'rename'; readonly service: string; readonly to: string}
   /** An edit of the service files (texts/rewrite.ts), or `rollback`. */
@@ -48,7 +50,8 @@ export function parseEdit(words: readonly string[]): Edit | null {
   if (key === 'times') return Number(first) > 0 ? {key, factor: Number(first)} : null;
   if (first === '') return null;
   if (key === 'timeout' || key === 'remove') return {key, service: first};
-  if (key === 'rename' && second !== '') return {key, service: first, to: second};
+  if ((key === 'rename' || key === 'nodes') && second !== '')
+    return {key, service: first, to: second};
   const to = serviceClasses.find((one) => one === second);
   return key === 'class' && to !== undefined ? {key, service: first, to} : null;
 }
@@ -120,6 +123,8 @@ function serviceAfter(service: ServiceConfig, edit: Edit): readonly ServiceConfi
       return [{...service, serviceClass: edit.to, digest}];
     case 'rename':
       return [{...service, name: serviceName(edit.to), digest}];
+    case 'nodes':
+      return [{...service, nodes: edit.to.split('+').map(nodeName), digest}];
     case 'timeout': {
       const resources = service.resources.map((one) => ({...one, startMs: one.startMs + 1_000}));
       return [{...service, resources, digest}];

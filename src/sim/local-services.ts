@@ -2,11 +2,13 @@
 
 import type {ServiceConfig} from '../config/types.ts';
 import type {Input} from '../state/types.ts';
+import type {Grounds} from '../failover/grounds.ts';
 import type {ReadyQuestion} from '../failover/run/readiness.ts';
 import {PlanRunner} from '../failover/run/runner.ts';
 import type {ActionPlan, PlanId} from '../failover/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {drive} from '../base/common/work.ts';
+import {CopyDriver} from './copies/driver.ts';
 import type {DaemonPorts} from './daemon-ports.ts';
 import type {SimSupervisor} from './guard/supervisor.ts';
 import type {SimLeftovers} from './leftovers.ts';
@@ -46,9 +48,10 @@ export class LocalServices {
       failsTrigger: () => rough.failsTrigger(),
       isRecorded: true,
     });
+    const driver = machine.copy === null ? scripts : new CopyDriver(scripts, machine.copy);
     this.#runner = new PlanRunner({
       runtime: process,
-      driverFor: () => scripts,
+      driverFor: () => driver,
       runTriggers: (call) => scripts.runTriggers(call),
       leftovers,
       hasGroup: (group) => scripts.stuck[group]!.isRunning(),
@@ -89,8 +92,8 @@ export class LocalServices {
     return this.#runner.hold();
   }
 
-  probe(service: ServiceConfig): void {
-    drive(this.#process, this.#runner.probe(service), (probe) =>
+  probe(service: ServiceConfig, told: Grounds): void {
+    drive(this.#process, this.#runner.probe(service, told), (probe) =>
       this.#process.give({type: 'probe-result', service: service.name, probe}),
     );
   }

@@ -11,6 +11,7 @@ import {ByName, ByThing, type Holdings, type HoldingsPorts} from './holdings.ts'
 import type {Resource} from './resource.ts';
 import {StateDirectory} from './storage.ts';
 import {SimWatchdog, type WatchdogKind} from './watchdog.ts';
+import type {Copy} from './copies/copy.ts';
 
 export interface MachineOptions extends HoldingsPorts {
   readonly node: NodeName;
@@ -38,6 +39,8 @@ export class Machine {
   hasPing = true;
   /** True if the client-facing network interface has a carrier. */
   hasClients = true;
+  /** Its data, if a service has copies. */
+  copy: Copy | null = null;
   load = nodeLoad({average: 0, memoryFree: 1, swapFree: 1});
   readonly watchdog: SimWatchdog;
   readonly holdings: Holdings;

@@ -144,6 +144,7 @@ export function parseCommand(text: string): Command | null {
   const service = serviceName(words[0] ?? '');
   switch (verb) {
     case 'start':
+      return {verb, service, ...(rest.includes('--force') && {force: true})};
     case 'stop':
     case 'restart':
       return {verb, service, ...partOf(rest)};

@@ -4,6 +4,8 @@ import {clientsModes, etcdStates, forgeryKinds, ioModes, pingModes} from './acti
 import type {Action} from './actions.ts';
 import {arbiterModes} from './arbiter.ts';
 import {bmcModes} from './bmc.ts';
+import {supplies} from './copies/copy.ts';
+import {moments} from './copies/replication.ts';
 import {pathModes} from './disk.ts';
 import {parseEdit} from './files.ts';
 import {guardFaults} from './guard/guards.ts';
@@ -78,6 +80,14 @@ export function parseAction(line: string): Action | null {
     case 'io': {
       const mode = ioModes.find((one) => one === third);
       return mode === undefined ? null : {verb, node: first, service: second, mode};
+    }
+    case 'copy': {
+      const mode = supplies.find((one) => one === second);
+      return mode === undefined ? null : {verb, node: first, mode};
+    }
+    case 'crash-after': {
+      const moment = moments.find((one) => one === second);
+      return moment === undefined ? null : {verb, node: first, moment, ms: Number(third)};
     }
     case 'repair-all':
       return {verb};

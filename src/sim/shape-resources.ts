@@ -6,6 +6,7 @@ import type {ScriptResource} from '../drivers/script/type.ts';
 import {Chance} from '../base/common/chance.ts';
 import {resourceId} from '../base/common/ids.ts';
 import {primaryRid} from '../base/common/roles.ts';
+import type {CopyKind} from './copies/kinds.ts';
 import type {Nature} from './resource.ts';
 
 /** Resources are named by their numbers, counted from 1. A list is absent if it would be empty. */
@@ -26,6 +27,8 @@ export interface ResourcesShape {
   readonly triggers?: true;
   /** True if the first resource is an instance on each node, and the second one its promotion. */
   readonly promotable?: true;
+  /** Set if the service has data on each node, and the resources of that kind instead. */
+  readonly copies?: CopyKind;
 }
 
 /** The fields of `ResourcesShape` that are lists. */

@@ -11,6 +11,7 @@ import {isSample} from './texts/texts.ts';
 import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {resourceLists} from './shape-resources.ts';
 import {watchdogKinds} from './watchdog.ts';
+import {copyKinds} from './copies/kinds.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -54,6 +55,7 @@ function formatService(service: ServiceShape): string {
     triggers: [service.triggers === true ? 'yes' : 'no', 'no'],
     flex: [flex === undefined ? '' : `${flex.min}+${flex.target}+${flex.max}`, ''],
     promotable: [service.promotable === true ? 'yes' : 'no', 'no'],
+    copies: [service.copies ?? '', ''],
     probe: [service.probe ? 'yes' : 'no', 'yes'],
     start: [formatDuration(service.startMs), formatDuration(standard.startMs)],
     stop: [formatDuration(service.stopMs), formatDuration(standard.stopMs)],
@@ -136,7 +138,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 const serviceFields = (
   'class orchestrate origin nodes drp has resources optional parallel requires weak ' +
   'addresses loose unkillable triggers probe start stop failback flex promotable soft suspend ' +
-  'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti'
+  'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti copies'
 ).split(' ');
 
 export function parseService(text: string, faults: string[]): ServiceShape {
@@ -192,7 +194,9 @@ function instances({flex, promotable, resources}: Fields, faults: string[]): Par
 
 function arrangement(given: Fields): Partial<ServiceShape> {
   const lists = resourceLists.filter((name) => given[name] !== undefined);
+  const copies = copyKinds.find((one) => one === given['copies']);
   return {
+    ...(copies && {copies}),
     ...Object.fromEntries(lists.map((name) => [name, numbers(given[name]!)])),
     ...(given['triggers'] === 'yes' ? {triggers: true} : {}),
   };

@@ -29,6 +29,7 @@ import type {Behaviour} from './resource.ts';
 import {arrange, everyTrigger, natureOf, type ResourcesShape} from './shape-resources.ts';
 import type {WatchdogKind} from './watchdog.ts';
 import {clusterKeys, clusterSettings} from '../config/options/cluster-keys.ts';
+import {resourcesWith} from './copies/kinds.ts';
 
 /** A service: the real duration of its scripts, and its configured time limits. */
 export interface ServiceShape extends ResourcesShape {
@@ -382,7 +383,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     nodes: order,
     serviceClass,
     orchestrate,
-    resources,
+    resources: shape.copies ? resourcesWith(shape.copies, nodes, resources[0]!) : resources,
     monitorMs,
     restarts,
     failureMemoryMs: failureMemoryMs ?? 0,

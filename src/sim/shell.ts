@@ -225,7 +225,7 @@ export class SimShell {
 
   #probe(effect: Extract<OutwardEffect, {readonly type: 'probe'}>): void {
     const service = this.#process.service(effect.service);
-    if (service !== undefined) this.runner.probe(service);
+    if (service !== undefined) this.runner.probe(service, effect);
   }
 
   /** No fault of the simulator makes such a command fail. */

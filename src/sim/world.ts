@@ -15,6 +15,7 @@ import {formatAction, type Action, type Maintenance} from './actions.ts';
 import {SimEtcd} from './arbiter.ts';
 import type {SimBmc} from './bmc.ts';
 import {Clones} from './clones.ts';
+import {Replication, type CopyAction} from './copies/replication.ts';
 import type {Daemon} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';
 import {SharedDisk} from './disk.ts';
@@ -58,6 +59,8 @@ export class World {
   readonly disks: readonly SharedDisk[];
   /** The simulated etcd. Null if none is configured. */
   readonly etcd: SimEtcd | null;
+  /** Null unless a service has copies. */
+  readonly replication: Replication | null;
   readonly #nodes = new Map<NodeName, SimNode>();
   readonly #observer: Required<Observer>;
   readonly #chance: Chance;
@@ -120,7 +123,8 @@ export class World {
     for (const node of nodes) this.#nodes.set(node, new SimNode(node, ports));
     // Put the endless-loop check before the other observers, so that it can abort the run first.
     const pace: Observer = {onTurn: (turn) => this.#pace.turn(turn)};
-    this.#observer = combine([pace, ...options.observers(this)]);
+    this.replication = Replication.of(this);
+    this.#observer = combine([pace, this.replication ?? {}, ...options.observers(this)]);
     this.#clones = new Clones(ports, pace);
     this.#operator = new SimOperator(this, this.#observer);
   }
@@ -266,7 +270,9 @@ export class World {
     }
   }
 
-  #maintain(action: Maintenance): void {
+  #maintain(action: Maintenance | CopyAction): void {
+    // The replication has seen these, as an observer.
+    if (action.verb === 'copy' || action.verb === 'crash-after') return;
     const node = this.#nodeOf(action);
     switch (action.verb) {
       case 'edit':

@@ -2,6 +2,7 @@
 
 import {clients} from './clients.ts';
 import type {Defect} from './defect.ts';
+import {copies} from './copies.ts';
 import {endings} from './endings.ts';
 import {fencing} from './fencing.ts';
 import {guard} from './guard.ts';
@@ -36,6 +37,7 @@ export const catalogue: readonly Defect[] = [
   ...endings,
   ...relatives,
   ...things,
+  ...copies,
   ...files,
   ...growth,
   ...healthSlips,

@@ -20,8 +20,11 @@ async function swarm(from: number, seeds: number): Promise<Outcome> {
   const {drawEdits, isEditSeed} =
     await load<typeof import('../../src/sim/edits/draw.ts')>('sim/edits/draw.ts');
   const {runSchedule} = await load<typeof import('../../src/sim/explore.ts')>('sim/explore.ts');
+  const {drawCopies, isCopySeed} =
+    await load<typeof import('../../src/sim/copies/draw.ts')>('sim/copies/draw.ts');
   for (let seed = from; seed < from + seeds; seed += 1) {
-    const draw = isEditSeed(seed) ? drawEdits : drawSchedule;
+    const other = isCopySeed(seed) ? drawCopies : drawSchedule;
+    const draw = isEditSeed(seed) ? drawEdits : other;
     const violation = runSchedule(draw(seed, {nodes: null}));
     if (violation === null) continue;
     const {rule, text} = violation;

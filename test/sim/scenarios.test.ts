@@ -7,6 +7,7 @@
 import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/sim/actions.ts';
+import {drawCopies} from '../../src/sim/copies/draw.ts';
 import {drawHiccups} from '../../src/sim/hiccups.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';
@@ -38,7 +39,7 @@ describe('the scenario', () => {
 
   it('reads every action that a schedule prints', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
-      const schedules = [drawSchedule, drawWorkday, drawHiccups].map((draw) =>
+      const schedules = [drawSchedule, drawWorkday, drawHiccups, drawCopies].map((draw) =>
         draw(seed, {nodes: null}),
       );
       for (const {action} of schedules.flatMap(({actions}) => actions)) {

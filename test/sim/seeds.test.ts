@@ -5,3 +5,4 @@ import {seedsTest} from './seeds-test.ts';
 seedsTest(1, 60);
 seedsTest(3_000_000, 3_000_039);
 seedsTest(4_000_000, 4_000_039);
+seedsTest(5_000_000, 5_000_039);

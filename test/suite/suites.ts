@@ -46,6 +46,7 @@ export const suites: readonly Suite[] = [
     ],
   },
   {name: 'planted', command: 'nightly', minutesMax: 120, steps: ['sim:planted --slow']},
+  {name: 'copies', command: 'nightly', minutesMax: 30, steps: ['sim --from 5000000 --seeds 2000']},
   {name: 'fuzz', command: 'nightly', minutesMax: 90, steps: ['fuzz']},
   {name: 'upgrade', command: 'nightly', minutesMax: 60, steps: ['test:upgrade']},
   {name: 'replicas', command: 'nightly', minutesMax: 60, steps: ['test:replicas']},

@@ -13,6 +13,7 @@ import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
+import {drawCopies, isCopySeed} from '../../sim/copies/draw.ts';
 import {formatSchedule, type Schedule} from '../../sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../sim/swarm.ts';
 import {drawWorkday} from '../../sim/workday.ts';
@@ -86,6 +87,7 @@ export async function simulate(invocation: Invocation): Promise<number> {
 function runsOf(seed: number, plan: Plan): readonly Schedule[] {
   if (isEditSeed(seed)) return [drawEdits(seed, plan)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
+  if (isCopySeed(seed)) return [drawCopies(seed, plan)];
   return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }
 

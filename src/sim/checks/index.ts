@@ -49,6 +49,7 @@ import {BySite, unordered} from './by-site.ts';
 import {SingleEffect, type Witnesses} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
 import {unresolved} from './suspect.ts';
+import {checksOfCopies, untraced, unwritten} from './writes.ts';
 
 export {isSameDefect} from './rule.ts';
 export type {RuleId, Violation} from './rule.ts';
@@ -77,6 +78,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   S20: [...excuses, ...unresolved],
   S21: [...outOfStep, ...hastyStop],
   S22: [...excuses, ...unresolved],
+  S23: untraced,
   L1: holds,
   L2: [flexService],
   L3: undamped,
@@ -95,6 +97,8 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L16: [...unalerted, ...stillOpen],
   L17: [...outOfStep, ...uncounted, ...noPlace],
   L18: outOfStep,
+  L19: unwritten,
+  L20: [],
   X1: [],
   X2: [],
 };
@@ -114,6 +118,9 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const report = (violation: Omit<Violation, 'atMs'>): void => {
     violations.push({...violation, atMs: world.clock.nowMs()});
   };
+  if (world.replication !== null) {
+    return {...checksOfCopies(world, world.replication, report), violations};
+  }
   const ledger = new Ledger(world);
   const contact = new Contact(world);
   const byHand = new ByHand(ledger);

@@ -26,6 +26,7 @@ export type RuleId =
   | 'S20'
   | 'S21'
   | 'S22'
+  | 'S23'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -44,6 +45,8 @@ export type RuleId =
   | 'L16'
   | 'L17'
   | 'L18'
+  | 'L19'
+  | 'L20'
   | 'X1'
   | 'X2';
 
