@@ -121,6 +121,8 @@ real('a promotion', slow, () => {
     await world.promote(two);
     await two.sql('set synchronous_commit = local', 'insert into t values (99)');
     await two.crash();
+    // Its wish to go on alone has reached nobody.
+    world.record = {...world.record!, copies: [one.name], acks: 1};
     world.out = [two];
     await one.must('start', 'instance');
     await world.promote(one);
