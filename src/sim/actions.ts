@@ -6,7 +6,7 @@
 
 import type {ArbiterMode} from './arbiter.ts';
 import type {BmcMode} from './bmc.ts';
-import type {CopyAction} from './copies/replication.ts';
+import type {CopyAction} from './copies/copy.ts';
 import type {PathMode} from './disk.ts';
 import {formatEdit, type Edit} from './files.ts';
 import type {GuardFault} from './guard/guards.ts';

@@ -4,8 +4,7 @@ import {clientsModes, etcdStates, forgeryKinds, ioModes, pingModes} from './acti
 import type {Action} from './actions.ts';
 import {arbiterModes} from './arbiter.ts';
 import {bmcModes} from './bmc.ts';
-import {supplies} from './copies/copy.ts';
-import {moments} from './copies/replication.ts';
+import {moments, supplies} from './copies/copy.ts';
 import {pathModes} from './disk.ts';
 import {parseEdit} from './files.ts';
 import {guardFaults} from './guard/guards.ts';

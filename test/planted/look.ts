@@ -21,7 +21,7 @@ async function swarm(from: number, seeds: number): Promise<Outcome> {
     await load<typeof import('../../src/sim/edits/draw.ts')>('sim/edits/draw.ts');
   const {runSchedule} = await load<typeof import('../../src/sim/explore.ts')>('sim/explore.ts');
   const {drawCopies, isCopySeed} =
-    await load<typeof import('../../src/sim/copies/draw.ts')>('sim/copies/draw.ts');
+    await load<typeof import('../../src/sim/copy-faults.ts')>('sim/copy-faults.ts');
   for (let seed = from; seed < from + seeds; seed += 1) {
     const other = isCopySeed(seed) ? drawCopies : drawSchedule;
     const draw = isEditSeed(seed) ? drawEdits : other;

@@ -7,7 +7,7 @@
 import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/sim/actions.ts';
-import {drawCopies} from '../../src/sim/copies/draw.ts';
+import {drawCopies} from '../../src/sim/copy-faults.ts';
 import {drawHiccups} from '../../src/sim/hiccups.ts';
 import {parseAction} from '../../src/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/sim/scenario.ts';

@@ -13,7 +13,7 @@ import {drawEdits, isEditSeed} from '../../sim/edits/draw.ts';
 import {optionsOf, runSchedule, shrink} from '../../sim/explore.ts';
 import {drawHiccups, isHiccupSeed} from '../../sim/hiccups.ts';
 import {parseScenario, playScenario} from '../../sim/scenario.ts';
-import {drawCopies, isCopySeed} from '../../sim/copies/draw.ts';
+import {drawCopies, isCopySeed} from '../../sim/copy-faults.ts';
 import {formatSchedule, type Schedule} from '../../sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../sim/swarm.ts';
 import {drawWorkday} from '../../sim/workday.ts';

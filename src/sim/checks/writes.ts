@@ -9,7 +9,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Command} from '../../state/types.ts';
 import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
-import type {Client, Replication} from '../copies/replication.ts';
+import type {Client, Replication} from '../replication.ts';
 import type {Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';

@@ -8,7 +8,21 @@ import type {CopyKind} from './kinds.ts';
 
 /** How the replication to and from a node works, apart from the links. */
 export const supplies = ['ok', 'slow', 'cut'] as const;
-export type Supply = (typeof supplies)[number];
+type Supply = (typeof supplies)[number];
+
+/** `weaker`, `stronger`: the writer asks less or more of the other copies than before. */
+export const moments = ['promoted', 'weaker', 'stronger', 'demoted'] as const;
+export type Moment = (typeof moments)[number];
+
+export type CopyAction =
+  | {readonly verb: 'copy'; readonly node: string; readonly mode: Supply}
+  /** Cuts the power of the node so long after the next such moment. `*` is the writer. */
+  | {
+      readonly verb: 'crash-after';
+      readonly node: string;
+      readonly moment: Moment;
+      readonly ms: number;
+    };
 
 /** Commits would stall if they waited for a copy that lacks more writes. */
 const lagMax = 10;

@@ -135,10 +135,10 @@ describe('a node with a new daemon', () => {
     expect(two.facts?.copies?.record).toMatchObject({writer: node2, copies: [node1]});
     site.boot(node1);
     site.run(10_000);
-    expect([two.state, start(site, one)]).toEqual(['START_FAILED', 'copy-behind']);
+    // For all that node2 knows, node1 has taken over while it was off, and has forgotten that.
+    expect([start(site, two), start(site, one)]).toEqual(['copy-unheard', 'copy-behind']);
     two.refuses = false;
-    two.desk!.command({verb: 'clear', service: web, confirmStopped: false});
-    expect(start(site, two)).toBe('STARTED');
+    expect(start(site, two, true)).toBe('STARTED');
     lose(site, node2);
     expect(one.state).toBe('STARTED');
   });

@@ -1,21 +1,27 @@
 /** A mirror chooses by itself which copies it awaits. It drops one only if the daemon vouches. */
 
-import {allOf} from '../../base/common/copy-record.ts';
-import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import type {World} from '../world.ts';
-import type {Copy} from './copy.ts';
+import {allOf} from '../base/common/copy-record.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
+import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {Copy} from './copies/copy.ts';
+import type {Daemon} from './daemon.ts';
+
+export interface MirrorPorts {
+  readonly nodes: readonly NodeName[];
+  daemon(node: NodeName): Daemon | null;
+  firstName(service: ServiceName): ServiceName;
+}
 
 /** Above the ids of the operator's commands. */
 const firstId = 1_000_000;
 
 export class Mirror {
-  readonly #world: World;
+  readonly #world: MirrorPorts;
   readonly #service: ServiceName;
   readonly #asked = new Map<number, {readonly writer: Copy; readonly node: NodeName}>();
   #lastId = firstId;
 
-  constructor(world: World, service: ServiceName) {
+  constructor(world: MirrorPorts, service: ServiceName) {
     this.#world = world;
     this.#service = service;
   }

@@ -4,29 +4,28 @@
  * writer confirms by its settings, so whether these are safe is up to the engine.
  */
 
-import {allOf, implies, type Quorum} from '../../base/common/copy-record.ts';
-import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
-import type {Action} from '../actions.ts';
-import type {DaemonEvent, Observer} from '../observer.ts';
-import type {World} from '../world.ts';
-import {Copy, type Supply} from './copy.ts';
-import {commonOf, lackOf, upTo, type Point} from './history.ts';
-import type {CopyKind} from './kinds.ts';
-import {Mirror} from './mirror.ts';
+import {allOf, implies, type Quorum} from '../base/common/copy-record.ts';
+import {nodeName, type NodeName, type ServiceName} from '../base/common/ids.ts';
+import type {VirtualClock} from '../base/common/virtual-clock.ts';
+import type {ClusterConfig} from '../config/types.ts';
+import type {Action} from './actions.ts';
+import type {DaemonEvent, Observer} from './observer.ts';
+import type {Machine} from './machine.ts';
+import type {ClusterShape} from './shape.ts';
+import {Copy, type CopyAction, type Moment} from './copies/copy.ts';
+import {commonOf, lackOf, upTo, type Point} from './copies/history.ts';
+import type {CopyKind} from './copies/kinds.ts';
+import {Mirror, type MirrorPorts} from './mirror.ts';
 
-/** `weaker`, `stronger`: the writer asks less or more of the other copies than before. */
-export const moments = ['promoted', 'weaker', 'stronger', 'demoted'] as const;
-export type Moment = (typeof moments)[number];
-
-export type CopyAction =
-  | {readonly verb: 'copy'; readonly node: string; readonly mode: Supply}
-  /** Cuts the power of the node so long after the next such moment. `*` is the writer. */
-  | {
-      readonly verb: 'crash-after';
-      readonly node: string;
-      readonly moment: Moment;
-      readonly ms: number;
-    };
+/** What the replication needs of the world. */
+interface Cluster extends MirrorPorts {
+  readonly clock: VirtualClock;
+  readonly shape: ClusterShape;
+  readonly firstConfig: ClusterConfig;
+  machine(node: NodeName): Machine;
+  connects(left: NodeName, right: NodeName): boolean;
+  apply(action: Action): void;
+}
 
 export interface Client {
   onPromoted(copy: Copy): void;
@@ -49,7 +48,7 @@ export class Replication implements Observer {
   readonly service: ServiceName;
   readonly copies: readonly Copy[];
   client: Client | null = null;
-  readonly #world: World;
+  readonly #world: Cluster;
   readonly #writers = new Set<Copy>();
   readonly #mirror: Mirror;
   /** When each node has lost its power, while it has none. */
@@ -60,14 +59,14 @@ export class Replication implements Observer {
   #steps = 0;
 
   /** Null unless a service of the world has copies. */
-  static of(world: World): Replication | null {
+  static of(world: Cluster): Replication | null {
     const index = world.shape.services.findIndex(({copies}) => copies !== undefined);
     if (index < 0) return null;
     const {name} = world.firstConfig.services[index]!;
     return new Replication(world, name, world.shape.services[index]!.copies!);
   }
 
-  constructor(world: World, service: ServiceName, kind: CopyKind) {
+  constructor(world: Cluster, service: ServiceName, kind: CopyKind) {
     this.#world = world;
     this.service = service;
     this.#mirror = new Mirror(world, service);

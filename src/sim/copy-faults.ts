@@ -4,14 +4,14 @@
  * the cluster and the moments at which a writer changes.
  */
 
-import {Chance} from '../../base/common/chance.ts';
-import type {Action} from '../actions.ts';
-import type {Edit} from '../files.ts';
-import type {Schedule, TimedAction} from '../schedule.ts';
-import {defaultService, defaultShape, type ClusterShape} from '../shape.ts';
-import {nodesOf} from '../swarm.ts';
-import {copyKinds, type CopyKind} from './kinds.ts';
-import {moments} from './replication.ts';
+import {Chance} from '../base/common/chance.ts';
+import type {Action} from './actions.ts';
+import type {Edit} from './files.ts';
+import type {Schedule, TimedAction} from './schedule.ts';
+import {defaultService, defaultShape, type ClusterShape} from './shape.ts';
+import {nodesOf} from './swarm.ts';
+import {copyKinds, type CopyKind} from './copies/kinds.ts';
+import {moments} from './copies/copy.ts';
 
 /** These runs have seeds of their own: the first of them, and the first one after them. */
 const [firstSeed, endSeed] = [5_000_000, 6_000_000];
