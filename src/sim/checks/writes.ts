@@ -98,7 +98,7 @@ class Writes implements Observer, Client {
   }
 
   onAsked(_node: NodeName, _id: number, command: Command): void {
-    if ('force' in command && command.force === true) this.#isForceGiven = true;
+    if ('force' in command && command.force) this.#isForceGiven = true;
   }
 
   onStateReplaced(node: NodeName): void {
