@@ -32,7 +32,8 @@ pairTest(
   'the guard ends a primary whose daemon is dead and whose demotion hangs',
   {},
   async (pair) => {
-    const redis = new Redis(pair);
+    // Otherwise the guard would freeze it, and try no demotion.
+    const redis = new Redis(pair, 'suspend_timeout = 0');
     await pair.start();
     await redis.untilRoles('node1', 'node2');
     await waitFor('the guard holds all', async () => (await holdOf(pair))?.loose?.length === 0);

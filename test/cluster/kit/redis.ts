@@ -8,13 +8,15 @@ import {askView} from './status.ts';
 export class Redis {
   readonly #pair: Pair;
 
-  constructor(pair: Pair) {
+  /** `defaults` are further lines of `[DEFAULT]`. */
+  constructor(pair: Pair, defaults = '') {
     this.#pair = pair;
     const names = pair.cluster.nodes.map(({name}) => name);
     const service = `[DEFAULT]
 nodes = ${names.join(' ')}
 class = exclusive
 monitor = 3s
+${defaults}
 [ocf#1]
 type = redis
 promotable = yes
