@@ -15,16 +15,18 @@ import type {Engine} from './state.ts';
 import type {Effect, Input} from './types.ts';
 
 /** Users of a configuration take a new object for a change, so each is made only once. */
-const made = new WeakMap<ServiceConfig, ServiceConfig>();
+const made = new WeakMap<ServiceConfig, Map<ServiceName, ServiceConfig>>();
 
 /** The configuration with which the resources of the service are probed and stopped. */
 export function hostConfigOf({config, startedAs}: ServiceRuntime): ServiceConfig {
   if (startedAs === null) return config;
   const {name, triggers} = startedAs;
-  if (!made.has(config)) {
-    made.set(config, {...config, name, ...(triggers && {triggers}), current: config});
+  // Simulated nodes share their configuration, and may have started under different names.
+  const known = made.get(config) ?? made.set(config, new Map()).get(config)!;
+  if (!known.has(name)) {
+    known.set(name, {...config, name, ...(triggers && {triggers}), current: config});
   }
-  return made.get(config)!;
+  return known.get(name)!;
 }
 
 /** The service that the runner or the guard means by this name. */
