@@ -46,7 +46,7 @@ export class CopyDriver implements WorkDriver {
       const {gone = [], forced = false, record = copy.awaited} = context;
       const present = this.#others(context).filter((node) => !gone.includes(node));
       if (copy.kind === 'mirror' && !this.#fetchFrom(present) && !forced) {
-        return {kind: 'failed', detail: 'a peer is not connected', durationMs: 0, untouched: true};
+        return {kind: 'failed', detail: 'no connection to a peer', durationMs: 0, untouched: true};
       }
       copy.isForced = forced;
       copy.await(copy.kind === 'postgresql' ? record : allOf(present));
