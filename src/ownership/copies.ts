@@ -91,6 +91,9 @@ export function hasForgotten({copies, replica, config}: ServiceRuntime, node: No
   const {kind} = replica.copyingOf(config)!;
   // The other kinds compare their copy with that of a living node.
   if (word === undefined || (kind !== 'awaited' && kind !== 'agent')) return false;
+  // Only force can have promoted a copy that every record leaves out.
+  const {writer = node, copies: named = []} = replica.record ?? {};
+  if (writer !== node && !named.includes(node) && copies.open.length === 0) return false;
   return word.isUnsure || (word.record === null && replica.record !== null);
 }
 
