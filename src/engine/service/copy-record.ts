@@ -325,7 +325,11 @@ function settle(engine: Engine, service: ServiceRuntime): void {
     return isComplete(record, peer.name) || (isAlive(peer) && isTold);
   };
   const unaware = peers.filter((peer) => !knows(peer)).map(({name}) => name);
-  copies.open = copies.open.filter((one) => !implies(record, one) && isCoveredBy(one, unaware));
+  // A node that is out may come back, and compare its copy with that of an unaware one.
+  const out = peers.map(({name}) => name).filter((name) => isOut(engine, name));
+  const mayCount = (one: Quorum): boolean =>
+    unaware.some((name) => one.copies.includes(name)) && isCoveredBy(one, [...unaware, ...out]);
+  copies.open = copies.open.filter((one) => !implies(record, one) && mayCount(one));
   if (copies.open.length === 0) persistChanged(engine, service);
 }
 
