@@ -9,6 +9,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isHeld} from './arbiter-right.ts';
+import {hasForgotten} from './copies.ts';
 import type {Reading} from './evidence.ts';
 import {peersOf} from './instance.ts';
 import {passPeer} from './pass-peers.ts';
@@ -89,6 +90,9 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   // Each takeover by a lease leaves a claim in etcd, and no new lease is granted beside one.
   const isUnclaimed = isHeld(engine) && engine.arbiter.markedUs === null;
   if (!isAlive(peer) && (isUnclaimed || wasAway(engine, peer, service))) return null;
+  if (service.replica.copyingOf(service.config) !== null && hasForgotten(service, peer.name)) {
+    return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
+  }
   const passed = passPeer({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer) ? hasPromised(engine, peer, service) : peer.left && peer.complete) return null;

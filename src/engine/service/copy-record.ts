@@ -71,8 +71,12 @@ export function toldRecord(
 /** The first record of a start, if its driver confirms writes that must not be lost. */
 export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Grounds, 'record'> {
   if (copyingOf(service)?.isWhole !== true) return {};
+  return {record: firstOf(engine, service)};
+}
+
+function firstOf(engine: Engine, service: ServiceRuntime): CopyRecord {
   const first = {epoch: service.epoch, version: 1, writer: engine.node};
-  return {record: {...first, ...allOf(heirsOf(engine, service))}};
+  return {...first, ...allOf(heirsOf(engine, service))};
 }
 
 /** The living nodes that have all that this node starts on. */
@@ -95,7 +99,9 @@ function heirsOf(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
 export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   const {copies, replica} = service;
   if (copyingOf(service) === null) return;
-  const {record} = firstRecord(engine, service);
+  // An agent can confirm writes before the start has ended, although it is told no record.
+  const isAgent = copyingOf(service)!.kind === 'agent';
+  const record = isAgent ? firstOf(engine, service) : firstRecord(engine, service).record;
   copies.start = {before: replica.record, heirs: heirsOf(engine, service), mayHaveWritten: false};
   copies.reports.clear();
   if (record !== undefined) publish(engine, service, record, []);
@@ -113,7 +119,8 @@ export function noteCopyStep(service: ServiceRuntime, {rid, action, phase}: Plan
 export function endStart(engine: Engine, service: ServiceRuntime, outcome: PlanOutcome): void {
   const {start} = service.copies;
   const copying = copyingOf(service);
-  if (start === null || copying?.isWhole !== true || outcome.kind === 'done') return;
+  if (start === null || copying === null || outcome.kind === 'done') return;
+  if (!copying.isWhole && copying.kind !== 'agent') return;
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   if (!outcome.clean || (start.mayHaveWritten && outcome.untouched !== true && !isRefused)) return;
   const before = start.before ?? {
