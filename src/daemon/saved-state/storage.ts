@@ -8,6 +8,7 @@ import type {JournalFile} from '../../journal/io/journal-file.ts';
 import type {JournalEntry} from '../../journal/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {HaError} from '../../base/common/result.ts';
+import {apart} from '../../base/host/faults.ts';
 import type {FactsStore} from './facts-store.ts';
 import type {SpareInventory} from './spare-inventory.ts';
 
@@ -74,7 +75,9 @@ export class DiskStorage implements Storage {
     if (effect.type === 'persist-node') this.#facts.setNode(effect.facts);
     if (effect.type !== 'persist-service') return;
     this.#facts.setService(effect.service, effect.facts);
-    this.#spare?.follow(effect.service, effect.facts);
+    apart('the second copy of the inventory', () =>
+      this.#spare?.follow(effect.service, effect.facts),
+    );
   }
 
   async recover(lostCount: number): Promise<HaError | null> {
