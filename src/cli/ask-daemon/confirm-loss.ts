@@ -62,7 +62,7 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
   const {flags, world} = invocation;
   const copy = copyOn(service, node);
   const isAcross = changesSite(service, node);
-  if (!isAcross && (service.owner === node || copy?.word === 'complete')) return {loss: []};
+  if (!isAcross && copy?.word === 'complete') return {loss: []};
   const listed = await listedLoss(invocation, start);
   if (typeof listed === 'number') return listed;
   const loss = [...copyLoss(start), ...listed, ...(isAcross ? siteLoss(start) : [])];
@@ -78,7 +78,7 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
     if (refused !== null) return refused;
   }
   if (loss.length === 0 || flags['dry-run'] === true) return {loss};
-  const now = await copyNow(invocation, start);
+  const now = copy && (await copyNow(invocation, start));
   // peer 0.3: it refuses a field that it does not know, and tells no copy.
   if (now === undefined) return {loss};
   const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
