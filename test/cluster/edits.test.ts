@@ -3,6 +3,7 @@
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';
 import {waitFor} from './harness/wait-for.ts';
+import {killDaemon} from './kit/guarded.ts';
 import {pairTest, type Pair} from './kit/pair.ts';
 
 const address = (last: number): string => `[ip#1]\nipname = 10.50.0.${last}\nipdev = eth0\n`;
@@ -37,6 +38,17 @@ describe('a service that is edited while it runs', () => {
 
     await pair.must('node1', 'switch', 'web');
     expect([await addressesOn(pair, 'node1'), await pair.runsOn('node1')]).toEqual([[], false]);
+    expect(await addressesOn(pair, 'node2')).toEqual(['101']);
+  });
+
+  pairTest('loses its old address to the guard when the daemon dies', options, async (pair) => {
+    await pair.start();
+    await pair.untilRuns('node1', 'node2');
+    pair.node('node1').configure({'web.conf': pair.files()['web.conf']!.replace('.100', '.101')});
+    await pair.must('node1', 'apply');
+    await killDaemon(pair);
+    await pair.untilState('node2', 'STARTED');
+    expect(await addressesOn(pair, 'node1')).toEqual([]);
     expect(await addressesOn(pair, 'node2')).toEqual(['101']);
   });
 

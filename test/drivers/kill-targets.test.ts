@@ -39,17 +39,6 @@ describe('the kill target of an address', () => {
     });
   });
 
-  test('also has the address that was started before the configuration changed', async () => {
-    const drivers = registry();
-    const old = ip('127.0.0.1');
-    expect((await drivers.driverFor(old).probe(old, contextFor(old))).state).toBe('up');
-    expect(await killTargetOf(ip('192.0.2.10'), drivers)).toMatchObject({
-      addresses: [{address: '192.0.2.10'}, {address: '127.0.0.1'}],
-      isWhole: true,
-      suspend: 'end',
-    });
-  });
-
   test('passes the triggers', async () => {
     const triggers = [{action: 'start', moment: 'pre', command: ['/bin/true']}] as const;
     expect((await killTargetOf(ip('192.0.2.10', {triggers})))?.addresses).toHaveLength(1);
