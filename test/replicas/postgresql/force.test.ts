@@ -29,6 +29,9 @@ story(
       const copies = await Promise.all([old, newest].map((one) => instanceOn(one, old)));
       return copies.every(({copy}) => copy?.lacks?.ms !== undefined);
     });
+    await waitFor('node3 lacks nothing but the word of node1', async () => {
+      return (await instanceOn(newest, newest)).local?.waiting?.reason === 'copy-unheard';
+    });
     expect(await old.type('ha status || :')).toEqual(naming('incomplete', 'ha start db --force'));
 
     await old.type('ha start db --force');
