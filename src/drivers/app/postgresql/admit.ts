@@ -47,9 +47,12 @@ export async function admit(server: Server): Promise<Admitted> {
     const strange = strangeness({system, major}, primary, leader!);
     if (strange !== null) throw new Trouble('mismatch', `${data} ${strange}; ${remedy}`);
   } else if (isNew && context.forced !== true && !bringsDatabase(server)) {
+    // The last writer may have had its data from a script, or may have got an empty database.
+    const force = `ha start ${context.service.name} --force`;
+    const own = server.lastRun?.node === server.node ? `if it is the original: ${force}; ` : '';
     throw new Trouble(
       'no-proof',
-      `${data} is not known to be a copy of this database (${primary.message}); ${remedy}`,
+      `${data} is not known to be a copy of this database (${primary.message}); ${own}${remedy}`,
     );
   }
   const full = await fullDisk(server, segmentBytes);
