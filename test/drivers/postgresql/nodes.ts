@@ -236,6 +236,7 @@ programs = ${programs}
 ${this.configFile === null ? '' : `config_file = ${this.configFile}`}
 port = ${port}
 slot_limit = 16m
+await_other_site = no
 password_file = ${base}/password
 ${nodes.map(({name, address}) => `address@${name} = ${address}\n`).join('')}`;
     const service = accept({

@@ -7,12 +7,13 @@ import {waitFor} from '../../cluster/harness/wait-for.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {storiesOn} from './story.ts';
 
+const twoSites = replaced(
+  withThirdNode(recipeSection('Set up')),
+  '[DEFAULT]\nnodes = node1 node2 node3',
+  '[DEFAULT]\nnodes = node1 node2\ndrpnodes = node3',
+);
 const story = storiesOn(
-  replaced(
-    withThirdNode(recipeSection('Set up')),
-    '[DEFAULT]\nnodes = node1 node2 node3',
-    '[DEFAULT]\nnodes = node1 node2\ndrpnodes = node3',
-  ),
+  replaced(twoSites, 'type = postgresql', 'type = postgresql\nawait_other_site = no'),
   {nodes: ['node1', 'node2', 'node3']},
 );
 const names = 'show synchronous_standby_names';

@@ -33,8 +33,8 @@ const keys = {
     scoped: true,
   }),
   await_other_site: key.boolean(
-    'Yes: each commit waits for all standbys, also between `nodes` and `drpnodes`.',
-    {otherwise: 'yes only if `nodes` has one node'},
+    'No: commits do not wait for a standby at the other site (`nodes`, `drpnodes`).',
+    {default: true},
   ),
   programs: key.path('The folder with `pg_ctl` and `psql`.', {
     otherwise: 'follows from `data`',
@@ -107,11 +107,9 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
     const isTimed = values.has('start_timeout') || values.has('timeout');
-    // The only copy of a single node stays whole, unless the file says otherwise.
-    const awaitsAll = awaitOtherSite ?? nodes.length - drpnodes.length === 1;
     return {
       ...settings,
-      ...(drpnodes.length > 0 && !awaitsAll && {staysOnSite: true as const}),
+      ...(drpnodes.length > 0 && !awaitOtherSite && {staysOnSite: true as const}),
       data,
       programs,
       configFile: settings.configFile ?? layout.configFile ?? `${data}/postgresql.conf`,
