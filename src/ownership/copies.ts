@@ -7,7 +7,7 @@
 import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isLeasedByMajority} from '../config/times/inequalities.ts';
+import {isLeasedByMajority, leavesByLease} from '../config/times/inequalities.ts';
 import type {Copying} from '../state/copies.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -34,20 +34,6 @@ export function doubtCopy(
   const question = {engine, service, copying};
   const lack = replica.record === null ? null : lackOf(question, replica.record);
   return lack ?? unheardOf(question, gone);
-}
-
-/** True if `writer` may leave a silent copy behind, once the cluster has stored its record. */
-export function leavesByLease(
-  {config}: Engine,
-  service: ServiceRuntime,
-  writer: NodeName,
-): boolean {
-  const {serviceClass} = service.config;
-  const isByMajority = isLeasedByMajority(config);
-  if (!isByMajority && config.arbiter === null && config.disks.length === 0) return false;
-  // Where fencing is the only proof, a takeover must not depend on a disk or the arbiter.
-  const isLeased = isByMajority || config.watchdogs.has(writer) || config.fences.length === 0;
-  return serviceClass === 'exclusive' || (serviceClass === 'data' && isLeased);
 }
 
 function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): Refusal {
@@ -151,7 +137,8 @@ function unseenBy(question: Question, peer: PeerRuntime): Refusal | string | nul
   if (starts && !isKept && !(isWriter && !isLapsed))
     return `${name} was about to start the service`;
   const isTold = service.copies.heard.has(name);
-  if (!isLapsed && !(isWriter && isTold && leavesByLease(engine, service, name))) return null;
+  if (!isLapsed && !(isWriter && isTold && leavesByLease(engine.config, service.config, name)))
+    return null;
   const hasEntry = engine.config.arbiter === null || entry !== undefined;
   const isKeptThere = isLeasedByMajority(engine.config) || (isTold && hasEntry);
   if (isLapsed && !isKeptThere) return `${name} may have taken over while this node had no lease`;

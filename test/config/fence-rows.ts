@@ -77,7 +77,7 @@ export const fenceRows = [
   {
     code: 'HA_CONF_FENCE_STANDBY',
     texts: {
-      ...cluster(withDisk),
+      ...cluster(twoLinks),
       'db.conf': '[app#1]\ntype = postgresql\ndata = /var/lib/pgsql/data\npassword_file = /pw\n',
     },
     at: 'db.conf:1',

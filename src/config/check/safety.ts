@@ -7,7 +7,7 @@ import {someOf} from '../../base/common/plural.ts';
 import {proofMeanings, proofNeeded, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
 import type {Report} from '../findings/findings.ts';
-import {inequalityCodes, type Inequality} from '../times/inequalities.ts';
+import {inequalityCodes, leavesByLease, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
 import {takeoverOf} from '../times/takeover.ts';
@@ -54,7 +54,7 @@ function checkFences({config}: ClusterDraft, report: Report): void {
   report('HA_CONF_FENCE_PARTIAL', first.place, message);
 }
 
-/** A lease proves nothing about a standby, which holds none. */
+/** Commits go on without a silent standby if it is fenced, or if a stored record leaves it out. */
 function checkStandbys({config}: ClusterDraft, report: Report): void {
   for (const service of config.services) {
     const {name, resources, drpnodes} = service;
@@ -66,6 +66,7 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     const nodes = awaitsFar ? service.nodes : mainNodes(service);
     // Of several standbys at one site, no commit waits for a particular one.
     if (!awaitsFar && nodes.length !== 2) continue;
+    if (nodes.every((node) => leavesByLease(config, service, node))) continue;
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
     if (without.length === 0) continue;
     const message =

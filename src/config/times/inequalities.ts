@@ -5,6 +5,7 @@
  */
 
 import type {ConfigCode} from '../findings/codes.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 import {proofNeeded} from '../../base/common/proof.ts';
 import type {Place} from '../findings/place.ts';
 import type {
@@ -261,6 +262,19 @@ export interface BoundQuestion {
  */
 export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boolean {
   return quorum?.leaseMs != null;
+}
+
+/** True if `writer` may leave a silent copy behind, once the cluster has stored its record. */
+export function leavesByLease(
+  config: ClusterConfig,
+  {serviceClass}: ServiceConfig,
+  writer: NodeName,
+): boolean {
+  const isByMajority = isLeasedByMajority(config);
+  if (!isByMajority && config.arbiter === null && config.disks.length === 0) return false;
+  // Where fencing is the only proof, a takeover must not depend on a disk or the arbiter.
+  const isLeased = isByMajority || config.watchdogs.has(writer) || config.fences.length === 0;
+  return serviceClass === 'exclusive' || (serviceClass === 'data' && isLeased);
 }
 
 /**

@@ -11,11 +11,10 @@ import {
   type Quorum,
 } from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {isLeasedByMajority, leavesByLease} from '../../config/times/inequalities.ts';
 import {isAcross} from '../../config/times/sites.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress, ServiceProbe} from '../../failover/types.ts';
-import {leavesByLease} from '../../ownership/copies.ts';
 import {Rights} from '../../ownership/rights.ts';
 import {announceService, hasHeard, isDown} from '../../state/claims.ts';
 import type {Copying, Feed} from '../../state/copies.ts';
@@ -320,7 +319,7 @@ function settle(engine: Engine, service: ServiceRuntime): void {
     (isLeasedByMajority(engine.config)
       ? 2 * (peers.filter(tells).length + 1) > peers.length + 1
       : copies.told?.stored === 'yes') &&
-    leavesByLease(engine, service, engine.node) &&
+    leavesByLease(engine.config, service.config, engine.node) &&
     // A write that has hung may have arrived after a takeover.
     !new Rights(engine).isOver(service);
   const knows = (peer: PeerRuntime): boolean => {

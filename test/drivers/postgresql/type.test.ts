@@ -32,8 +32,8 @@ test.each([
 });
 
 test.each([
-  ['node1 node2', '', true],
-  ['node1 node2', 'await_other_site = yes', undefined],
+  ['node1 node2', '', undefined],
+  ['node1 node2', 'await_other_site = no', true],
   ['node1', '', undefined],
   ['node1', 'await_other_site = no', true],
 ])('with the main site %s and %j, commits stay on their site: %s', (main, line, stays) => {
@@ -48,4 +48,9 @@ test.each([
   expect(instance!.staysOnSite).toBe(stays);
   const unfenced = parse(texts).findings.find(({code}) => code === 'HA_CONF_FENCE_STANDBY');
   expect(unfenced?.message.includes('far') ?? false).toBe(stays === undefined);
+});
+
+test('with a heartbeat disk no warning says that commits wait for a silent standby', () => {
+  const {findings} = parse(files('data = /var/lib/pgsql/data'));
+  expect(findings.map(({code}) => code)).not.toContain('HA_CONF_FENCE_STANDBY');
 });
