@@ -19,6 +19,7 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isNewcomer, readControl} from './files.ts';
 import {findPostmaster, isOutdated, type Postmaster} from './postmaster.ts';
 import {standbyOf, type Look} from './rules/look.ts';
+import {isDamage} from './rules/states.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -45,7 +46,7 @@ export function createPostgresqlDriver(
     label: ({part, data}) => (part === 'primary' ? 'postgresql primary' : `postgresql ${data}`),
     describe: ({part, programs, data}, action) => [
       part === 'primary' && action === 'start'
-        ? `${programs}/psql -c 'select pg_promote()'`
+        ? 'select pg_promote()'
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
     async probe(act) {
@@ -68,7 +69,7 @@ export function createPostgresqlDriver(
     stop: (act) => change(serverOf(act), partOf(act.resource).stop),
   });
   const close = (): void => {
-    for (const memory of memories.values()) memory.interrupt();
+    for (const memory of memories.values()) memory.close();
   };
   return {...driver, close};
 }
@@ -110,7 +111,7 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
   // A refusal is an answer, as during the recovery from a crash. A restart would not help.
   const isSilent =
     seen instanceof Trouble &&
-    !/FATAL: +(?!could not)/.test(seen.message) &&
+    (seen.state === null || isDamage(seen.state)) &&
     seen.code !== 'not-run';
   run.silentSinceMs = isSilent ? (run.silentSinceMs ?? performance.now()) : null;
   if (!(seen instanceof Trouble)) return seen;

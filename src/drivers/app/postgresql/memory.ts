@@ -2,6 +2,8 @@
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Mending} from './rules/following.ts';
+import type {Place} from './session.ts';
+import {Sessions} from './sessions.ts';
 
 export class Memory {
   /** The words before a command that make it run as the user of the database. */
@@ -18,6 +20,7 @@ export class Memory {
   run: Run = {};
   #leader: string | null = null;
   #work = new AbortController();
+  readonly #sessions = new Map<string, Sessions>();
 
   /** Cancels the work that probes have begun. */
   get signal(): AbortSignal {
@@ -28,6 +31,17 @@ export class Memory {
     this.#work.abort();
     this.#work = new AbortController();
     this.run = {};
+  }
+
+  sessionsTo(place: Place): Sessions {
+    const key = JSON.stringify(place);
+    if (!this.#sessions.has(key)) this.#sessions.set(key, new Sessions(place));
+    return this.#sessions.get(key)!;
+  }
+
+  close(): void {
+    this.interrupt();
+    for (const sessions of this.#sessions.values()) sessions.close();
   }
 
   /** A question to a primary that has lost its power must not hold the takeover back. */

@@ -86,7 +86,10 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
-  const own = first.names === namesOf(awaited) ? first : await server.look(here);
+  let own = first;
+  const isLoaded = (): boolean => own.names === namesOf(awaited);
+  if (!isLoaded())
+    await server.until(soonMs, async () => ((own = await server.look(here)), isLoaded()));
   const isServed = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
   if (isServed) await share(server, here, own, awaited);
   // A rewind needs it. While commits wait, it would delay the setting that frees them.

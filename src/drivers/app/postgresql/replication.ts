@@ -54,16 +54,16 @@ export async function keepRole(server: Server, here: Target, own: Look): Promise
   const verifier = await verifierOf(await passPassword(server), own.system);
   if (own.login === sha256(verifier).toString('hex')) return;
   const role = `"${server.resource.replicationUser}"`;
-  const input = `set log_statement = none; set log_min_error_statement = panic;
-    set log_min_duration_statement = -1; set synchronous_commit = local;
-    begin read write;
+  const quiet = `set log_statement = none; set log_min_error_statement = panic;
+    set log_min_duration_statement = -1; set synchronous_commit = local`;
+  const change = `begin read write;
     do $$ begin create role ${role}; exception when duplicate_object then end $$;
     alter role ${role} login replication password '${verifier}';
     grant pg_monitor to ${role};
     grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
       pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to ${role};
     commit;`;
-  await server.sql(here, [], {input, hidden: [verifier]});
+  await server.sql(here, [quiet, change], {hidden: [verifier]});
 }
 
 const sha256 = (data: string | Buffer): Buffer => createHash('sha256').update(data).digest();

@@ -3,9 +3,12 @@
  * the database, so that root never writes where that user could have laid a link.
  */
 
+import {readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {LastRun} from '../../../base/common/copy-readiness.ts';
+import {formatDuration} from '../../../base/common/duration.ts';
 import {nodeName, type NodeName} from '../../../base/common/ids.ts';
+import {NotTried} from '../../../base/host/connect-as.ts';
 import {printable} from '../../../base/host/output.ts';
 import {wordsBefore} from '../../../base/host/run-as.ts';
 import {isAcross} from '../../../config/times/sites.ts';
@@ -13,8 +16,11 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, type Call, type DriverHost} from '../../kit/call.ts';
 import {codeOf, sentence} from '../../kit/outcome.ts';
 import type {Memory} from './memory.ts';
-import {lookCommands, readLook, type Look} from './rules/look.ts';
-import {connectionTo, type Site} from './rules/settings.ts';
+import {lookCommand, readLook, type Look} from './rules/look.ts';
+import type {Site} from './rules/settings.ts';
+import {states} from './rules/states.ts';
+import {stateOf, type Kind, type Place} from './session.ts';
+import type {Sessions} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
@@ -23,9 +29,12 @@ import {stepOf, type ActContext} from '../../kit/context.ts';
 /** Ends an action. driver.ts turns it into an outcome. */
 export class Trouble extends Error {
   readonly code: OutcomeCode;
+  /** The SQLSTATE, if the server has answered with an error. */
+  readonly state: string | null;
 
-  constructor(code: OutcomeCode, detail: string) {
+  constructor(code: OutcomeCode, detail: string, state: string | null = null) {
     super(detail);
+    this.state = state;
     this.code = code;
   }
 }
@@ -46,14 +55,13 @@ interface How extends Pick<Call, 'input' | 'hidden'> {
   readonly withinMs?: number;
 }
 
+interface Asking extends Omit<How, 'input'> {
+  readonly kind?: Kind;
+}
+
 /** A server that needs longer counts as silent. */
 export const answerMs = 4_000;
-/** The history of the timelines grows by 50 bytes with each promotion. */
 const outputBytesMax = 4 * 2 ** 20;
-const environment = {
-  PGAPPNAME: 'ha check',
-  PGOPTIONS: '-c search_path=pg_catalog -c statement_timeout=0 -c jit=off',
-};
 
 export class Server implements Site {
   readonly host: DriverHost;
@@ -127,32 +135,71 @@ export class Server implements Site {
     const before = await this.#asUser();
     const step = stepOf({host, resource, context: this.context}, withinMs);
     const program = argv[0]!.split('/').at(-1)!;
-    const own = {argv, before, outputBytesMax, ...(program === 'psql' && {environment})};
-    const result = await call({...step, action: 'status', ...own, ...how});
+    const result = await call({...step, action: 'status', argv, before, outputBytesMax, ...how});
     if (result.kind === 'exited' && result.code === 0) return result.stdout;
     // These programs name the cause first, and end with a hint.
     const [cause] = /^.*\b(?:error|fatal):.*/im.exec(result.stderr) ?? [];
     throw new Trouble(codeOf(result), printable(cause ?? sentence(program, result), 400));
   }
 
-  /** A replication connection takes SQL too, and does not count for `max_connections`. */
-  sql(target: Target, commands: readonly string[], how: How = {}): Promise<string> {
-    const place =
-      typeof target === 'string'
-        ? connectionTo(this, target)
-        : `host='${target.socket}' port=${target.port} dbname=postgres`;
-    const words = ['-XqtAw', '-v', 'ON_ERROR_STOP=1', '-d', `${place} replication=database`];
-    return this.program('psql', [...words, ...commands.flatMap((one) => ['-c', one])], {
-      withinMs: answerMs,
-      ...how,
-    });
+  /**
+   * Returns one line for each row, with `|` between the values. The connection is kept, so it shows
+   * a reload only after a moment.
+   */
+  async sql(target: Target, commands: readonly string[], how: Asking = {}): Promise<string> {
+    const {withinMs = answerMs, hidden = [], kind} = how;
+    const hide = (text: string): string =>
+      printable(
+        hidden.reduce((rest, one) => rest.replaceAll(one, '***'), text.replaceAll(/\s+/g, ' ')),
+        400,
+      );
+    if (how.action !== undefined) for (const one of commands) this.context.log(`sql: ${hide(one)}`);
+    const deadline = this.context.deadline.atMost(withinMs);
+    const where = `PostgreSQL${typeof target === 'string' ? ` on ${target}` : ''}`;
+    const end = new AbortController();
+    this.heedCancel();
+    const asked = this.#sessionsTo(target)
+      .ask(commands, end.signal, kind)
+      .catch(
+        (error: Error) =>
+          new Trouble(codeFor(error), hide(`${where}: ${error.message}`), stateOf(error)),
+      );
+    const answer = await deadline.race(asked, null, this.context.signal);
+    if (typeof answer === 'string') return answer;
+    if (answer !== null) throw answer;
+    end.abort();
+    this.heedCancel();
+    throw new Trouble(
+      'timed-out',
+      `${where} does not answer within ${formatDuration(Math.round(deadline.limitMs))}`,
+    );
   }
 
   async look(target: Target): Promise<Look> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
-    const look = readLook(await this.sql(target, lookCommands(role)));
-    if (look === null) throw new Trouble('unreadable', 'the answer of psql is not understood');
+    const facts = await this.sql(target, [lookCommand(role)]);
+    // Only the replication protocol tells the timeline that a standby replays.
+    const look =
+      readLook(facts) ??
+      readLook(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
+    if (look === null)
+      throw new Trouble('unreadable', 'the answer of PostgreSQL is not understood');
+    if (look.writes) this.#sessionsTo(target).spareSenders();
     return look;
+  }
+
+  #sessionsTo(target: Target): Sessions {
+    const {user, replicationUser, addresses, port} = this.resource;
+    const place: Place =
+      typeof target === 'string'
+        ? {
+            user: replicationUser,
+            host: addresses.get(target) ?? target,
+            port,
+            password: () => passedPassword(this.folder),
+          }
+        : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
+    return this.memory.sessionsTo(place);
   }
 
   async #asUser(): Promise<readonly string[]> {
@@ -163,4 +210,16 @@ export class Server implements Site {
     this.memory.wrapper = words.value;
     return words.value;
   }
+}
+
+function codeFor(error: Error): OutcomeCode {
+  const state = stateOf(error);
+  if (state === null) return error instanceof NotTried ? 'not-run' : 'unreachable';
+  return state === states.notNow || state === states.tooMany ? 'busy' : 'exited';
+}
+
+/** The password that the programs of PostgreSQL use too. The file is in memory. */
+function passedPassword(folder: string): string {
+  const [, text = ''] = /^(?:\*:){4}(.*)/.exec(readFileSync(`${folder}/pgpass`, 'utf8')) ?? [];
+  return text.replaceAll(/\\(.)/g, '$1');
 }

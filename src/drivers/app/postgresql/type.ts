@@ -36,7 +36,7 @@ const keys = {
     'No: commits do not wait for a standby at the other site (`nodes`, `drpnodes`).',
     {default: true},
   ),
-  programs: key.path('The folder with `pg_ctl` and `psql`.', {
+  programs: key.path('The folder with `pg_ctl`.', {
     otherwise: 'follows from `data`',
     scoped: true,
   }),

@@ -63,8 +63,8 @@ const limitNames = Object.keys(sharedLimits)
 const fileText = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
-/** Only the replication protocol tells the timeline that a standby replays. */
-export function lookCommands(role: string | null): readonly string[] {
+/** A primary adds a line like the answer to IDENTIFY_SYSTEM, which a standby must be asked. */
+export function lookCommand(role: string | null): string {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
     where rolname = '${role}' and rolcanlogin and rolreplication)`;
   const facts = `select jsonb_build_object(
@@ -103,7 +103,9 @@ export function lookCommands(role: string | null): readonly string[] {
     from pg_is_in_recovery() reads, pg_control_checkpoint(),
       (select jsonb_object_agg(name, setting::int) limits, bool_or(source = 'command line') raised
         from pg_settings where name in (${limitNames})) settings`;
-  return [facts, 'IDENTIFY_SYSTEM'];
+  return `${facts}; select system_identifier,
+    ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int,
+    pg_current_wal_flush_lsn(), '' from pg_control_system() where not pg_is_in_recovery()`;
 }
 
 type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;

@@ -1,0 +1,96 @@
+/**
+ * The connections that are kept to one server. A question takes one that is free, or opens another,
+ * so a long checkpoint delays no probe. A free one has no transaction and holds no snapshot.
+ */
+
+import {endsSession, states} from './rules/states.ts';
+import {Session, stateOf, type Kind, type Place} from './session.ts';
+
+/** One for the probes, and one for what runs beside them. */
+const freeMax = 2;
+/** A kept connection hides that a login fails. One to another node costs no program. */
+const remoteMsMax = 60_000;
+
+export class Sessions {
+  readonly #place: Place;
+  #free: Session[] = [];
+  readonly #old = new WeakSet<Session>();
+  #isClosed = false;
+
+  constructor(place: Place) {
+    this.#place = place;
+  }
+
+  /** Runs the commands in one session, each in its own transaction, until one fails. */
+  async ask(commands: readonly string[], signal: AbortSignal, kind?: Kind): Promise<string> {
+    const kept = this.#take(kind);
+    const session = kept ?? (await this.#open(signal, kind));
+    const answers: string[] = [];
+    // The next question must not inherit a setting or a transaction.
+    const isSpoilt = commands.some((one) => /^\s*(?:set|begin)\b/i.test(one));
+    try {
+      for (const command of commands) answers.push(await session.ask(command, signal));
+    } catch (error) {
+      if (!endsSession(stateOf(error))) throw error;
+      session.close();
+      this.#drop();
+      // The server may have been restarted since the last question.
+      if (kept === undefined || answers.length > 0 || signal.aborted) throw error;
+      return await this.ask(commands, signal, kind);
+    } finally {
+      if (isSpoilt) session.close();
+      this.#keep(session);
+    }
+    return answers.join('');
+  }
+
+  /** A primary needs no replication connection, and would list it among its standbys. */
+  spareSenders(): void {
+    if (!this.#free.some((one) => one.isOpen && one.kind === 'ordinary')) return;
+    for (const one of this.#free) if (one.kind === 'replication') one.close();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#drop();
+  }
+
+  #drop(): void {
+    for (const one of this.#free) one.close();
+  }
+
+  #take(kind?: Kind): Session | undefined {
+    const open = this.#free.filter((one) => one.isOpen);
+    const found = open.find((one) => one.kind === (kind ?? 'ordinary'));
+    const taken = kind === undefined ? (found ?? open[0]) : found;
+    this.#free = open.filter((one) => one !== taken);
+    return taken;
+  }
+
+  #keep(session: Session): void {
+    if (this.#isClosed || this.#old.has(session)) session.close();
+    this.#free = [...this.#free, session].filter((one) => one.isOpen);
+    if (this.#free.length <= freeMax) return;
+    // One of each kind stays.
+    const isTwin = (one: Session, at: number): boolean =>
+      this.#free.findLastIndex(({kind}) => kind === one.kind) > at;
+    this.#free.find(isTwin)!.close();
+  }
+
+  /** An ordinary one leaves `max_wal_senders` to standbys and backups. */
+  async #open(signal: AbortSignal, kind?: Kind): Promise<Session> {
+    const place = this.#place;
+    const session = await Session.open(place, kind ?? 'ordinary', signal).catch(
+      (error: unknown) => {
+        if (kind !== undefined || stateOf(error) !== states.tooMany) throw error;
+        return Session.open(place, 'replication', signal);
+      },
+    );
+    const retire = (): void => {
+      this.#old.add(session);
+      if (this.#free.includes(session)) session.close();
+    };
+    if ('host' in place) setTimeout(retire, remoteMsMax).unref();
+    return session;
+  }
+}
