@@ -134,15 +134,6 @@ export async function passPassword(server: Server): Promise<string> {
   return secret.text;
 }
 
-/** The packages leave the folder of their socket to systemd, or to their own start script. */
-export async function makeSocketFolder(server: Server): Promise<void> {
-  const path = `${server.host.root ?? ''}/run/postgresql`;
-  if (fs.existsSync(path)) return;
-  const owner = Number(await server.run(['id', '-u']));
-  makeOpenFolder(path);
-  fs.chownSync(path, owner, -1);
-}
-
 /** These files are in memory: no call blocks, and a full disk is no obstacle. */
 function textOf(path: string): string {
   return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : '';

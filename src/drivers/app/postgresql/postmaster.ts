@@ -5,6 +5,7 @@ import {exists} from '../../../base/host/process-facts.ts';
 import {system} from '../../../base/os/system.ts';
 import {dataFile, readControl, settingsFile} from './files.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
+import {surround} from './surroundings.ts';
 
 export interface Postmaster {
   readonly pid: number;
@@ -65,12 +66,13 @@ export async function launch(server: Server): Promise<Postmaster> {
 }
 
 async function launchWith(server: Server, limits: readonly string[]): Promise<Postmaster> {
-  const {data, logFile} = server.resource;
+  const {data} = server.resource;
+  const {logFile, options: usual, how} = await surround(server);
   const settings = [`config_file=${settingsFile(server)}`, ...limits];
   const options = settings.map((one) => `-c ${one}`).join(' ');
   const seconds = String(Math.ceil(server.restMs / 1_000));
-  const words = ['start', '-s', '-D', data, '-l', logFile, '-t', seconds, '-o', options];
-  const started = await server.program('pg_ctl', words, {action: 'start'}).catch(asTrouble);
+  const words = ['start', ...usual, '-sw', '-D', data, '-l', logFile, '-t', seconds, '-o', options];
+  const started = await server.program('pg_ctl', words, {...how, action: 'start'}).catch(asTrouble);
   if (!(started instanceof Trouble)) return running(server);
   const log = await server.run(['tail', '-n', '8', logFile]).catch(() => '');
   const cause = log.match(/(?:FATAL|PANIC): .*/g)?.at(-1) ?? started.message;

@@ -49,7 +49,7 @@ export function asTrouble(error: unknown): Trouble {
 /** A server of this node, by the folder of its socket, or that of another node. */
 export type Target = {readonly socket: string; readonly port: number} | string;
 
-interface How extends Pick<Call, 'input' | 'hidden'> {
+interface How extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
   /** A start or a stop is logged and recorded. */
   readonly action?: 'start' | 'stop';
   readonly withinMs?: number;
@@ -132,7 +132,7 @@ export class Server implements Site {
 
   async run(argv: readonly string[], {withinMs = Infinity, ...how}: How = {}): Promise<string> {
     const {host, resource} = this;
-    const before = await this.#asUser();
+    const before = await this.asUser();
     const step = stepOf({host, resource, context: this.context}, withinMs);
     const program = argv[0]!.split('/').at(-1)!;
     const result = await call({...step, action: 'status', argv, before, outputBytesMax, ...how});
@@ -202,7 +202,7 @@ export class Server implements Site {
     return this.memory.sessionsTo(place);
   }
 
-  async #asUser(): Promise<readonly string[]> {
+  async asUser(): Promise<readonly string[]> {
     if (this.memory.wrapper !== null) return this.memory.wrapper;
     const plain = {group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()};
     const words = await wordsBefore({...plain, user: this.resource.user}, this.context);

@@ -8,7 +8,6 @@ import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, askLeader} from './admit.ts';
 import {
   hasFile,
-  makeSocketFolder,
   passPassword,
   removeMark,
   signalStandby,
@@ -31,7 +30,6 @@ export async function startInstance(server: Server): Promise<string> {
   await passPassword(server);
   const {data, leader} = await admit(server);
   server.isTouched = true;
-  await makeSocketFolder(server);
   if (data === 'none') return fetchCopy(server, leader!, 'old');
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);

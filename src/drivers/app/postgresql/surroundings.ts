@@ -1,0 +1,136 @@
+/**
+ * Does for the server what pg_ctlcluster and the units of the packages would have done. The files
+ * that say how belong to the user of the database, so root neither reads nor obeys them.
+ */
+
+import * as fs from 'node:fs';
+import {chmod, chown, lstat, mkdir, open, readFile, readlink, stat} from 'node:fs/promises';
+import {basename, dirname, resolve} from 'node:path';
+import {onDisk, settingsFile} from './files.ts';
+import {assignmentsIn, exportsOf, foldersOf} from './rules/packages.ts';
+import {asTrouble, type Server} from './server.ts';
+
+/** For `server.run`. */
+interface Manner {
+  readonly before: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+export interface Surroundings {
+  readonly logFile: string;
+  /** The user's options for `pg_ctl start`. Ours come after them, and so count. */
+  readonly options: readonly string[];
+  readonly how: Manner;
+}
+
+/** If the kernel killed the postmaster, all sessions would end, and nothing would restart them. */
+const spared = [
+  'sh',
+  '-c',
+  '{ echo -900 >/proc/self/oom_score_adj; } 2>/dev/null; exec "$@"',
+  'sh',
+];
+/** With these the postmaster gives each of its children the ordinary score back. */
+const unspared = {PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj', PG_OOM_ADJUST_VALUE: '0'};
+
+/** The settings must be written. What can not be prepared is left to the server to complain of. */
+export async function surround(server: Server): Promise<Surroundings> {
+  const [logFile, own, control, language] = await Promise.all([
+    prepareLog(server),
+    debianFile(server, 'environment'),
+    debianFile(server, 'pg_ctl.conf'),
+    setting(server, 'lc_messages'),
+    makeFolders(server).catch((error) => server.context.log(asTrouble(error).message)),
+  ]);
+  const how = await withVariables(server, {...unspared, LANG: language || 'C', ...own});
+  return {
+    logFile,
+    options: control['pg_ctl_options']?.match(/\S+/g) ?? [],
+    how: {...how, before: [...spared, ...how.before]},
+  };
+}
+
+/** For a command of the user that needs what the server has, such as the keys to an archive. */
+export async function likeServer(server: Server): Promise<Manner> {
+  return withVariables(server, await debianFile(server, 'environment'));
+}
+
+/** They are set AFTER the change of user: one of them could be LD_PRELOAD. */
+async function withVariables(server: Server, variables: Manner['environment']): Promise<Manner> {
+  const script = 'eval "unset HA_EXPORTS LC_ALL; $HA_EXPORTS"; exec "$@"';
+  return {
+    before: [...(await server.asUser()), 'sh', '-c', script, 'sh'],
+    environment: {HA_EXPORTS: exportsOf(server.resource.user, variables)},
+  };
+}
+
+async function debianFile(server: Server, name: string): Promise<Manner['environment']> {
+  const path = `${dirname(server.resource.configFile)}/${name}`;
+  if ((await onDisk(`stat ${path}`, () => stat(path))) === null) return {};
+  return assignmentsIn(await server.run(['cat', path]));
+}
+
+/** Empty if this version has no such setting, or if the files do not load. */
+async function setting(server: Server, name: string): Promise<string> {
+  const words = [
+    '-C',
+    name,
+    '-D',
+    server.resource.data,
+    '-c',
+    `config_file=${settingsFile(server)}`,
+  ];
+  const value = await server.program('postgres', words).catch(asTrouble);
+  return typeof value === 'string' ? value.trim() : '';
+}
+
+async function ownerOf(server: Server): Promise<[uid: number, gid: number]> {
+  return [Number(await server.run(['id', '-u'])), Number(await server.run(['id', '-g']))];
+}
+
+/** A reboot empties /run. */
+async function makeFolders(server: Server): Promise<void> {
+  const [sockets, statistics, pidFile] = await Promise.all([
+    setting(server, 'unix_socket_directories'),
+    setting(server, 'stats_temp_directory'),
+    setting(server, 'external_pid_file'),
+  ]);
+  const common = `${server.host.root ?? ''}/run/postgresql`;
+  for (const [path, mode] of foldersOf({common, sockets, statistics, pidFile})) {
+    if ((await onDisk(`stat ${path}`, () => stat(path))) !== null) continue;
+    if (path === common || dirname(path) === common) {
+      // Several users may have their folders there. It is in memory, so no call blocks.
+      const owner = await ownerOf(server);
+      fs.mkdirSync(path, {recursive: path === common});
+      const {O_RDONLY, O_DIRECTORY, O_NOFOLLOW} = fs.constants;
+      const folder = fs.openSync(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+      fs.fchownSync(folder, ...owner);
+      fs.fchmodSync(folder, mode);
+      fs.closeSync(folder);
+    } else await server.run(['mkdir', '-p', '-m', mode.toString(8), path]);
+  }
+}
+
+/** Debian's link `log` names another file. The usual one can be read by the group `adm`. */
+async function prepareLog(server: Server): Promise<string> {
+  const {configFile, logFile} = server.resource;
+  const folder = dirname(logFile);
+  if (folder !== '/var/log/postgresql') return logFile;
+  const link = `${dirname(configFile)}/log`;
+  const target = await onDisk(link, () => readlink(link)).catch(() => null);
+  if (target !== null) return resolve(dirname(link), target);
+  await onDisk(`create ${basename(logFile)}`, async () => {
+    if ((await lstat(logFile).catch(() => null)) !== null) return;
+    const [uid, gid] = await ownerOf(server);
+    if ((await mkdir(folder, {recursive: true})) !== undefined) {
+      await chown(folder, 0, gid);
+      await chmod(folder, 0o1775);
+    }
+    const [, adm = gid] = /^adm:[^:]*:(\d+)/m.exec(await readFile('/etc/group', 'utf8')) ?? [];
+    const file = await open(logFile, 'wx');
+    await Promise.all([file.chown(uid, Number(adm)), file.chmod(0o640)]).finally(() =>
+      file.close(),
+    );
+  }).catch(asTrouble);
+  return logFile;
+}
