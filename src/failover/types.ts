@@ -240,6 +240,8 @@ export interface ProbeOutcome {
     readonly lagMs?: number;
     readonly pendingRestart?: string;
     readonly commitsWait?: string;
+    /** It works, but an operator should look at it. */
+    readonly warning?: string;
   };
   readonly detail: string;
   /**

@@ -80,7 +80,8 @@ real('the data of a node', slow, () => {
     await one.sql(
       ...Array.from({length: 24}, () => ['select pg_switch_wal()', 'checkpoint']).flat(),
     );
-    expect(await one.sql('select wal_status from pg_replication_slots')).toBe('lost');
+    await one.probe('primary');
+    expect(await one.sql('checkpoint', 'select count(*) from pg_replication_slots')).toBe('0');
     await two.must('start', 'instance');
     if (!existsSync(`${two.data}.old`)) await restartWhenBroken(two);
     await world.settle([two]);

@@ -260,9 +260,10 @@ function waitingLines(
 /** What each promotable instance says about itself. */
 function roleTexts({probe}: LocalInstanceView): readonly string[] {
   return (probe?.resources ?? []).flatMap(
-    ({rid, role, replica: {commitsWait, pendingRestart} = {}, detail}) => [
+    ({rid, role, replica: {commitsWait, pendingRestart, warning} = {}, detail}) => [
       ...(role === undefined || detail === '' ? [] : [`${rid}: ${detail}`]),
       ...(commitsWait === undefined ? [] : [`commits are waiting: ${commitsWait}`]),
+      ...(warning === undefined ? [] : [`${rid}: ${warning}`]),
       ...(pendingRestart === undefined ? [] : [`${rid} needs a restart: ${pendingRestart}`]),
     ],
   );

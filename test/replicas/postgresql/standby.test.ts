@@ -64,13 +64,17 @@ story('a standby that is proved off loses its connection, and keeps its slot', a
   const {cluster, primary, standby, clients} = scene;
   const copies = copiesOf(standby);
   // PostgreSQL by itself would now wait for ever.
+  await sql(standby, `alter system set wal_sender_timeout = 0; ${reload}`);
+  await untilSql(standby, `select current_setting('primary_conninfo') !~ 'wal_sender_timeout'`);
   await sql(primary, `alter system set wal_sender_timeout = 0; ${reload}`);
+  await untilWell(scene);
   await cutPower(cluster, standby);
   await clients.served(primary.node);
   await untilSql(primary, 'select count(*) from pg_stat_replication', '0');
   await sql(primary, `alter system reset wal_sender_timeout; ${reload} ${segments(2)}`);
   await standby.powerOn();
   await untilWell(scene);
+  await sql(standby, `alter system reset wal_sender_timeout; ${reload}`);
   expect(copiesOf(standby)).toBe(copies);
 });
 
@@ -81,8 +85,9 @@ story('a standby that lacks more than its slot may keep is copied again', async 
   await clients.served(primary.node);
   await waitFor('the slot has given up', async () => {
     await sql(primary, segments(1));
-    return (await sql(primary, 'select wal_status from pg_replication_slots')) === 'lost';
+    return (await sql(primary, 'select count(*) from pg_replication_slots')) === '0';
   });
+  await sql(primary, segments(1));
   await standby.type('systemctl start ha');
   await untilWell(scene);
   expect(copiesOf(standby)).toBe(copies + 1);

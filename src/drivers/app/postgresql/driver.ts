@@ -132,7 +132,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
   const own = await server.look(here);
-  const pending = pendingRestart(here, own);
+  const pending = {...pendingRestart(here, own), ...(run.warning && {warning: run.warning})};
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;
   if (own.writes) {
     return {

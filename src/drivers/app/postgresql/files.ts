@@ -6,7 +6,7 @@ import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
-import {settingsText, sharedLimits, type Course} from './rules/settings.ts';
+import {hasFailoverSlotsIn, settingsText, sharedLimits, type Course} from './rules/settings.ts';
 import {answerMs, Trouble, type Server} from './server.ts';
 
 const textBytesMax = 65_536;
@@ -113,10 +113,23 @@ export const readSettings = (server: Server): string => textOf(settingsFile(serv
 /** True if they have changed. It takes one turn, so a probe can not overwrite a later action. */
 export function writeSettings(server: Server, course: Course): boolean {
   server.heedCancel();
-  const text = settingsText(server, course);
-  if (text === readSettings(server)) return false;
+  const before = readSettings(server);
+  const {memory} = server;
+  memory.course = course;
+  const text = settingsText(server, {
+    hasFailoverSlots: hasFailoverSlotsIn(before),
+    senderTimeoutMs: memory.senderTimeoutMs,
+    ...course,
+  });
+  if (text === before) return false;
   put(settingsFile(server), text, null);
   return true;
+}
+
+/** Writes them again, with the course that they have. */
+export function adjustSettings(server: Server, change: Partial<Course> = {}): boolean {
+  const {course} = server.memory;
+  return course !== null && writeSettings(server, {...course, ...change});
 }
 
 /** Puts the password where the programs of PostgreSQL find it, and returns it. */

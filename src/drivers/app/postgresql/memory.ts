@@ -1,6 +1,8 @@
 /** What the daemon knows about one database between two calls. A new daemon finds it out again. */
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
+import type {Backlog} from './rules/archive.ts';
+import type {Course} from './rules/settings.ts';
 import type {Mending} from './rules/following.ts';
 import type {Place} from './session.ts';
 import {Sessions} from './sessions.ts';
@@ -16,6 +18,10 @@ export class Memory {
   failure: string | null = null;
   /** What the next start has to do. */
   mending: Mending | null = null;
+  /** That of the settings which were written last. */
+  course: Course | null = null;
+  /** `wal_sender_timeout`, as the user's files have it. */
+  senderTimeoutMs: number | null = null;
   /** What holds only until the next start or stop. */
   run: Run = {};
   #leader: string | null = null;
@@ -54,6 +60,10 @@ export class Memory {
 interface Run {
   silentSinceMs?: number | null;
   waitsSince?: string | null;
+  /** See upkeep.ts. */
+  warning?: string | null;
+  slotNames?: string;
+  backlog?: Backlog;
   /** Of a standby. */
   following?: Promise<unknown> | null;
   lagBytes?: number | null;

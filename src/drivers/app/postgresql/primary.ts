@@ -10,13 +10,14 @@ import {answer} from '../../kit/verdict.ts';
 import {fullDisk, hasFile, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {seemsStandby} from './promote.ts';
-import {dropIdleSlots, keepRole} from './replication.ts';
+import {keepRole} from './replication.ts';
 import {standbyOf, streamsTo, type Look} from './rules/look.ts';
 import {markFile, markText, newcomer, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isCovered, nobody, overridden, stepToward, toAwait} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {keepPrimary} from './upkeep.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 
 /** How long a probe waits for a checkpoint or for a standby. The next probe goes on from there. */
@@ -96,7 +97,7 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   if ((isServed || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= run.barrier ?? checkpoint(server, here);
   await keepRole(server, here, own);
-  await dropIdleSlots(server, here, own);
+  await keepPrimary(server, here, own);
   const setting = overridden(own, awaited);
   if (setting !== null && others.length > 0) {
     throw new Trouble(

@@ -2,20 +2,50 @@
 
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
 import {promisify} from 'node:util';
-import {passPassword} from './files.ts';
+import {dataFile, passPassword} from './files.ts';
 import type {Look} from './rules/look.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
 
-/** A slot that has passed its limit keeps nothing any more, so it is made anew. */
-export function renewSlots(nodes: readonly string[]): readonly string[] {
-  const names = `'{${nodes.map(slotOf).join(',')}}'::name[]`;
+/** Names the slots that ha has made for nodes. It outlasts a change of `nodes`. */
+const slotsFile = 'ha-slots';
+
+const listOf = (names: readonly string[]): string => `'{${names.join(',')}}'::name[]`;
+
+export const renewSlots = (nodes: readonly string[]): readonly string[] => renew(nodes.map(slotOf));
+
+/** A slot that has passed `max_slot_wal_keep_size` keeps nothing any more, so it is made anew. */
+function renew(names: readonly string[]): readonly string[] {
   return [
     `select pg_drop_replication_slot(slot_name) from pg_replication_slots
-      where slot_name = any(${names}) and not active and wal_status = 'lost'`,
-    `select pg_create_physical_replication_slot(name, true) from unnest(${names}) name
+      where slot_name = any(${listOf(names)}) and not active and wal_status = 'lost'`,
+    `select pg_create_physical_replication_slot(name, true) from unnest(${listOf(names)}) name
       where name not in (select slot_name from pg_replication_slots)`,
   ];
+}
+
+export async function dropSlots(server: Server, here: Target, names: readonly string[]) {
+  if (names.length === 0) return;
+  await server.sql(here, [
+    `select pg_drop_replication_slot(slot_name) from pg_replication_slots
+      where slot_name = any(${listOf(names)}) and not active`,
+  ]);
+}
+
+/** Lets a slot that nobody reads keep the WAL from `to` on. Null drops it. */
+export async function holdSlot(
+  server: Server,
+  here: Target,
+  own: Look,
+  [name, to]: readonly [string, number | null],
+): Promise<void> {
+  const from = own.slots[name];
+  if (to === null) await dropSlots(server, here, from === undefined ? [] : [name]);
+  else if (typeof from !== 'number') await server.sql(here, renew([name]));
+  else if (from < Math.min(to, own.writes ? own.position : own.applied)) {
+    const lsn = `${Math.floor(to / 2 ** 32).toString(16)}/${(to % 2 ** 32).toString(16)}`;
+    await server.sql(here, [`select pg_replication_slot_advance('${name}', '${lsn}')`]);
+  }
 }
 
 /**
@@ -28,25 +58,44 @@ export async function prepareSlots(
   own: Look,
   primary: Look,
 ): Promise<void> {
-  const commands = server.others.flatMap((node) => {
-    const name = slotOf(node);
-    const from = own.slots[name] ?? null;
-    if (from === null) return renewSlots([node]);
+  for (const name of server.others.map(slotOf)) {
     const to = Math.min(own.checkpoint, primary.slots[name] ?? Infinity);
-    const lsn = `${Math.floor(to / 2 ** 32).toString(16)}/${(to % 2 ** 32).toString(16)}`;
-    return from < to ? [`select pg_replication_slot_advance('${name}', '${lsn}')`] : [];
-  });
-  if (commands.length > 0) await server.sql(here, commands);
+    await holdSlot(server, here, own, [name, to]);
+  }
 }
 
-/** Drops the slots of nodes that have left the service. */
-export async function dropIdleSlots(server: Server, here: Target, own: Look): Promise<void> {
-  const idle = Object.keys(own.slots).filter((name) => !server.others.map(slotOf).includes(name));
-  if (idle.length === 0) return;
+/**
+ * `max_slot_wal_keep_size` would hold for everybody's slots. WAL since the last checkpoint is kept
+ * anyway. A standby makes its slot anew when it is back.
+ */
+export async function limitSlots(server: Server, here: Target, own: Look): Promise<void> {
+  const oldest = Math.min(own.checkpoint, own.position - server.resource.slotLimit);
+  const names = server.others
+    .map(slotOf)
+    .filter((name) => (own.slots[name] ?? Infinity) + own.segmentBytes < oldest);
+  if (names.length === 0) return;
+  server.context.log(`dropping ${names.join(', ')}: it keeps more WAL than slot_limit`);
   await server.sql(here, [
-    `select pg_drop_replication_slot(slot_name) from pg_replication_slots
-      where slot_name = any('{${idle.join(',')}}') and not active`,
+    `select pg_terminate_backend(active_pid), pg_sleep(0.1) from pg_replication_slots
+      where slot_name = any(${listOf(names)}) and active`,
   ]);
+  await dropSlots(server, here, names);
+}
+
+/** Drops the slots of nodes that have left the service. A name alone does not make a slot ours. */
+export async function dropFormerSlots(server: Server, here: Target, own: Look): Promise<void> {
+  const {run} = server.memory;
+  const wanted = server.others.map(slotOf);
+  const noted = (run.slotNames ??= (await dataFile(server, slotsFile)) ?? '');
+  const former = Object.keys(own.slots).filter(
+    (name) => noted.split('\n').includes(name) && !wanted.includes(name),
+  );
+  await dropSlots(server, here, former);
+  const text = [...wanted, ...former].map((name) => `${name}\n`).join('');
+  if (text === noted) return;
+  const path = `${server.resource.data}/${slotsFile}`;
+  await server.run(['sh', '-c', 'printf %s "$2" >"$1.new" && mv "$1.new" "$1"', 'sh', path, text]);
+  run.slotNames = text;
 }
 
 /** Creates the role, or gives it a new password. The functions are those that pg_rewind calls. */

@@ -8,13 +8,14 @@ import {admit, askLeader} from './admit.ts';
 import {candidateOf} from './candidate.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {dropIdleSlots, prepareSlots, renewSlots} from './replication.ts';
+import {renewSlots} from './replication.ts';
 import {mendingFor, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
 import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
 import {connectionTo, slotOf} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {keepStandby, noteSenderTimeout} from './upkeep.ts';
 
 /** How long a check waits for a promotion, a connection or the last bytes. */
 const soonMs = 1_000;
@@ -46,6 +47,7 @@ async function follow(server: Server, here: Postmaster, own: Look): Promise<void
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
+  await noteSenderTimeout(server, here);
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader});
   if (isNew || !own.receives) reload(here);
   await measure(
@@ -53,8 +55,7 @@ async function follow(server: Server, here: Postmaster, own: Look): Promise<void
     own,
     isNew ? await lookUntil(server, (one) => streamsTo(one, node)) : primary,
   );
-  await prepareSlots(server, here, own, primary);
-  await dropIdleSlots(server, here, own);
+  await keepStandby(server, here, own, primary);
 }
 
 /** Returns the last look at the primary, whether it is as wanted or not. */

@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import {chmod, chown, lstat, mkdir, open, readFile, readlink, stat} from 'node:fs/promises';
 import {basename, dirname, resolve} from 'node:path';
-import {onDisk, settingsFile} from './files.ts';
+import {adjustSettings, onDisk, settingsFile} from './files.ts';
 import {assignmentsIn, exportsOf, foldersOf} from './rules/packages.ts';
 import {asTrouble, type Server} from './server.ts';
 
@@ -35,13 +35,17 @@ const unspared = {PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj', PG_OOM_ADJUST_
 
 /** The settings must be written. What can not be prepared is left to the server to complain of. */
 export async function surround(server: Server): Promise<Surroundings> {
-  const [logFile, own, control, language] = await Promise.all([
+  const [logFile, own, control, language, timeout] = await Promise.all([
     prepareLog(server),
     debianFile(server, 'environment'),
     debianFile(server, 'pg_ctl.conf'),
     setting(server, 'lc_messages'),
+    setting(server, 'wal_sender_timeout'),
     makeFolders(server).catch((error) => server.context.log(asTrouble(error).message)),
   ]);
+  // Otherwise the first probe would change the connection to the primary.
+  if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
+  adjustSettings(server);
   const how = await withVariables(server, {...unspared, LANG: language || 'C', ...own});
   return {
     logFile,

@@ -19,6 +19,10 @@ export interface Course {
   readonly follows?: string;
   /** A standby without a primary may sleep for one interval before it heeds its promotion. */
   readonly isPromoting?: true;
+  /** True if there are logical slots that ask to survive a failover. Only from version 17 on. */
+  readonly hasFailoverSlots?: boolean;
+  /** `wal_sender_timeout`, as the user's files have it. */
+  readonly senderTimeoutMs?: number | null;
 }
 
 export interface Site {
@@ -28,8 +32,14 @@ export interface Site {
   readonly folder: string;
 }
 
-export function settingsText(site: Site, {awaited, follows, isPromoting}: Course): string {
-  const {data, port, configFile, slotLimit} = site.resource;
+const senderTimeoutMsDefault = 60_000;
+
+export function settingsText(site: Site, course: Course): string {
+  const {awaited, follows, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
+  const {data, port, configFile} = site.resource;
+  // Only for this connection, and only if the user has chosen none.
+  const isChosen = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
+  const own = `application_name=${site.node}${isChosen ? '' : ' options=--wal_sender_timeout=10s'}`;
   const beside = configFile.slice(0, configFile.lastIndexOf('/'));
   const lines = Object.entries({
     hba_file: `${beside}/pg_hba.conf`,
@@ -37,9 +47,8 @@ export function settingsText(site: Site, {awaited, follows, isPromoting}: Course
     listen_addresses: '*',
     max_wal_senders: 32,
     max_replication_slots: 32,
-    wal_sender_timeout: '10s',
-    wal_receiver_timeout: '10s',
-    wal_receiver_status_interval: '1s',
+    // On a primary they would hold for its subscriptions.
+    ...(follows !== undefined && {wal_receiver_timeout: '10s', wal_receiver_status_interval: '1s'}),
     // The last value counts, so the user may change those above.
     include: configFile,
     data_directory: data,
@@ -48,14 +57,21 @@ export function settingsText(site: Site, {awaited, follows, isPromoting}: Course
     wal_log_hints: 'on',
     recovery_target_timeline: 'latest',
     wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
-    max_slot_wal_keep_size: `${Math.ceil(slotLimit / 2 ** 20)}MB`,
     primary_slot_name: slotOf(site.node),
-    primary_conninfo:
-      follows === undefined ? '' : `${connectionTo(site, follows)} application_name=${site.node}`,
+    primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows)} ${own}`,
     synchronous_standby_names: namesOf(awaited),
+    ...(hasFailoverSlots === true && {
+      sync_replication_slots: 'on',
+      hot_standby_feedback: 'on',
+      // A consumer gets only what each copy has that could be promoted, and waits for no other.
+      synchronized_standby_slots: awaited.copies.map(slotOf).join(','),
+    }),
   }).map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
   return `# Written by ha. Your settings belong in ${configFile}.\n${lines.join('')}`;
 }
+
+export const hasFailoverSlotsIn = (settings: string): boolean =>
+  /^sync_replication_slots /m.test(settings);
 
 export function connectionTo({resource, folder}: Site, node: string): string {
   const {addresses, port, replicationUser} = resource;

@@ -1,0 +1,67 @@
+/** Looks after the WAL archive, for a command and a library alike: see rules/archive.ts. */
+
+import {reload, type Postmaster} from './postmaster.ts';
+import {holdSlot} from './replication.ts';
+import {archiveSlot, inherited, noBacklog, stepOf, unarchivedFrom} from './rules/archive.ts';
+import type {Archiver} from './rules/archive.ts';
+import type {Look} from './rules/look.ts';
+import type {Server} from './server.ts';
+
+const withStatus = (status: string): string =>
+  `select left(name, -${status.length + 1}) from pg_ls_archive_statusdir()
+    where name like '%.${status}' order by name collate "C"`;
+
+const archiverQuery = `select jsonb_build_object('ready', array(${withStatus('ready')} limit 1000),
+  'accepted', archived_count, 'refused', failed_count, 'lastRefused',
+    case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end)
+  from pg_stat_archiver where current_setting('archive_mode') <> 'off'`;
+
+/** On the primary. Returns a warning if the archive does not get its files. */
+export async function keepArchive(
+  server: Server,
+  here: Postmaster,
+  own: Look,
+): Promise<string | null> {
+  const {run} = server.memory;
+  const from = own.slots[archiveSlot];
+  if (run.backlog === undefined && typeof from === 'number') {
+    const received = (await server.sql(here, [withStatus('done')])).split('\n');
+    await mark(server, here, inherited(received, own, from), 'ready');
+  }
+  run.backlog ??= noBacklog;
+  const answer = (await server.sql(here, [archiverQuery])).trim();
+  if (answer === '') {
+    await holdSlot(server, here, own, [archiveSlot, null]);
+    return null;
+  }
+  const archiver = JSON.parse(answer) as Archiver;
+  const step = stepOf(run.backlog, archiver, own, performance.now());
+  await mark(server, here, step.offer, 'ready');
+  await mark(server, here, step.setAside, 'done');
+  run.backlog = step.backlog;
+  for (const name of step.givenUp)
+    server.context.log(`the archive accepts other files, but not ${name}: it seems to have it`);
+  // Without a new record there would be no new file.
+  if (step.needsProof)
+    await server.sql(here, [`select pg_create_restore_point('ha')`, 'select pg_switch_wal()']);
+  const pending = [...archiver.ready, ...step.backlog.doubted.keys()];
+  await holdSlot(server, here, own, [archiveSlot, unarchivedFrom(pending, own)]);
+  return step.warning;
+}
+
+/** The archiver takes what is `ready`. A reload ends its pause. */
+async function mark(
+  server: Server,
+  here: Postmaster,
+  names: readonly string[],
+  status: 'ready' | 'done',
+): Promise<void> {
+  if (names.length === 0) return;
+  // The old status goes first: the archiver itself renames a new `ready` to `done`.
+  const script = `cd "$1" && names=$(cat) && for name in $names; do echo $name.$2; done |
+    xargs rm -f && for name in $names; do : >$name.$3; done`;
+  const folder = `${server.resource.data}/pg_wal/archive_status`;
+  const words = [folder, status === 'ready' ? 'done' : 'ready', status];
+  await server.run(['sh', '-c', script, 'sh', ...words], {input: names.join('\n')});
+  reload(here);
+}

@@ -1,0 +1,129 @@
+/** The WAL archive, and the slots and timeouts of other people. */
+
+import {existsSync} from 'node:fs';
+import {readdir, readFile, rm, writeFile} from 'node:fs/promises';
+import {describe, expect, test} from 'vitest';
+import {asOwner, canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
+
+async function pair(settings: (world: World) => string) {
+  const world = await World.of(2);
+  for (const node of world.nodes) await node.configure(settings(world));
+  const [one, two] = world.nodes as [Node, Node];
+  const major = Number(await readFile(`${one.data}/PG_VERSION`, 'utf8'));
+  /** Probes all that run, as their daemons would, until the check passes. */
+  const until = (check: () => Promise<unknown>) =>
+    eventually(async () => {
+      await world.primary?.probe('primary');
+      for (const node of world.nodes) if (!world.out.includes(node)) await node.probe('instance');
+      await check();
+    });
+  const untilSql = (node: Node, query: string, wanted: string) =>
+    until(async () => expect(await node.sql(query)).toBe(wanted));
+  return {world, one, two, major, until, untilSql};
+}
+
+const warningOf = async (node: Node) => (await node.probe('instance')).replica?.warning;
+const slotNames =
+  'select string_agg(slot_name, $$ $$ order by slot_name) from pg_replication_slots';
+const segments = (count: number): string[] =>
+  Array.from({length: count}, () => ['select pg_switch_wal()', 'checkpoint']).flat();
+
+describe.skipIf(!canRun)('around the server', () => {
+  test('the archive gets what a lost primary had not archived, and says while it fails', async () => {
+    const {world, one, two, until, untilSql} = await pair(
+      ({base}) => `archive_mode = on
+archive_command = 'cd ${base}/node1/lib && test ! -e away -a ! -e archive/%f && cp $OLDPWD/%p archive/%f'`,
+    );
+    const [archive, away] = [`${one.root}/lib/archive`, `${one.root}/lib/away`];
+    await asOwner('mkdir', archive);
+    await world.begin();
+    await untilSql(two, slotNames, 'ha__archive ha_node1');
+    await writeFile(away, '');
+    const files: string[] = [];
+    for (const n of [1, 2, 3]) {
+      const ended = 'select pg_walfile_name(pg_switch_wal() - 1)';
+      files.push(await one.sql(`insert into t values (${n})`, ended, 'checkpoint'));
+    }
+    await until(async () => expect(await warningOf(one)).toContain('archiving'));
+    // Without the slot, this would remove the files.
+    await two.sql('checkpoint');
+    await one.crash();
+    // The first one was archived in the last moment, so the command refuses it from now on.
+    await asOwner('cp', `${one.data}/pg_wal/${files[0]}`, archive);
+    world.out = [one];
+    await world.promote(two);
+    await rm(away);
+    const last = await two.sql(
+      'insert into t values (4)',
+      'select pg_walfile_name(pg_switch_wal())',
+    );
+    const wanted = [...files, last, '00000002.history'];
+    await until(async () => expect(await readdir(archive)).toEqual(expect.arrayContaining(wanted)));
+    for (const name of files)
+      await asOwner('cmp', `${one.data}/pg_wal/${name}`, `${archive}/${name}`);
+    const isFree = `select pg_walfile_name(restart_lsn + 1) > '${last}' from pg_replication_slots
+      where slot_name = 'ha__archive'`;
+    await untilSql(two, isFree, 't');
+    expect(await warningOf(two)).toBeUndefined();
+  });
+
+  test('only the slots and senders of ha have its limits', async () => {
+    const {world, one, two, until, untilSql} = await pair(() => 'wal_sender_timeout = 60s');
+    await world.begin();
+    await one.sql(`select pg_create_physical_replication_slot('ha_backup', true)`);
+    const limits = `select name from pg_file_settings
+      where name ~ 'timeout|keep_size' and sourcefile ~ 'ha-postgresql'`;
+    expect(await one.sql(limits)).toBe('');
+    expect(await two.sql('select conninfo from pg_stat_wal_receiver')).toContain('timeout=10s');
+    await two.sql(`select pg_create_physical_replication_slot('left_behind', true)`);
+    await one.sql(...segments(18));
+    await until(async () => expect(await warningOf(two)).toContain('left_behind'));
+
+    await two.crash();
+    world.out = [two];
+    await untilSql(one, 'show synchronous_standby_names', '');
+    await one.sql(...segments(20));
+    await untilSql(one, slotNames, 'ha_backup');
+    expect(await one.sql('checkpoint', 'select wal_status from pg_replication_slots')).toBe(
+      'extended',
+    );
+
+    await one.sql(`select pg_create_physical_replication_slot('ha_node2', true)`);
+    world.nodes.pop();
+    await untilSql(one, slotNames, 'ha_backup');
+    expect(existsSync(`${one.data}/ha-slots`)).toBe(true);
+  });
+
+  test('a logical slot survives a move there and back', async ({skip}) => {
+    const {world, one, two, major, until, untilSql} = await pair(() => 'wal_level = logical');
+    if (major < 17) skip('PostgreSQL can do that from version 17 on');
+    await world.begin();
+    expect(await two.sql('show hot_standby_feedback')).toBe('off');
+    const make = `pg_create_logical_replication_slot('feed', 'test_decoding', false, false, true)`;
+    await one.sql(`select ${make}`);
+    const read = (node: Node) => node.sql(`select pg_logical_slot_get_changes('feed', null, null)`);
+    const isCopied = `select synced and not temporary from pg_replication_slots where slot_name = 'feed'`;
+    for (const [from, to, n] of [[one, two, 1] as const, [two, one, 2] as const]) {
+      await untilSql(from, 'show synchronized_standby_slots', `ha_${to.name}`);
+      await until(async () => {
+        await from.sql('select pg_log_standby_snapshot()');
+        await read(from);
+        expect(await to.sql(isCopied)).toBe('t');
+      });
+      await from.sql(`insert into t values (${n})`);
+      await from.must('stop', 'primary');
+      await world.promote(to);
+      await from.must('start', 'instance');
+      await world.settle([from]);
+      expect(await read(to)).toContain(`n[integer]:${n}`);
+    }
+
+    await two.crash();
+    world.out = [two];
+    await untilSql(one, 'show synchronized_standby_slots', '');
+    await one.sql('insert into t values (3)');
+    expect(await read(one)).toContain('n[integer]:3');
+    await one.sql(`select pg_drop_replication_slot('feed')`);
+    await untilSql(one, 'show sync_replication_slots', 'off');
+  });
+});
