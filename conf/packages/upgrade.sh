@@ -416,7 +416,9 @@ prepare_removal() {
 		daemon_answers || say "the daemon does not run. Type first: systemctl start ha"
 		say "these services run on this node, or may run:" "$services" \
 			"Move them to another node: ha drain" \
-			"or stop them everywhere: ha stop SVC. Then repeat the removal."
+			"On the last node, stop them: ha stop SVC --force" \
+			"If PostgreSQL is to run without ha, type instead: ha config remove SVC --hand-back" \
+			"Then repeat the removal."
 		return 1
 	fi
 	if daemon_answers && ! unit_runs; then

@@ -24,6 +24,7 @@ import type {CopyRun} from './array/hp3par/driver.ts';
 import type {ReplicaFencing} from './disk/drbd/driver.ts';
 import type {TaskDriver} from './task/driver.ts';
 import {factoryOf, needsStorageCode, storageCode, type DriverOf} from './load.ts';
+import type {HandedBack} from '../base/common/hand-back.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
 export interface DriverRegistry extends ReplicaFencing {
@@ -42,6 +43,10 @@ export interface DriverRegistry extends ReplicaFencing {
     service: ServiceConfig,
     news: AgentNews & {readonly rid: string},
   ) => Promise<readonly string[] | null>;
+  /** Answers `DriverHost.dataOn` of another node. */
+  readonly storedData: (service: ServiceConfig, rid: string) => Promise<unknown>;
+  /** Leaves the data of a stopped service to the system's own start. */
+  readonly handBack: (service: ServiceConfig, isDry: boolean) => Promise<readonly HandedBack[]>;
   /** Gives the processes of a resource to the one that has adopted it. */
   readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** Closes the connections that drivers keep, such as those to storage arrays. */
@@ -117,6 +122,12 @@ function wrapped(
   };
 }
 
+function databasesOf({resources}: ServiceConfig) {
+  return resources
+    .filter((one) => one.type === 'app.postgresql')
+    .filter(({part, disabled}) => part === 'instance' && !disabled);
+}
+
 function registryOf(
   host: DriverHost,
   tracked: TrackedDrivers | null,
@@ -139,6 +150,12 @@ function registryOf(
       );
       return one?.type === 'app.ocf' ? driverOf(one).hear(one, service, news) : null;
     },
+    async storedData(service, rid) {
+      const one = databasesOf(service).find((other) => other.rid === rid);
+      return one === undefined ? null : driverOf(one).stored(one, service);
+    },
+    handBack: (service, isDry) =>
+      Promise.all(databasesOf(service).map((one) => driverOf(one).handBack(isDry, one, service))),
     copierOf: (copy) => driverOf(copy),
     runCopy: (copy, ...order) =>
       (driverOf(copy) as {run: DriverRegistry['runCopy']}).run(copy, ...order),

@@ -64,6 +64,8 @@ describe('a request', () => {
     ['hardware', {...base, op: 'hardware'}],
     ['agent-news', {...base, op: 'agent-news', service: 'web', rid: 'ocf#1', lines: ['a']}],
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
+    ['stored-data', {...base, op: 'stored-data', service: 'db', rid: 'app#1'}],
+    ['hand-back', {...base, op: 'hand-back', service: 'db', dryRun: true}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['connections', {...base, op: 'connections'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
@@ -137,8 +139,8 @@ describe('a request', () => {
         'fence-copy, outdate-copy, hint, ' +
         'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'storage-ids, agent-news, connections, hardware, still-asked, forget, hello, ' +
-        'found "reboot"',
+        'storage-ids, stored-data, hand-back, agent-news, connections, hardware, still-asked, ' +
+        'forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [

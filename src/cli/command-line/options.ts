@@ -137,6 +137,10 @@ export const options = {
     takes: 'nothing',
     help: 'print the value that applies on this node, with references resolved',
   },
+  'hand-back': {
+    takes: 'nothing',
+    help: "with remove: leave the data of PostgreSQL to the system's own start",
+  },
   'impersonate': {
     takes: 'value',
     value: 'NODE',

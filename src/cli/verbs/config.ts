@@ -25,6 +25,9 @@ export async function config(line: Invocation): Promise<number> {
       `expected one of ${actions.join(', ')}, found "${action}"${hint}`,
     );
   }
+  if (line.flags['hand-back'] === true && action !== 'remove') {
+    return misuse(world, command, '--hand-back applies only to remove');
+  }
   if (ofGenerations.includes(action)) {
     return (await import('../apply/generations.ts')).generations(line);
   }

@@ -11,6 +11,7 @@ import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {stop} from './change.ts';
+import {handBack, planHandBack} from './hand-back.ts';
 import {foreignFile, liveView, quietly, refuse, say} from '../apply/edits.ts';
 import {tellTrial, withFlags, writesOf} from '../apply/edits.ts';
 
@@ -93,6 +94,9 @@ export async function remove(invocation: Invocation): Promise<number> {
   const change = {what: `remove the service ${service}`, write};
   const view = await liveView(invocation);
   if (typeof view === 'number') return view;
+  const handsBack = invocation.flags['hand-back'] === true;
+  const plan = handsBack ? await planHandBack(invocation, service) : [];
+  if (typeof plan === 'number') return plan;
   if (view.services.every(({name}) => name !== service)) return applyChange(invocation, change);
   // No service is stopped for a change that a node would refuse.
   const tried = await tryChange(invocation, change);
@@ -101,6 +105,8 @@ export async function remove(invocation: Invocation): Promise<number> {
     const services = tried.report.services.map((one) =>
       one.service === service ? {...one, text: 'stopped, then removed', isDangerous: false} : one,
     );
+    if (tried.exit === exitCodes.done)
+      for (const {node, text} of plan) say(invocation, `${node}: ${text}`);
     return tellTrial(invocation, {...tried, report: {...tried.report, services}});
   }
   const warning = `This stops ${service}, and removes its files on all nodes. Its data stays.`;
@@ -111,5 +117,6 @@ export async function remove(invocation: Invocation): Promise<number> {
   const stopped = await quietly(stopping, stop);
   if (stopped !== exitCodes.done) return stopped;
   say(invocation, `${service} is stopped`);
-  return applyChange(invocation, change);
+  const failed = handsBack ? await handBack(invocation, service) : null;
+  return failed ?? applyChange(invocation, change);
 }

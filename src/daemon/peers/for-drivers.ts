@@ -23,12 +23,13 @@ const hardware = only(list(anyText), 'an address', (all) => all.length > 0);
 
 export function peersForDrivers(
   ports: Ports,
-): Pick<DriverHost, 'storageOn' | 'hardwareOn' | 'agents'> {
+): Pick<DriverHost, 'storageOn' | 'dataOn' | 'hardwareOn' | 'agents'> {
   const ask = async (node: NodeName, question: Operation, limitMs: number): Promise<unknown> =>
     dataOf(await askPeer(ports, node, question, {deadline: Deadline.in(limitMs)}));
   return {
     storageOn: async (node, service) =>
       readOrNull(storageIds, await ask(node, {op: 'storage-ids', service}, answersMs.storage)),
+    dataOn: (node, service, rid) => ask(node, {op: 'stored-data', service, rid}, answersMs.storage),
     hardwareOn: async (node) =>
       readOrNull(hardware, await ask(node, {op: 'hardware'}, answersMs.hardware)),
     agents: agentPeers(ports),

@@ -48,6 +48,8 @@ export interface RequestPorts {
     | 'processesOf'
     | 'storageIdsOf'
     | 'hearAgent'
+    | 'storedData'
+    | 'handBack'
   >;
   readonly log: Log;
   /**

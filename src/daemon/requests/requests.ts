@@ -45,6 +45,7 @@ const peerOnly: readonly Request['op'][] = [
   'log-part',
   'ready-checks',
   'storage-ids',
+  'stored-data',
   'agent-news',
   'connections',
   'hardware',
@@ -67,6 +68,10 @@ const slowReads: readonly Request['op'][] = [
 ];
 
 type PlainRequest = Exclude<Request, ApplyRequest | PatchRequest>;
+type ServiceRequest = Extract<
+  Request,
+  {readonly op: 'processes' | 'storage-ids' | 'stored-data' | 'hand-back' | 'agent-news'}
+>;
 type TaskRequest = Extract<Request, {readonly op: 'run-task'}>;
 type SyncRequest = Extract<Request, {readonly op: 'sync'}>;
 type PlanRequest = Extract<Request, {readonly op: 'plan'}>;
@@ -171,6 +176,8 @@ export class Requests {
         return done('', this.checks.own(request.services));
       case 'processes':
       case 'storage-ids':
+      case 'stored-data':
+      case 'hand-back':
       case 'agent-news':
         return this.#ofService(request).then((found) => done('', found));
       case 'connections':
@@ -235,12 +242,12 @@ export class Requests {
     return {...narrowView(this.#ports.view(), about, true), services: part.services};
   }
 
-  async #ofService(
-    request: Extract<Request, {op: 'processes' | 'storage-ids' | 'agent-news'}>,
-  ): Promise<unknown> {
+  async #ofService(request: ServiceRequest): Promise<unknown> {
     const service = this.#ports.config().services.find((one) => one.name === request.service);
     if (service === undefined) return null;
-    const {processesOf, storageIdsOf, hearAgent} = this.#ports.registry;
+    const {processesOf, storageIdsOf, hearAgent, storedData, handBack} = this.#ports.registry;
+    if (request.op === 'stored-data') return storedData(service, request.rid);
+    if (request.op === 'hand-back') return handBack(service, request.dryRun);
     if (request.op === 'agent-news') return hearAgent(service, request);
     return request.op === 'processes' ? processesOf(service) : storageIdsOf(service);
   }

@@ -72,6 +72,8 @@ export interface DriverHost {
   readonly copied?: (copied: Copied) => void;
   /** Asks another node for the UUIDs of a service's storage. Null if it does not answer. */
   readonly storageOn?: (node: NodeName, service: ServiceName) => Promise<StorageIds | null>;
+  /** Asks the driver of a resource on another node what data it has. Null if it does not tell. */
+  readonly dataOn?: (node: NodeName, service: ServiceName, rid: ResourceId) => Promise<unknown>;
   /** Repeats the announcements of addresses. If absent, each start sends only its own series. */
   readonly announcer?: Announcer;
   /** Asks another node for its hardware addresses. Null if it does not answer. */

@@ -196,6 +196,10 @@ export const operations = {
   'processes': {service},
   /** Returns the UUIDs of a service's storage (`StorageIds`). Only between daemons. */
   'storage-ids': {service},
+  /** Returns what the files of a resource say about its data. Only between daemons. */
+  'stored-data': {service, rid},
+  /** Leaves the data of a stopped service to the system's own start (`HandedBack[]`). */
+  'hand-back': {service, dryRun: flag},
   /** Exchanges the values of a promotable agent, and notifies it. Only between daemons. */
   'agent-news': {
     service,

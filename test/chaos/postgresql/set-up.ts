@@ -5,10 +5,12 @@ import {pageBlocks, type PageBlock} from '../../recipes/kit/blocks.ts';
 
 export type Blocks = readonly PageBlock[];
 
-export function recipeSection(beginning: string): Blocks {
-  const all = pageBlocks('docs/recipes/postgresql-replication.md');
-  const found = all.filter(({section}) => section.startsWith(beginning));
-  if (found.length === 0) throw new Error(`the recipe has no commands under "${beginning}"`);
+export const recipeSection = (beginning: string): Blocks =>
+  pageSection('docs/recipes/postgresql-replication.md', beginning);
+
+export function pageSection(page: string, beginning: string): Blocks {
+  const found = pageBlocks(page).filter(({section}) => section.startsWith(beginning));
+  if (found.length === 0) throw new Error(`${page} has no commands under "${beginning}"`);
   return found;
 }
 

@@ -12,15 +12,16 @@ import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
 import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
 import type {PostgresqlResource} from '../../../src/drivers/app/postgresql/type.ts';
+import type {DriverHost} from '../../../src/drivers/kit/call.ts';
 import type {DriverContext} from '../../../src/failover/types.ts';
 import {accept} from '../../config/support.ts';
 import {asking, contextFor} from '../scripts.ts';
 
 /** `HA_TEST_POSTGRESQL` names the programs of another version. */
-const programs = process.env['HA_TEST_POSTGRESQL'] ?? '/usr/lib/postgresql/15/bin';
+export const programs = process.env['HA_TEST_POSTGRESQL'] ?? '/usr/lib/postgresql/15/bin';
 export const canRun = process.getuid?.() === 0 && existsSync(`${programs}/postgres`);
 export const password = String.raw`it's a: \secret`;
-const port = '25432';
+export const port = '25432';
 const exec = promisify(execFile);
 
 export async function asOwner(...argv: readonly string[]): Promise<string> {
@@ -60,6 +61,8 @@ export class World {
   record: CopyRecord | undefined;
   /** The disaster site: the last of the nodes. */
   far: readonly Node[] = [];
+  /** What else a daemon gives the drivers that are made from now on. */
+  host: Partial<DriverHost> = {};
 
   static async of(count: number): Promise<World> {
     const world = new World();
@@ -192,7 +195,7 @@ fsync = off`);
   /** Ends PostgreSQL, if it runs, and the daemon. */
   async crash(): Promise<void> {
     this.#driver.close();
-    this.#driver = createPostgresqlDriver({node: this.name, root: this.root});
+    this.#driver = createPostgresqlDriver({...this.#world.host, node: this.name, root: this.root});
     if (this.#world.primary === this) this.#world.primary = null;
     if (!existsSync(`${this.data}/postmaster.pid`)) return;
     await asOwner(`${programs}/pg_ctl`, 'stop', '-m', 'immediate', '-D', this.data);
@@ -212,6 +215,16 @@ fsync = off`);
   ready() {
     const [resource, context] = this.#order('instance', {});
     return this.#driver.ready(resource, asking(context));
+  }
+
+  stored() {
+    const [resource, {service}] = this.#order('instance', {});
+    return this.#driver.stored(resource, service);
+  }
+
+  handBack(isDry = false) {
+    const [resource, {service}] = this.#order('instance', {});
+    return this.#driver.handBack(isDry, resource, service);
   }
 
   act(action: 'start' | 'stop', part: Part, changes: Partial<DriverContext> = {}) {

@@ -162,7 +162,7 @@ describe('without a record, the promotion of a copy that', () => {
     ['wrote, and sees a later timeline', {...wrote, ...sees({b: {timeline: 2}})}, 'outdated'],
     ['was about to write', {...cut, ...sees({b: {...further, mark: mark(3)}})}, undefined],
     ['is new on the first node', fresh, undefined],
-    ['is new on the second node', {...fresh, node: b}, 'outdated'],
+    ['was admitted as the original on the second node', {...fresh, node: b}, undefined],
     ['is new in a service that has run', {...fresh, hasRun: true}, 'outdated'],
   ])('%s', (_, changes, code) => {
     expect(doubtAbout(candidate(changes))?.code).toBe(code);

@@ -2,6 +2,7 @@
 
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
+import {demandOriginal} from './adopt.ts';
 import {dataFile, fullDisk, isNewcomer, onDisk, readControl} from './files.ts';
 import {strangeness, type Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
@@ -16,8 +17,8 @@ export interface Admitted {
 }
 
 /** Throws if the server must not start on what is there. */
-export async function admit(server: Server): Promise<Admitted> {
-  const {resource, context} = server;
+export async function admit(server: Server, isStart = false): Promise<Admitted> {
+  const {resource} = server;
   const {data, programs} = resource;
   const [major, primary] = await Promise.all([majorOf(server), askLeader(server).catch(asTrouble)]);
   const leader = primary instanceof Trouble ? null : server.leader;
@@ -46,30 +47,10 @@ export async function admit(server: Server): Promise<Admitted> {
   if (!(primary instanceof Trouble)) {
     const strange = strangeness({system, major}, primary, leader!);
     if (strange !== null) throw new Trouble('mismatch', `${data} ${strange}; ${remedy}`);
-  } else if (isNew && context.forced !== true && !bringsDatabase(server)) {
-    // The last writer may have had its data from a script, or may have got an empty database.
-    const force = `ha start ${context.service.name} --force`;
-    const own = server.lastRun?.node === server.node ? `if it is the original: ${force}; ` : '';
-    throw new Trouble(
-      'no-proof',
-      `${data} is not known to be a copy of this database (${primary.message}); ${own}${remedy}`,
-    );
-  }
+  } else if (isNew) await demandOriginal(server, isStart);
   const full = await fullDisk(server, segmentBytes);
   if (full !== null) throw new Trouble('degraded', full);
-  const altered = (await dataFile(server, 'postgresql.auto.conf')) ?? '';
-  const [setting] = /^primary_(?:conninfo|slot_name)\b/m.exec(altered) ?? [];
-  if (setting !== undefined) {
-    throw new Trouble(
-      'mismatch',
-      `ha sets ${setting}: remove it from ${data}/postgresql.auto.conf`,
-    );
-  }
   return {data: isNew ? 'newcomer' : 'copy', leader};
-}
-
-function bringsDatabase({node, others, context, lastRun}: Server): boolean {
-  return others.length === 0 || (lastRun === null && node === context.service.nodes[0]);
 }
 
 export async function askLeader(server: Server): Promise<Look> {

@@ -2,6 +2,7 @@
 
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
+import {isAdopted} from './adopt.ts';
 import {writeSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
@@ -31,6 +32,7 @@ export async function candidateOf(server: Server, here: Postmaster): Promise<Can
     others: new Map(others.flat()),
     record: context.roles?.record?.isBlank === true ? undefined : context.roles?.record,
     hasRun: lastRun !== null,
+    isAdopted: own.mark === null && (await isAdopted(server)),
   };
   const source = sourceFor(found);
   if (source === undefined) return found;

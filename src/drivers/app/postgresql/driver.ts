@@ -7,6 +7,8 @@ import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
 import {refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
+import {isLeftAlone, tellStored} from './adopt.ts';
+import {handBack} from './hand-back.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
@@ -14,9 +16,11 @@ import {asTrouble, Server, Trouble} from './server.ts';
 import {readiness, followApart} from './standby.ts';
 import {startInstance, foreignText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
-import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import type {HandedBack} from '../../../base/common/hand-back.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import {isNewcomer, readControl} from './files.ts';
+import {readControl} from './files.ts';
 import {findPostmaster, isOutdated, type Postmaster} from './postmaster.ts';
 import {standbyOf, type Look} from './rules/look.ts';
 import {isDamage} from './rules/states.ts';
@@ -28,9 +32,19 @@ const parts = {
 
 const partOf = ({part = 'instance'}: PostgresqlResource) => parts[part];
 
-export function createPostgresqlDriver(
-  host: DriverHost,
-): DefinedDriver<PostgresqlResource> & {close(): void} {
+type Asked = [resource: PostgresqlResource, service: ServiceConfig];
+
+interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
+  /** Null if the files can not be read. */
+  stored(...asked: Asked): Promise<unknown>;
+  handBack(isDry: boolean, ...asked: Asked): Promise<HandedBack>;
+  close(): void;
+}
+
+/** The limits of those two calls. A stop may take half of the second one. */
+const askedMs = {stored: 5_000, handBack: 100_000};
+
+export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const memories = new Map<string, Memory>();
   const serverOf = (act: Act<PostgresqlResource>): Server => {
     const {resource, context} = act;
@@ -71,7 +85,23 @@ export function createPostgresqlDriver(
   const close = (): void => {
     for (const memory of memories.values()) memory.close();
   };
-  return {...driver, close};
+  const serverFor = (deadlineMs: number, ...[resource, service]: Asked): Server => {
+    const {signal} = new AbortController();
+    const context = {service, epoch: 0, deadlineMs, signal, log: () => undefined};
+    return serverOf(actOf(host, resource, context));
+  };
+  return {
+    ...driver,
+    close,
+    async stored(...asked) {
+      const told = await tellStored(serverFor(askedMs.stored, ...asked)).catch(asTrouble);
+      return told instanceof Trouble ? null : told;
+    },
+    async handBack(isDry, ...asked) {
+      const end = await handBack(serverFor(askedMs.handBack, ...asked), isDry).catch(asTrouble);
+      return end instanceof Trouble ? {role: 'refused', text: end.message} : end;
+    },
+  };
 }
 
 async function change(server: Server, work: (server: Server) => Promise<string>): Promise<Untimed> {
@@ -125,7 +155,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const here = await findPostmaster(server);
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
-    return (await isNewcomer(server))
+    return (await isLeftAlone(server))
       ? answer('unknown', foreignText, 'busy')
       : broken(foreignText);
   // Clients wait, and the promotion that comes next asks the server itself.

@@ -1,6 +1,7 @@
 /** Makes a standby the primary, and ends a primary. Clients wait for each step of these. */
 
 import {allOf} from '../../../base/common/copy-record.ts';
+import {isLeftAlone} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {hasFile, isNewcomer, signalStandby, writeMark, writeSettings} from './files.ts';
 import {findPostmaster, halt, launch, reload, running, type Postmaster} from './postmaster.ts';
@@ -79,7 +80,7 @@ export async function seemsStandby(server: Server): Promise<boolean> {
 export async function stopInstance(server: Server): Promise<string> {
   const here = await findPostmaster(server);
   const isNew = await isNewcomer(server);
-  if (here?.isOurs === false && isNew) throw new Trouble('busy', foreignText);
+  if (here?.isOurs === false && (await isLeftAlone(server))) throw new Trouble('busy', foreignText);
   await halt(server);
   // A broken disk must not fail the stop. The next start sets the signal too.
   if (!isNew) await signalStandby(server).catch(asTrouble);

@@ -5,6 +5,7 @@ import {allOf, isComplete} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
+import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
@@ -85,6 +86,7 @@ async function measure(server: Server, own: Look, primary: Look): Promise<boolea
   server.heedCancel();
   const position = standbyOf(primary, node)?.position ?? own.position;
   memory.run.lagBytes = isWhole ? 0 : Math.max(0, primary.position - position);
+  if (isWhole) await endAdoption(server);
   return isWhole;
 }
 

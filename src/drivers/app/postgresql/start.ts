@@ -6,6 +6,7 @@
 import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, askLeader} from './admit.ts';
+import {dropFormerSettings} from './adopt.ts';
 import {
   hasFile,
   passPassword,
@@ -28,9 +29,10 @@ export async function startInstance(server: Server): Promise<string> {
   if (found?.isOurs === true) return 'PostgreSQL runs already';
   if (found !== null) throw new Trouble('busy', foreignText);
   await passPassword(server);
-  const {data, leader} = await admit(server);
+  const {data, leader} = await admit(server, true);
   server.isTouched = true;
   if (data === 'none') return fetchCopy(server, leader!, 'old');
+  await dropFormerSettings(server);
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
   // It follows nobody before its history has been compared with that of the primary.

@@ -23,6 +23,7 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'ssh-keys',
   'processes',
   'storage-ids',
+  'stored-data',
   'connections',
   'hardware',
   'copy-lags',

@@ -17,6 +17,8 @@ export interface Candidate {
   readonly record: CopyRecord | undefined;
   /** False if no node knows of a start of the service. */
   readonly hasRun: boolean;
+  /** True if it has followed a primary outside of ha, and has not caught up since. */
+  readonly isAdopted?: boolean;
 }
 
 export interface Doubt {
@@ -32,6 +34,9 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
     const strange = strangeness(own, other, name);
     if (strange !== null) return {code: 'mismatch', detail: `this copy ${strange}`};
+  }
+  if (candidate.isAdopted === true) {
+    return {code: 'outdated', detail: 'this standby has not caught up since ha adopted it'};
   }
   const ahead = record === undefined ? unrecorded(candidate) : unmatched(candidate, record);
   if (ahead.length === 0) return null;
@@ -105,8 +110,8 @@ function unrecorded(candidate: Candidate): readonly NodeName[] {
 }
 
 /** The other nodes have no copy yet that could answer. */
-export function isFirstStart({node, nodes, own, others, hasRun}: Candidate): boolean {
-  return own.mark?.epoch === 0 && node === nodes[0] && !hasRun && others.size === 0;
+export function isFirstStart({own, others, hasRun}: Candidate): boolean {
+  return own.mark?.epoch === 0 && !hasRun && others.size === 0;
 }
 
 /** Epochs begin anew if all nodes lose their state, so the WAL must not contradict them. */

@@ -1,0 +1,146 @@
+/** Takes over copies that were set up without ha: by hand, by another manager, or by a script. */
+
+import {readOrNull} from '../../../base/common/fields.ts';
+import {dataFile, hasFile, settingsFile} from './files.ts';
+import {findPostmaster} from './postmaster.ts';
+import {markFile} from './rules/mark.ts';
+import {objectionTo, told, type Objection, type Stored, type Told} from './rules/original.ts';
+import {Trouble, type Server, type Target} from './server.ts';
+
+export const autoFile = 'postgresql.auto.conf';
+/**
+ * A standby has this file from its adoption until it has caught up. It has followed a primary whose
+ * commits did not wait for it, whatever the record says. The file names the slot that it used.
+ */
+const adoptedFile = 'ha-adopted';
+/** What `alter system` has set would win over the settings of ha. */
+const ownSetting = /^\s*(primary_conninfo|primary_slot_name|synchronous_standby_names|port)\b/i;
+
+/** How long a start waits for the operator to stop the other servers, or for their daemons. */
+const passesMs = 30_000;
+
+/** What the files of this node say, for the other nodes. */
+export async function tellStored(server: Server): Promise<Told> {
+  return {stored: (await hasFile(server, 'PG_VERSION')) ? await storedHere(server) : null};
+}
+
+async function storedHere(server: Server): Promise<Stored> {
+  const text = await server.program('pg_controldata', ['-D', server.resource.data]);
+  const field = (name: string): string => {
+    const [, value] = new RegExp(`^${name}: +(.+)$`, 'm').exec(text) ?? [];
+    if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);
+    return value;
+  };
+  const place = (name: string): number =>
+    field(name)
+      .split('/')
+      .reduce((sum, part) => sum * 2 ** 32 + Number.parseInt(part, 16), 0);
+  const state = field('Database cluster state');
+  const checkpoint = place('Latest checkpoint location');
+  const unmarked = (await hasFile(server, 'standby.signal'))
+    ? 'standby'
+    : /in (?:archive )?recovery/.test(state)
+      ? 'unsignalled'
+      : 'primary';
+  return {
+    system: field('Database system identifier'),
+    kind: (await hasFile(server, markFile)) ? 'marked' : unmarked,
+    timeline: Math.max(
+      Number(field("Latest checkpoint's TimeLineID")),
+      Number(field("Min recovery ending loc's timeline")),
+    ),
+    checkpoint,
+    position: Math.max(checkpoint, place('Minimum recovery ending location')),
+    isClean: state.startsWith('shut down'),
+    isForeign: (await findPostmaster(server))?.isOurs === false,
+  };
+}
+
+/** Throws unless this data, which ha has never used, is known to be the database. */
+export async function demandOriginal(server: Server, isStart: boolean): Promise<void> {
+  const {host, context, resource, node, others, lastRun} = server;
+  if (others.length === 0 || context.forced === true) return;
+  const own = await storedHere(server);
+  const {name, nodes} = context.service.current ?? context.service;
+  const ask = async (other: (typeof others)[number]) =>
+    [other, readOrNull(told, await host.dataOn?.(other, name, resource.rid))] as const;
+  let objection = null as Objection | null;
+  await server.until(isStart ? Math.min(passesMs, server.restMs / 2) : 0, async () => {
+    const answers = new Map(await Promise.all(others.map(ask)));
+    objection = objectionTo({
+      node,
+      first: nodes[0]!,
+      writer: lastRun?.node ?? null,
+      own,
+      others: answers,
+    });
+    return objection?.passes !== true || host.dataOn === undefined;
+  });
+  if (objection === null) return;
+  if (objection.passes === true) throw new Trouble('busy', objection.detail);
+  const force = `if it is the original: ha start ${name} --node ${node} --force`;
+  const remedy = `${force}; if it is not needed, move it away, and a copy is fetched`;
+  const what = `${resource.data} is not known to be this database`;
+  throw new Trouble('no-proof', `${what} (${objection.detail}); ${remedy}`);
+}
+
+/** True if a server that ha has not started is left to whoever runs it. */
+export async function isLeftAlone(server: Server): Promise<boolean> {
+  if (await dataFile(server, markFile)) return false;
+  if (!(await hasFile(server, 'standby.signal'))) return true;
+  // Commits may wait for this standby.
+  const record = server.context.roles?.record;
+  return server.lastRun === null && (record === undefined || record.isBlank === true);
+}
+
+/** The value of a setting if the server were started with that file. */
+export async function settingIn(server: Server, file: string, name: string): Promise<string> {
+  const words = ['-C', name, '-D', server.resource.data, '-c', `config_file=${file}`];
+  return (await server.program('postgres', words)).replace(/\n$/, '');
+}
+
+/** Call it BEFORE each launch of data that was there already. */
+export async function dropFormerSettings(server: Server): Promise<void> {
+  const {data, configFile} = server.resource;
+  const lines = ((await dataFile(server, autoFile)) ?? '').split('\n');
+  const found = lines.flatMap((line, at) => {
+    const name = ownSetting.exec(line)?.[1]?.toLowerCase();
+    return name === undefined ? [] : [{name, line: at + 1}];
+  });
+  const names = [...new Set(found.map(({name}) => name))];
+  const follows = names.includes('primary_conninfo');
+  const wasOurs = (await dataFile(server, 'postmaster.opts'))?.includes(settingsFile(server));
+  const isStandby = (await hasFile(server, 'standby.signal')) && !(await hasFile(server, markFile));
+  if (isStandby && (follows || wasOurs !== true) && !(await isAdopted(server))) {
+    const slot = await settingIn(server, configFile, 'primary_slot_name');
+    const script = 'printf %s "$2" >"$1" && sync "$1"';
+    if (follows || slot !== '')
+      await server.run(['sh', '-c', script, 'sh', `${data}/${adoptedFile}`, slot]);
+  }
+  if (found.length === 0) return;
+  const edits = found.map(({line}) => `${line}s/^/# /`).join(';');
+  const script = 'umask 077 && sed "$2" "$1" >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
+  await server.run(['sh', '-c', script, 'sh', `${data}/${autoFile}`, edits]);
+  server.context.log(`ha sets ${names.join(', ')}: now comments in ${data}/${autoFile}`);
+}
+
+export const isAdopted = (server: Server): Promise<boolean> => hasFile(server, adoptedFile);
+
+/** Call it when this standby has all WAL. Until then its former slot keeps what it lacks. */
+export async function endAdoption(server: Server): Promise<void> {
+  const slot = await dataFile(server, adoptedFile);
+  const here = slot === null ? null : await findPostmaster(server);
+  if (slot === null || here === null) return;
+  const drop = (target: Target, which: string) =>
+    server.sql(target, [
+      `select pg_drop_replication_slot(slot_name) from pg_replication_slots
+        where slot_type = 'physical' and not active and slot_name !~ '^ha_' and ${which}`,
+    ]);
+  if (/^\w+$/.test(slot)) await drop(server.leader!, `slot_name = '${slot}'`);
+  // Patroni keeps a copy of each slot on its standbys, which only Patroni moves on.
+  if (await hasFile(server, 'patroni.dynamic.json')) await drop(here, 'true');
+  await server.run(['rm', '-f', `${server.resource.data}/${adoptedFile}`]);
+  server.context.log(
+    `this copy has caught up${slot === '' ? '' : `; its slot ${slot} is dropped`}`,
+  );
+}

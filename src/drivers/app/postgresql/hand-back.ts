@@ -1,0 +1,110 @@
+/**
+ * Leaves the data of a stopped service so that the system's own start can use it. The copy that
+ * wrote last becomes a plain primary, and each other one stays a standby.
+ */
+
+import type {HandedBack} from '../../../base/common/hand-back.ts';
+import {autoFile, settingIn} from './adopt.ts';
+import {
+  dataFile,
+  hasFile,
+  isNewcomer,
+  passPassword,
+  readControl,
+  settingsFile,
+  signalStandby,
+  writeSettings,
+} from './files.ts';
+import {findPostmaster} from './postmaster.ts';
+import {markFile, readMark} from './rules/mark.ts';
+import {slotOf} from './rules/settings.ts';
+import {nobody} from './rules/waiting.ts';
+import {Trouble, type Server} from './server.ts';
+
+/** ha may have chosen these, and clients or standbys rely on them. */
+const inherited = ['port', 'listen_addresses', 'max_wal_senders', 'max_replication_slots'];
+
+/** It can be repeated, also after a crash between any two steps. */
+export async function handBack(server: Server, isDry: boolean): Promise<HandedBack> {
+  const {data} = server.resource;
+  const role = await roleOf(server);
+  if (role === 'none') return {role, text: `${data} has nothing that ha has used`};
+  if (isDry)
+    return {role, text: `${data} would start as ${role === 'primary' ? 'the' : 'a'} ${role}`};
+  // The order to stop reaches the standbys after the primary.
+  const hasEnded = await server.until(
+    server.restMs / 2,
+    async () => (await findPostmaster(server)) === null && server.memory.actions === 0,
+  );
+  if (!hasEnded || typeof server.lastRun?.upMs === 'number')
+    throw new Trouble('busy', 'PostgreSQL still runs');
+  if (role === 'standby') await signalStandby(server);
+  // A former primary may have commits of its own, so it follows nobody.
+  const isFollower = role === 'standby' && !(await hasFile(server, markFile));
+  const source = isFollower ? (server.lastRun?.node ?? null) : null;
+  const names = await keepSettings(server, source);
+  await dropSlots(server);
+  // Without the signal, the mark still says that it has written. So the mark goes last.
+  const open = `cd "$1" && rm -f standby.signal && sync . && rm -f ${markFile} && sync .`;
+  if (role === 'primary') await server.run(['sh', '-c', open, 'sh', data]);
+  const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
+  const added = names.length === 0 ? '' : `, and ${autoFile} has got ${names.join(', ')}`;
+  return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}`};
+}
+
+async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
+  const {lastRun, node, context} = server;
+  if (!(await hasFile(server, 'PG_VERSION'))) return 'none';
+  if (await isNewcomer(server)) return lastRun?.node === node ? 'primary' : 'none';
+  const mark = readMark(await dataFile(server, markFile));
+  if (lastRun === null) return mark?.epoch === 0 ? 'primary' : 'standby';
+  if (lastRun.node !== node) return 'standby';
+  if (mark !== null) return 'primary';
+  const why = `${node} wrote last, but has a standby's data now`;
+  throw new Trouble('no-proof', `${why}: first type ha start ${context.service.name}`);
+}
+
+/** Adds what the server would miss without the settings of ha. Returns the names. */
+async function keepSettings(server: Server, source: string | null): Promise<readonly string[]> {
+  const {data, configFile} = server.resource;
+  writeSettings(server, {awaited: nobody});
+  const wanted = new Map([['synchronous_standby_names', '']]);
+  for (const name of inherited)
+    wanted.set(name, await settingIn(server, settingsFile(server), name));
+  if (source !== null) {
+    wanted.set('primary_slot_name', '');
+    for (const [name, least] of (await readControl(server)).limits) {
+      const value = wanted.get(name) ?? (await settingIn(server, configFile, name));
+      if (Number(value) < least) wanted.set(name, String(least));
+    }
+  }
+  for (const [name, value] of wanted) {
+    if (value === (await settingIn(server, configFile, name))) wanted.delete(name);
+  }
+  if (source !== null) wanted.set('primary_conninfo', await lastingConnection(server, source));
+  const lines = [...wanted].map(([name, value]) => `${name} = ${quoted(value, '$&$&')}\n`);
+  const script =
+    'umask 077 && touch "$1" && cat "$1" - >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
+  await server.run(['sh', '-c', script, 'sh', `${data}/${autoFile}`], {
+    input: `\n${lines.join('')}`,
+  });
+  return [...wanted.keys()];
+}
+
+const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['\\]/g, escape)}'`;
+
+/** The file with the password would not outlast a reboot. */
+async function lastingConnection(server: Server, source: string): Promise<string> {
+  const {addresses, port, replicationUser} = server.resource;
+  const password = quoted(await passPassword(server), String.raw`\$&`);
+  const login = `user=${replicationUser} password=${password} application_name=${server.node}`;
+  return `host=${addresses.get(source) ?? source} port=${port} ${login}`;
+}
+
+/** PostgreSQL does the same, and at its start removes what is left under such a name. */
+async function dropSlots(server: Server): Promise<void> {
+  const script = `cd "$1/pg_replslot" && shift && for slot; do
+    [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;
+  const slots = server.context.service.nodes.map(slotOf);
+  await server.run(['sh', '-c', script, 'sh', server.resource.data, ...slots]);
+}

@@ -1,0 +1,64 @@
+/** Which data that ha has never used is the database. */
+
+import {expect, test} from 'vitest';
+import {objectionTo, type Stored} from '../../../src/drivers/app/postgresql/rules/original.ts';
+
+const primary: Stored = {
+  system: '7',
+  kind: 'primary',
+  timeline: 2,
+  checkpoint: 5_000,
+  position: 5_000,
+  isClean: true,
+  isForeign: false,
+};
+const standby: Stored = {...primary, kind: 'standby', position: 5_120};
+const empty: Stored = {...primary, system: '8', timeline: 1};
+
+type Other = Stored | 'nothing' | 'silent';
+type Verdict = 'yes' | 'no' | 'wait';
+
+/** As the first of `nodes`, as the second, and as the second that wrote last. */
+function verdicts(own: Stored, other: Other, writer?: string): readonly Verdict[] {
+  const told = other === 'silent' ? null : {stored: other === 'nothing' ? null : other};
+  const places = [
+    {first: 'own', writer: writer ?? null},
+    {first: 'other', writer: writer ?? null},
+    {first: 'other', writer: writer ?? 'own'},
+  ];
+  return places.map((place) => {
+    const found = objectionTo({node: 'own', own, others: new Map([['other', told]]), ...place});
+    return found === null ? 'yes' : found.passes === true ? 'wait' : 'no';
+  });
+}
+
+test.each<readonly [string, Stored, Other, string]>([
+  ['its standby', primary, standby, 'yes yes yes'],
+  ['a standby that lags', primary, {...standby, timeline: 1, checkpoint: 9}, 'yes yes yes'],
+  ['a standby that still runs', primary, {...standby, isForeign: true}, 'wait wait wait'],
+  ['no data', primary, 'nothing', 'yes no no'],
+  ['a silent node', primary, 'silent', 'yes wait wait'],
+  ['the database of a package', primary, {...empty, isForeign: true}, 'yes no no'],
+  ['a clone of the machine', primary, primary, 'yes no no'],
+  ['a standby of another database', empty, standby, 'no no no'],
+  ['data that ha has used', primary, {...standby, kind: 'marked'}, 'no no no'],
+  ['a primary of a later timeline', primary, {...primary, timeline: 3}, 'no no no'],
+  ['a primary of an earlier timeline', primary, {...primary, timeline: 1}, 'no no no'],
+  ['a standby of a later timeline', primary, {...standby, timeline: 3}, 'no no no'],
+  ['a standby with a later checkpoint', primary, {...standby, checkpoint: 5_001}, 'no no no'],
+  ['a standby with more WAL', primary, {...standby, position: 9_000}, 'no no no'],
+  [
+    'the same after a crash',
+    {...primary, isClean: false},
+    {...standby, position: 9_000},
+    'yes yes yes',
+  ],
+  ['the primary, without a signal here', {...standby, kind: 'unsignalled'}, primary, 'no no no'],
+  ['a standby, after a script', {...standby, kind: 'unsignalled'}, standby, 'yes yes yes'],
+])('beside %s', (_what, own, other, wanted) => {
+  expect(verdicts(own, other).join(' ')).toBe(wanted);
+});
+
+test('never where another node wrote last', () => {
+  expect(verdicts(primary, standby, 'other')).toEqual(['no', 'no', 'no']);
+});

@@ -1,0 +1,39 @@
+/** PostgreSQL ends or is replaced on a node that lives. */
+
+import {expect} from 'vitest';
+import {dataFolder, untilWell} from '../../chaos/postgresql/database.ts';
+import {pageSection, recipeSection} from '../../chaos/postgresql/set-up.ts';
+import {callsOf, storiesOn, untilWarns} from './story.ts';
+
+const story = storiesOn(recipeSection('Set up'));
+const kill = `kill -KILL $(head -n 1 ${dataFolder}/postmaster.pid)`;
+const typo = '/etc/postgresql/15/main/conf.d/typo.conf';
+
+story('a primary that is killed goes on where it is', async (scene) => {
+  await scene.primary.type(kill);
+  await scene.clients.served(scene.primary.node);
+  expect((await untilWell(scene)).primary).toBe(scene.primary);
+});
+
+story('a standby is made anew as the page for users of Patroni says', async (scene) => {
+  const {standby} = scene;
+  const before = callsOf(standby, 'pg_basebackup');
+  await standby.type(pageSection('docs/migration-patroni.md', 'Make a standby')[0]!.text);
+  await untilWell(scene);
+  expect(callsOf(standby, 'pg_basebackup')).toBe(before + 1);
+});
+
+story('a primary that does not start again is replaced', async ({primary, standby, clients}) => {
+  await primary.type(`ha restart db; until ha status --check; do sleep 1; done`);
+  await primary.type(`echo 'no such line' >${typo}; ${kill}`);
+  await clients.served(standby.node);
+  await untilWarns(standby);
+  await primary.type(`rm ${typo}`);
+});
+
+story('with restarts = 0 a primary that is killed is replaced', async (scene) => {
+  await scene.primary.type('ha config set db --kw restarts=0; ha apply');
+  await untilWell(scene);
+  await scene.primary.type(kill);
+  await scene.clients.served(scene.standby.node);
+});
