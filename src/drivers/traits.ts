@@ -66,6 +66,8 @@ interface CopyTraits<Config> {
   keepsCopy?(resource: Config): boolean;
   /** True if its writes never wait for a copy at the other site. */
   staysOnSite?(resource: Config): boolean;
+  /** Set if the daemon itself leads each action, so that none goes on for long without it. */
+  readonly endsWithDaemon?: true;
   /** Set if the instances of a promotable section copy the data after they have confirmed it. */
   readonly hasStandbys?: true;
   /** The scheduled transfers that bring the data on which it starts. */
@@ -216,6 +218,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,
+    endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
   },

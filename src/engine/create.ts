@@ -14,7 +14,7 @@ import {cause, persistChanged, record} from '../state/emit.ts';
 import {createRetry} from './service/failed-start.ts';
 import {planTests} from './proof/fence-test.ts';
 import {createFence} from './proof/fencing.ts';
-import {enterLeftovers} from './service/leftovers.ts';
+import {enterLeftovers, interruptedPlan} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
 import {avoidTakenName, followFolders, renameService} from './service/renamed.ts';
 import {engineName, reportWithNames} from '../state/host-names.ts';
@@ -428,21 +428,6 @@ function birthFacts(engine: Engine, service: ServiceConfig): ServiceFacts {
   const why = 'a new service starts frozen; unfreeze it when both nodes are ready';
   const freeze = {by: 'understudy', why, since, untilMs: null, until: null};
   return {...noFacts, frozen: 'stop', freeze};
-}
-
-/**
- * Returns the start or stop that was in progress when the daemon last exited. Its scripts may still
- * be running until `untilMs`, which allows for the timeouts of all resources. Returns null if there
- * was no such action, or if the machine has rebooted since.
- */
-function interruptedPlan(
-  engine: Engine,
-  service: ServiceConfig,
-  facts: ServiceFacts,
-): ServiceRuntime['interrupted'] {
-  if (facts.underWay === null || facts.bootId !== engine.bootId) return null;
-  const limitMs = service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
-  return {kind: facts.underWay, untilMs: engine.nowMs + limitMs, isCut: false};
 }
 
 /**

@@ -31,5 +31,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
 
 /** What the drivers of the service are told. */
 export function toldRoles(engine: Engine, service: ServiceRuntime): {readonly roles?: Roles} {
-  return hasRoles(service.config) ? {roles: rolesOf(engine, service)} : {};
+  if (!hasRoles(service.config)) return {};
+  const heir = service.config.nodes[service.handTo - 1];
+  return {roles: {...rolesOf(engine, service), ...(heir !== undefined && {heir})}};
 }

@@ -21,6 +21,8 @@ export interface Roles {
   readonly record?: CopyRecord;
   /** Set if the service has a record, but a living node of release 0.3 does not read it. */
   readonly isMixed?: true;
+  /** The node to which this one hands the service over. Only actions and probes are told. */
+  readonly heir?: NodeName;
 }
 
 /** What a node says about the promotion of its instances. */

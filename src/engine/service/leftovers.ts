@@ -5,6 +5,9 @@
  * interrupted start, or completes an interrupted stop.
  */
 
+import type {ServiceConfig} from '../../config/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
+import type {ServiceFacts} from '../../state/saved-state.ts';
 import {isUnproven} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
@@ -29,6 +32,27 @@ export function enterLeftovers(
     const service = engine.byName.get(name);
     if (service !== undefined) service.leftover = {kind, state: 'ending', detail: ''};
   }
+}
+
+/** The time for a server to do what it was ordered just before the daemon exited. */
+const settlesMs = 5_000;
+
+/**
+ * Returns the start or stop that was in progress when the daemon last exited. Its scripts may still
+ * be running until `untilMs`, which allows for the timeouts of all resources. Returns null if there
+ * was no such action, or if the machine has rebooted since.
+ */
+export function interruptedPlan(
+  engine: Engine,
+  service: ServiceConfig,
+  facts: ServiceFacts,
+): ServiceRuntime['interrupted'] {
+  if (facts.underWay === null || facts.bootId !== engine.bootId) return null;
+  // No daemon that knows such a type leaves a program unrecorded.
+  const limitMs = service.resources.some((one) => traitsOf(one).endsWithDaemon === true)
+    ? settlesMs
+    : service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
+  return {kind: facts.underWay, untilMs: engine.nowMs + limitMs, isCut: false};
 }
 
 export function onLeftover(engine: Engine, input: Input & {readonly type: 'leftover'}): void {

@@ -3,7 +3,7 @@
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {demandOriginal} from './adopt.ts';
-import {dataFile, fullDisk, isNewcomer, onDisk, readControl} from './files.ts';
+import {dataFile, fullDisk, hasFile, isNewcomer, onDisk, readControl} from './files.ts';
 import {strangeness, type Look} from './rules/look.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
@@ -48,9 +48,17 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     const strange = strangeness({system, major}, primary, leader!);
     if (strange !== null) throw new Trouble('mismatch', `${data} ${strange}; ${remedy}`);
   } else if (isNew) await demandOriginal(server, isStart);
+  if (leader === null && (await awaitsRecovery(server))) {
+    const why = 'ha would replay past its target: finish that recovery first, or remove the file';
+    throw new Trouble('mismatch', `${data} has recovery.signal, and ${why}`);
+  }
   const full = await fullDisk(server, segmentBytes);
   if (full !== null) throw new Trouble('degraded', full);
   return {data: isNew ? 'newcomer' : 'copy', leader};
+}
+
+async function awaitsRecovery(server: Server): Promise<boolean> {
+  return (await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'standby.signal'));
 }
 
 export async function askLeader(server: Server): Promise<Look> {

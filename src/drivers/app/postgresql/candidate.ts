@@ -3,10 +3,11 @@
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAdopted} from './adopt.ts';
+import {ownCopy} from './disk.ts';
 import {writeSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
-import type {Look} from './rules/look.ts';
+import {isOpen, type Copy} from './rules/following.ts';
 import {sourceFor, type Candidate} from './rules/promotion.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
@@ -17,7 +18,8 @@ const settlesMs = 500;
 /** The next check goes on with a longer fetch. */
 const fetchMs = 3_000;
 
-export async function candidateOf(server: Server, here: Postmaster): Promise<Candidate> {
+/** `here` is null for a copy that rests. */
+export async function candidateOf(server: Server, here: Postmaster | null): Promise<Candidate> {
   const {node, context, lastRun} = server;
   const living = (context.roles?.living ?? []).filter((one) => one !== node);
   const answers = living.map(async (name) => {
@@ -35,16 +37,21 @@ export async function candidateOf(server: Server, here: Postmaster): Promise<Can
     isAdopted: own.mark === null && (await isAdopted(server)),
   };
   const source = sourceFor(found);
-  if (source === undefined) return found;
+  if (source === undefined || here === null) return whole(found);
   await fetchRest(server, here, source, found).catch(asTrouble);
-  return {...found, own: await server.look(here)};
+  return whole({...found, own: await ownCopy(server, here)});
 }
 
-async function settledLook(server: Server, here: Postmaster): Promise<Look> {
-  let own: Look | undefined;
+function whole(candidate: Candidate): Candidate {
+  if (isOpen(candidate.own) || candidate.own.isSettled) return candidate;
+  throw new Trouble('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
+}
+
+async function settledLook(server: Server, here: Postmaster | null): Promise<Copy> {
+  let own: Copy | undefined;
   await server.until(
     settlesMs,
-    async () => (own = await server.look(here)).isSettled || own.writes,
+    async () => (own = await ownCopy(server, here)).isSettled || own.writes,
   );
   return own!;
 }
@@ -57,7 +64,7 @@ async function fetchRest(
 ): Promise<void> {
   const {position, timeline} = others.get(source)!;
   const isLevel = async (): Promise<boolean> => {
-    const own = await server.look(here);
+    const own = await ownCopy(server, here);
     return own.position >= position && own.timeline >= timeline;
   };
   if (await server.until(arrivesMs, isLevel)) return;

@@ -9,12 +9,13 @@ import {refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {handBack} from './hand-back.ts';
+import {ownCopy, rests} from './disk.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
 import {asTrouble, Server, Trouble} from './server.ts';
 import {readiness, followApart} from './standby.ts';
-import {startInstance, foreignText} from './start.ts';
+import {startInstance, foreignText, restingText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
 import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
@@ -22,6 +23,7 @@ import type {ServiceConfig} from '../../../config/types.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {readControl} from './files.ts';
 import {findPostmaster, isOutdated, type Postmaster} from './postmaster.ts';
+import {isOpen} from './rules/following.ts';
 import {standbyOf, type Look} from './rules/look.ts';
 import {isDamage} from './rules/states.ts';
 
@@ -60,7 +62,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     label: ({part, data}) => (part === 'primary' ? 'postgresql primary' : `postgresql ${data}`),
     describe: ({part, programs, data}, action) => [
       part === 'primary' && action === 'start'
-        ? 'select pg_promote()'
+        ? `${programs}/pg_ctl promote -D ${data}`
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
     async probe(act) {
@@ -153,6 +155,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
+  if (here === null && rests(server)) return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
     return (await isLeftAlone(server))
@@ -161,10 +164,13 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   // Clients wait, and the promotion that comes next asks the server itself.
   const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
-  const own = await server.look(here);
-  const pending = {...pendingRestart(here, own), ...(run.warning && {warning: run.warning})};
+  const own = await ownCopy(server, here);
+  const pending = {
+    ...(isOpen(own) && pendingRestart(here, own)),
+    ...(run.warning && {warning: run.warning}),
+  };
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;
-  if (own.writes) {
+  if (isOpen(own) && own.writes) {
     return {
       ...answer('up', `${title}, primary`),
       role: 'primary',
@@ -172,7 +178,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
     };
   }
   if (leader !== null && memory.mending !== null) return broken(memory.mending.why);
-  if (own.isPaused) {
+  if (isOpen(own) && own.isPaused) {
     const [low] =
       (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
     if (low !== undefined) return broken(`${low} is lower than on the primary`);
@@ -180,7 +186,8 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   // An action or another primary since the look has made it old.
   if (run === memory.run) followApart(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
-  return {...answer('up', `${title}, standby`), role: 'standby', replica: {...pending, ...lag}};
+  const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
+  return {...answer('up', detail), role: 'standby', replica: {...pending, ...lag}};
 }
 
 function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} | null {

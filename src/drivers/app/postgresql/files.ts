@@ -5,6 +5,7 @@ import {open, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
+import {positionOf} from './rules/look.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits, type Course} from './rules/settings.ts';
 import {answerMs, Trouble, type Server} from './server.ts';
@@ -31,14 +32,23 @@ export async function onDisk<Value>(
 }
 
 /** The beginning of a file in the data directory. */
-export function dataFile({resource}: Server, name: string): Promise<string | null> {
+export async function dataFile(server: Server, name: string): Promise<string | null> {
+  return (await dataBytes(server, name, 0, textBytesMax))?.toString() ?? null;
+}
+
+export function dataBytes(
+  {resource}: Server,
+  name: string,
+  from: number,
+  bytesMax: number,
+): Promise<Buffer | null> {
   const path = `${resource.data}/${name}`;
   const {O_RDONLY, O_NONBLOCK, O_NOFOLLOW} = fs.constants;
-  return onDisk(path, async () => {
+  return onDisk(from === 0 ? path : `${path} at ${from}`, async () => {
     const file = await open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
     try {
-      const {buffer, bytesRead} = await file.read(Buffer.allocUnsafe(textBytesMax));
-      return buffer.toString('utf8', 0, bytesRead);
+      const {buffer, bytesRead} = await file.read(Buffer.allocUnsafe(bytesMax), 0, bytesMax, from);
+      return buffer.subarray(0, bytesRead);
     } finally {
       await file.close();
     }
@@ -53,6 +63,12 @@ export async function hasFile({resource}: Server, name: string): Promise<boolean
 /** True for data that has been neither a standby nor a primary of ha. */
 export async function isNewcomer(server: Server): Promise<boolean> {
   return !(await dataFile(server, markFile)) && !(await hasFile(server, 'standby.signal'));
+}
+
+/** What the files say. An order to promote can not be taken back. */
+export async function seemsStandby(server: Server): Promise<boolean> {
+  if (server.memory.isPromoting || (await hasFile(server, 'promote'))) return false;
+  return hasFile(server, 'standby.signal');
 }
 
 export async function writeMark(server: Server, mark: Mark): Promise<void> {
@@ -84,20 +100,37 @@ export async function fullDisk({resource}: Server, segmentBytes: number): Promis
 
 export interface Control {
   readonly system: string;
+  /** Such as `shut down`, which only a primary leaves. */
+  readonly state: string;
+  /** Where the record of the last checkpoint begins, and its timeline. */
+  readonly checkpoint: number;
+  readonly timeline: number;
+  /** A standby is consistent when it has replayed the WAL up to here. */
+  readonly consistentAt: number;
+  /** True until the WAL was replayed that a fetch or a rewind has come with. */
+  readonly isCopying: boolean;
+  readonly pageBytes: number;
   readonly segmentBytes: number;
   /** What the primary had when it wrote the WAL that was replayed last. */
   readonly limits: readonly (readonly [name: string, value: number])[];
 }
 
+/** Programs run in the locale C, and these words are the same in all versions. */
 export async function readControl(server: Server): Promise<Control> {
   const text = await server.program('pg_controldata', ['-D', server.resource.data]);
   const field = (name: string): string => {
-    const [, value] = new RegExp(`^${name}: +(\\d+)$`, 'm').exec(text) ?? [];
+    const [, value] = new RegExp(`^${name}: +(.+)$`, 'm').exec(text) ?? [];
     if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);
     return value;
   };
   return {
     system: field('Database system identifier'),
+    state: field('Database cluster state'),
+    checkpoint: positionOf(field('Latest checkpoint location')),
+    timeline: Number(field("Latest checkpoint's TimeLineID")),
+    consistentAt: positionOf(field('Minimum recovery ending location')),
+    isCopying: positionOf(field('Backup start location')) > 0,
+    pageBytes: Number(field('WAL block size')),
     segmentBytes: Number(field('Bytes per WAL segment')),
     limits: Object.entries(sharedLimits).map(([name, shown]) => [
       name,
@@ -107,6 +140,19 @@ export async function readControl(server: Server): Promise<Control> {
 }
 
 export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.conf`;
+
+/** The value with which the server would start. It fails if a file does not load. */
+export async function settingOf(server: Server, name: string): Promise<string> {
+  const words = [
+    '-C',
+    name,
+    '-D',
+    server.resource.data,
+    '-c',
+    `config_file=${settingsFile(server)}`,
+  ];
+  return (await server.program('postgres', words)).replace(/\n$/, '');
+}
 
 export const readSettings = (server: Server): string => textOf(settingsFile(server));
 

@@ -3,7 +3,7 @@
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Backlog} from './rules/archive.ts';
 import type {Course} from './rules/settings.ts';
-import type {Mending} from './rules/following.ts';
+import type {Copy, Mending} from './rules/following.ts';
 import type {Place} from './session.ts';
 import {Sessions} from './sessions.ts';
 
@@ -22,6 +22,10 @@ export class Memory {
   course: Course | null = null;
   /** `wal_sender_timeout`, as the user's files have it. */
   senderTimeoutMs: number | null = null;
+  /** Set while the instance is up without a server. */
+  resting: Copy | null = null;
+  /** How far the WAL of a standby that admits nobody has been read. */
+  walChecked: {readonly pid: number; upTo: number} | null = null;
   /** What holds only until the next start or stop. */
   run: Run = {};
   #leader: string | null = null;

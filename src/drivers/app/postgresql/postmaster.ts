@@ -1,11 +1,9 @@
-/** Finds, starts and ends the processes of the server. */
+/** Finds and ends the processes of the server. */
 
-import {printable} from '../../../base/host/output.ts';
 import {exists} from '../../../base/host/process-facts.ts';
 import {system} from '../../../base/os/system.ts';
 import {dataFile, readControl, settingsFile} from './files.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
-import {surround} from './surroundings.ts';
 
 export interface Postmaster {
   readonly pid: number;
@@ -13,10 +11,13 @@ export interface Postmaster {
   readonly socket: string;
   /** False if it runs without the settings of ha. */
   readonly isOurs: boolean;
+  readonly isStopping: boolean;
 }
 
 /** A clean stop can hang, as just after a crash. The other kinds lose no commit either. */
 const cleanStopMs = 30_000;
+/** How long the archive may delay a stop, and one that is part of a move. */
+const archiveMs = {stop: 10_000, move: 1_000} as const;
 /** PostgreSQL itself kills its processes after 5 s. */
 const quickStopMs = 7_000;
 
@@ -32,7 +33,7 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const named = words.includes('-D') ? (words[words.indexOf('-D') + 1] ?? '') : '';
   if (named.startsWith('/') && named.replace(/\/+$/, '') !== data) return null;
   const isOurs = words.includes(`config_file=${settingsFile(server)}`);
-  return {pid, port: Number(port), socket, isOurs};
+  return {pid, port: Number(port), socket, isOurs, isStopping: lines[7]?.trim() === 'stopping'};
 }
 
 async function lives(pid: number): Promise<boolean> {
@@ -56,39 +57,28 @@ export function reload({pid}: Postmaster): void {
   process.kill(pid, 'SIGHUP');
 }
 
-/** A standby does not start with limits that are lower than those of its last primary. */
-export async function launch(server: Server): Promise<Postmaster> {
-  const started = await launchWith(server, []).catch(asTrouble);
-  if (!(started instanceof Trouble)) return started;
-  const limits = await raised(server).catch(asTrouble);
-  if (limits instanceof Trouble || limits.length === 0) throw started;
-  return launchWith(server, limits);
+export interface Recovery {
+  /** True if it has replayed its own WAL, and asks for more. */
+  readonly isWaiting: boolean;
+  readonly receives: boolean;
+  /** The process of `restore_command`. */
+  readonly restorer: number | null;
 }
 
-async function launchWith(server: Server, limits: readonly string[]): Promise<Postmaster> {
-  const {data} = server.resource;
-  const {logFile, options: usual, how} = await surround(server);
-  const settings = [`config_file=${settingsFile(server)}`, ...limits];
-  const options = settings.map((one) => `-c ${one}`).join(' ');
-  const seconds = String(Math.ceil(server.restMs / 1_000));
-  const words = ['start', ...usual, '-sw', '-D', data, '-l', logFile, '-t', seconds, '-o', options];
-  const started = await server.program('pg_ctl', words, {...how, action: 'start'}).catch(asTrouble);
-  if (!(started instanceof Trouble)) return running(server);
-  const log = await server.run(['tail', '-n', '8', logFile]).catch(() => '');
-  const cause = log.match(/(?:FATAL|PANIC): .*/g)?.at(-1) ?? started.message;
-  throw new Trouble(
-    started.code,
-    `PostgreSQL does not start: ${printable(cause, 300)}; see ${logFile}`,
-  );
+/** What the titles of its processes say of a standby. They are never translated. */
+export async function recoveryOf({pid}: Postmaster): Promise<Recovery> {
+  const titles = await titlesBelow(pid);
+  const [startup, title = ''] = titles.find(([, text]) => / startup\b/.test(text)) ?? [];
+  const [restorer = null] = startup === undefined ? [] : await system.processes.childrenOf(startup);
+  const receives = titles.some(([, text]) => / walreceiver\b/.test(text));
+  const isWaiting = restorer === null && (receives || title.includes(' waiting for '));
+  return {isWaiting, receives, restorer};
 }
 
-async function raised(server: Server): Promise<readonly string[]> {
-  const words = ['-D', server.resource.data, '-c', `config_file=${settingsFile(server)}`];
-  const needed = (await readControl(server)).limits.map(async ([name, least]) => {
-    const value = Number(await server.program('postgres', ['-C', name, ...words]));
-    return value < least ? [`${name}=${least}`] : [];
-  });
-  return (await Promise.all(needed)).flat();
+async function titlesBelow(pid: number): Promise<readonly (readonly [number, string])[]> {
+  const titleOf = async (child: number) =>
+    [child, (await system.processes.wordsOf(child))?.join(' ') ?? ''] as const;
+  return Promise.all((await system.processes.childrenOf(pid)).map(titleOf));
 }
 
 /** A clean stop sends all WAL to the standbys. */
@@ -105,13 +95,33 @@ async function end(server: Server, pid: number): Promise<void> {
     ['QUIT', quickStopMs],
     ['KILL', quickStopMs],
   ] as const;
+  const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
   for (const [signal, withinMs] of steps) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // It may have ended just now. Only its absence counts.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);
     const isOver = async () => !(await Promise.all(pids.map(lives))).includes(true);
-    if (await server.until(Math.min(withinMs, server.restMs / 2), isOver)) return;
+    const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
+    await server.until(
+      Math.min(withinMs, server.restMs / 2),
+      async () =>
+        (await isOver()) ||
+        (performance.now() >= dueMs && (await hasDelivered(server, pid).catch(() => false))),
+    );
+    if (await isOver()) return;
   }
   throw new Trouble('timed-out', `PostgreSQL (process ${pid}) does not end`);
+}
+
+/**
+ * True if the last checkpoint is written, and has arrived. The server then waits only for the
+ * archive, or for other receivers. It stays cleanly shut down, and keeps the WAL that they lack.
+ */
+async function hasDelivered(server: Server, pid: number): Promise<boolean> {
+  const {state, checkpoint} = await readControl(server);
+  if (!state.startsWith('shut down')) return false;
+  if (!(await titlesBelow(pid)).some(([, text]) => / walsender\b/.test(text))) return true;
+  const heir = server.context.roles?.heir;
+  return heir !== undefined && (await server.look(heir)).position > checkpoint;
 }

@@ -7,9 +7,16 @@ import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-reco
 import {isAcross} from '../../../config/times/sites.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
-import {fullDisk, hasFile, isNewcomer, readSettings, writeMark, writeSettings} from './files.ts';
+import {
+  fullDisk,
+  hasFile,
+  isNewcomer,
+  readSettings,
+  seemsStandby,
+  writeMark,
+  writeSettings,
+} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {seemsStandby} from './promote.ts';
 import {keepRole} from './replication.ts';
 import {standbyOf, streamsTo, type Look} from './rules/look.ts';
 import {markFile, markText, newcomer, type Mark} from './rules/mark.ts';

@@ -7,10 +7,11 @@ import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {admit, askLeader} from './admit.ts';
 import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
+import {ownCopy, rests} from './disk.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
-import {mendingFor, type Mending} from './rules/following.ts';
+import {isOpen, mendingFor, type Copy, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
 import {doubtAbout, scoreOf, type Candidate} from './rules/promotion.ts';
 import {connectionTo, slotOf} from './rules/settings.ts';
@@ -26,7 +27,7 @@ const returnsMs = 15_000;
 const stuckMs = 60_000;
 
 /** The probe does not wait for this, because the primary may have lost its power. */
-export function followApart(server: Server, here: Postmaster, own: Look): void {
+export function followApart(server: Server, here: Postmaster, own: Copy): void {
   const {run, actions} = server.memory;
   if (server.leader === null || actions > 0) return;
   run.following ??= follow(server.apart(server.resource.probeMs), here, own)
@@ -35,7 +36,7 @@ export function followApart(server: Server, here: Postmaster, own: Look): void {
     .finally(() => (run.following = null));
 }
 
-async function follow(server: Server, here: Postmaster, own: Look): Promise<void> {
+async function follow(server: Server, here: Postmaster, own: Copy): Promise<void> {
   const {memory, node} = server;
   const leader = server.leader!;
   // The file that was passed before may still work.
@@ -56,7 +57,7 @@ async function follow(server: Server, here: Postmaster, own: Look): Promise<void
     own,
     isNew ? await lookUntil(server, (one) => streamsTo(one, node)) : primary,
   );
-  await keepStandby(server, here, own, primary);
+  if (isOpen(own)) await keepStandby(server, here, own, primary);
 }
 
 /** Returns the last look at the primary, whether it is as wanted or not. */
@@ -66,7 +67,7 @@ async function lookUntil(server: Server, isWanted: (look: Look) => boolean): Pro
   return look!;
 }
 
-function whenStuck({memory: {run}}: Server, own: Look, primary: Look): Mending | null {
+function whenStuck({memory: {run}}: Server, own: Copy, primary: Look): Mending | null {
   const {position} = own;
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
@@ -75,7 +76,7 @@ function whenStuck({memory: {run}}: Server, own: Look, primary: Look): Mending |
 }
 
 /** Notes the lag. Returns true if this copy keeps up, and is awaited if it may be. */
-async function measure(server: Server, own: Look, primary: Look): Promise<boolean> {
+async function measure(server: Server, own: Copy, primary: Look): Promise<boolean> {
   const {memory, node} = server;
   const isAwaitable = server.mayAwait(server.leader!);
   const follows = (look: Look, position = 0): boolean =>
@@ -92,12 +93,13 @@ async function measure(server: Server, own: Look, primary: Look): Promise<boolea
 
 export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
-  if (here === null) {
+  if (here === null && !rests(server)) {
     await admit(server);
     return {...unknown('PostgreSQL does not run there yet'), bars: true};
   }
-  if (!here.isOurs) return {...notReady(foreignText), bars: true};
-  if (server.leader !== null) return besidePrimary(server.apart(server.restMs), here);
+  if (here?.isOurs === false) return {...notReady(foreignText), bars: true};
+  if (here !== null && server.leader !== null)
+    return besidePrimary(server.apart(server.restMs), here);
   const candidate = await compared(server, here);
   const {own, record} = candidate;
   const doubt = own.writes ? null : doubtAbout(candidate);
@@ -112,7 +114,7 @@ export async function readiness(server: Server): Promise<Readiness> {
 }
 
 /** In a move to the other site, perhaps only the former primary can show that nothing is lost. */
-async function compared(server: Server, here: Postmaster): Promise<Candidate> {
+async function compared(server: Server, here: Postmaster | null): Promise<Candidate> {
   let candidate: Candidate | undefined;
   await server.until(Math.min(returnsMs, server.restMs / 2), async () => {
     candidate = await candidateOf(server, here);
@@ -131,7 +133,7 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
   return readSettings(server).includes(connectionTo(server, writer));
 }
 
-async function unfitness(server: Server, own: Look): Promise<Readiness | null> {
+async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
   const full = await fullDisk(server, own.segmentBytes);
   if (full !== null) return notReady(full);
   if (!own.isPaused) return null;
@@ -144,7 +146,7 @@ async function unfitness(server: Server, own: Look): Promise<Readiness | null> {
 async function besidePrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.leader!;
   await server.memory.run.following;
-  const own = await server.look(here);
+  const own = await ownCopy(server, here);
   const primary = await askLeader(server).catch(asTrouble);
   if (primary instanceof Trouble) {
     // If this copy misses commits by that, the primary says so.

@@ -98,7 +98,7 @@ export function lookCommand(role: string | null): string {
     'replayedAgeMs', greatest(1, round(1000 * extract(epoch
       from now() - greatest(pg_last_xact_replay_timestamp(), checkpoint_time)))),
     'pending', array(select name from pg_settings where pending_restart
-      and not (reads and source = 'command line')),
+      and not (source = 'command line' and (reads or name not in (${limitNames})))),
     'limits', limits, 'isRaised', raised, 'login', ${role === null ? 'null' : login})
     from pg_is_in_recovery() reads, pg_control_checkpoint(),
       (select jsonb_object_agg(name, setting::int) limits, bool_or(source = 'command line') raised
@@ -118,16 +118,12 @@ export function readLook(output: string): Look | null {
     const facts = JSON.parse(found[1]!) as Omit<Look, keyof Texts> & Texts;
     if (typeof facts.writes !== 'boolean' || !Array.isArray(facts.standbys)) return null;
     const oldest = facts.oldest ?? '0'.repeat(16);
-    const ends = [...(facts.history ?? '').matchAll(/^(\d+)\t(\w+\/\w+)/gm)];
     return {
       ...facts,
       system: found[2]!,
       timeline: Number(found[3]),
       position: positionOf(found[4]!),
-      history: ends.map(([, timeline, end]) => ({
-        timeline: Number(timeline),
-        end: positionOf(end!),
-      })),
+      history: historyOf(facts.history ?? ''),
       oldest: hex(oldest.slice(0, 8)) * 2 ** 32 + hex(oldest.slice(8)) * facts.segmentBytes,
       mark: readMark(facts.mark),
     };
@@ -138,7 +134,14 @@ export function readLook(output: string): Look | null {
 
 const hex = (digits: string): number => Number.parseInt(digits, 16);
 
-function positionOf(lsn: string): number {
+export function historyOf(text: string): Look['history'] {
+  return [...text.matchAll(/^(\d+)\t(\w+\/\w+)/gm)].map(([, timeline, end]) => ({
+    timeline: Number(timeline),
+    end: positionOf(end!),
+  }));
+}
+
+export function positionOf(lsn: string): number {
   const [high = '', low = ''] = lsn.split('/');
   return hex(high) * 2 ** 32 + hex(low);
 }

@@ -8,7 +8,7 @@ export const markFile = 'ha-wrote';
 export interface Mark {
   /** The epoch of the last promotion. 0 for a database that ha has never promoted. */
   readonly epoch: number;
-  /** The first timeline that this copy has begun since it last followed. 0 if not known. */
+  /** The first timeline that this copy has begun since it last followed. 0 if none is known. */
   readonly timeline: number;
   /** True if it may have confirmed commits that no other copy has. */
   readonly isAlone: boolean;

@@ -5,13 +5,13 @@
 
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isPrefix} from './following.ts';
+import {isPrefix, type Copy} from './following.ts';
 import {strangeness, type Look} from './look.ts';
 
 export interface Candidate {
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];
-  readonly own: Look;
+  readonly own: Copy;
   /** The other servers that answer. */
   readonly others: ReadonlyMap<NodeName, Look>;
   readonly record: CopyRecord | undefined;
@@ -46,6 +46,19 @@ export function doubtAbout(candidate: Candidate): Doubt | null {
   return {code: 'outdated', detail: `this copy may lack commits of ${named.join(', and of ')}`};
 }
 
+/**
+ * True if a primary that was shut down may go on in its timeline. Otherwise another copy may have
+ * other WAL at the same positions, and only a new timeline tells the two apart.
+ */
+export function keepsTimeline(candidate: Candidate, isBlind: boolean): boolean {
+  const {own, others} = candidate;
+  if (isBlind || doubtAbout(candidate) !== null) return false;
+  if (own.history.some(({timeline}) => timeline >= own.timeline)) return false;
+  return [...others.values()].every(
+    (other) => (other.timeline - own.timeline || other.position - own.position) <= 0,
+  );
+}
+
 /** The nodes that may have confirmed commits which this copy lacks. */
 function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
   const {node, own, others} = candidate;
@@ -67,14 +80,14 @@ function unmatched(candidate: Candidate, record: CopyRecord): readonly NodeName[
 }
 
 /** True if a standby has replayed more of this writer's WAL than it has, as after a restore. */
-function isCut(own: Look, other: Look): boolean {
+function isCut(own: Copy, other: Look): boolean {
   // Its promotion was cut short. It was complete then, so what the other has more is unconfirmed.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
   return other.mark === null && other.applied > own.position && isPrefix(own, other);
 }
 
 /** It has written before the writer, and has not followed it. Its timeline may be a twin. */
-function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Look): boolean {
+function isFormer({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
   return node !== writer && mark !== null;
 }
 
@@ -115,7 +128,7 @@ export function isFirstStart({own, others, hasRun}: Candidate): boolean {
 }
 
 /** Epochs begin anew if all nodes lose their state, so the WAL must not contradict them. */
-function wroteAfter(own: Look, other: Look | undefined): boolean {
+function wroteAfter(own: Copy, other: Look | undefined): boolean {
   if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;
   if (own.mark.timeline > own.timeline) return own.timeline >= other.timeline;

@@ -13,6 +13,16 @@ export const sharedLimits = {
   max_locks_per_transaction: 'max_locks_per_xact',
 } as const;
 
+/**
+ * For the command line of a standby, which overrules all files. A backup tool leaves lines behind
+ * with which it would promote itself, pause or end. Version 16 has no file that promotes any more.
+ */
+export function overruling(hasTrigger: boolean): readonly string[] {
+  const targets = ['', '_lsn', '_name', '_time', '_xid'].map((one) => `recovery_target${one}=`);
+  const trigger = hasTrigger ? ['promote_trigger_file='] : [];
+  return [...targets, ...trigger, 'recovery_target_timeline=latest', 'hot_standby=on'];
+}
+
 export interface Course {
   readonly awaited: Quorum;
   /** The node whose WAL it fetches. */
@@ -53,9 +63,7 @@ export function settingsText(site: Site, course: Course): string {
     include: configFile,
     data_directory: data,
     port,
-    hot_standby: 'on',
     wal_log_hints: 'on',
-    recovery_target_timeline: 'latest',
     wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
     primary_slot_name: slotOf(site.node),
     primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows)} ${own}`,

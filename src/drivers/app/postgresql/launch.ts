@@ -1,0 +1,149 @@
+/** Starts the server. It is a standby if its data has the signal for that. */
+
+import {stat} from 'node:fs/promises';
+import {printable} from '../../../base/host/output.ts';
+import {dataFile, hasFile, onDisk, readControl, settingOf, settingsFile} from './files.ts';
+import {findPostmaster, halt, recoveryOf, running, type Postmaster} from './postmaster.ts';
+import {overruling} from './rules/settings.ts';
+import {asTrouble, Server, Trouble} from './server.ts';
+import {surround} from './surroundings.ts';
+
+export const withoutArchive = 'restore_command=';
+/** With these, the cause of a failure is in the log that ha knows, and in English. */
+const plainLog = ['logging_collector=off', 'log_destination=stderr', 'lc_messages=C'];
+
+/** How long one `restore_command` may take: while clients wait, and beside a primary. */
+const restoreMsMax = {vacant: 5_000, following: 30_000} as const;
+/** A standby that has waited for WAL for so long will not open by itself. */
+const closedMs = 1_000;
+/** After this time the probes watch the recovery of a standby. */
+const replayMs = 60_000;
+
+/** `asked` are settings that nothing overrules. */
+export async function launch(server: Server, asked: readonly string[] = []): Promise<Postmaster> {
+  let settings = asked;
+  let started = await launchWith(server, settings);
+  for (const remedy of [raised, archiveless]) {
+    if (!(started instanceof Trouble)) return started;
+    const more = await remedy(server).catch(() => []);
+    if (more.length === 0) continue;
+    server.context.log(`${started.message}; trying again with ${more.join(' ')}`);
+    settings = [...settings, ...more];
+    started = await launchWith(server, settings);
+  }
+  if (!(started instanceof Trouble)) return started;
+  if (!(started instanceof Unexplained)) throw started;
+  const again = await launchWith(server, [...settings, ...plainLog]);
+  if (again instanceof Trouble) throw again;
+  // It must not go on with a log that the user does not expect.
+  await halt(server);
+  throw started;
+}
+
+class Unexplained extends Trouble {}
+
+/** A standby does not start with limits that are lower than those of its last primary. */
+async function raised(server: Server): Promise<readonly string[]> {
+  if (!(await hasFile(server, 'standby.signal'))) return [];
+  const needed = (await readControl(server)).limits.map(async ([name, least]) =>
+    Number(await settingOf(server, name)) < least ? [`${name}=${least}`] : [],
+  );
+  return (await Promise.all(needed)).flat();
+}
+
+/** The archive may hang, or have a timeline that has parted from this copy. */
+async function archiveless(server: Server): Promise<readonly string[]> {
+  if (!(await hasFile(server, 'standby.signal'))) return [];
+  return (await settingOf(server, 'restore_command')) === '' ? [] : [withoutArchive];
+}
+
+/** Throws if another try would be of no use. */
+async function launchWith(
+  server: Server,
+  settings: readonly string[],
+): Promise<Postmaster | Trouble> {
+  const {host, resource, context} = server;
+  const {logFile, options: usual, how} = await surround(server);
+  const [isStandby, hasTrigger, log] = await Promise.all([
+    hasFile(server, 'standby.signal'),
+    knowsTrigger(server),
+    onDisk(`stat ${logFile}`, () => stat(logFile)),
+  ]);
+  const own = [`config_file=${settingsFile(server)}`, ...(isStandby ? overruling(hasTrigger) : [])];
+  const options = [...own, ...settings].map((one) => `-c ${one}`).join(' ');
+  const seconds = String(Math.ceil(server.restMs / 1_000));
+  const words = ['-sw', '-D', resource.data, '-l', logFile, '-t', seconds, '-o', options];
+  // pg_ctl waits until the server opens. The server outlives it.
+  const enough = new AbortController();
+  const signal = AbortSignal.any([context.signal, enough.signal]);
+  const starter = new Server({host, resource, context: {...context, signal}}, server.memory);
+  const started = starter
+    .program('pg_ctl', ['start', ...usual, ...words], {...how, action: 'start'})
+    .catch(asTrouble)
+    .finally(() => enough.abort());
+  const first = await Promise.race([
+    started,
+    isStandby ? watch(starter).catch(() => started) : started,
+  ]);
+  enough.abort();
+  await started;
+  if (first === hangs) {
+    await halt(server);
+    return new Trouble('exited', 'PostgreSQL does not start: its restore_command hangs');
+  }
+  if (!(first instanceof Trouble)) return running(server);
+  if (first.code !== 'exited') throw first;
+  return failureIn(server, logFile, log?.size ?? 0, first);
+}
+
+const hangs = Symbol('hangs');
+const closed = Symbol('closed');
+
+/** Ends if it is of no use to wait for a standby to open. */
+async function watch(server: Server): Promise<typeof hangs | typeof closed> {
+  const isStuck = restoreWatch(server);
+  const sinceMs = performance.now();
+  let [busyMs, isHanging] = [sinceMs, false];
+  const hasEnded = await server.until(Infinity, async () => {
+    const here = await findPostmaster(server);
+    if (here === null) return false;
+    const {isWaiting, restorer} = await recoveryOf(here);
+    if (!isWaiting) busyMs = performance.now();
+    isHanging = isStuck(restorer);
+    const nowMs = performance.now();
+    return isHanging || nowMs - busyMs >= closedMs || nowMs - sinceMs >= replayMs;
+  });
+  if (!hasEnded) throw new Trouble('timed-out', 'PostgreSQL does not start in time');
+  return isHanging ? hangs : closed;
+}
+
+/** Gets the process of `restore_command` again and again, and says if one takes too long. */
+export function restoreWatch({leader}: Server): (restorer: number | null) => boolean {
+  let seen = {restorer: null as number | null, sinceMs: 0};
+  return (restorer) => {
+    if (restorer !== seen.restorer) seen = {restorer, sinceMs: performance.now()};
+    const limitMs = restoreMsMax[leader === null ? 'vacant' : 'following'];
+    return restorer !== null && performance.now() - seen.sinceMs >= limitMs;
+  };
+}
+
+async function knowsTrigger(server: Server): Promise<boolean> {
+  return Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10) < 16;
+}
+
+/** Reads only what this start has added to the log. */
+async function failureIn(
+  server: Server,
+  logFile: string,
+  fromByte: number,
+  {code, message}: Trouble,
+): Promise<Trouble> {
+  const script = 'tail -c "+$2" "$1" | tail -n 200';
+  const log = await server
+    .run(['sh', '-c', script, 'sh', logFile, `${fromByte + 1}`])
+    .catch(() => '');
+  // Clients that came too early have left such lines too.
+  const cause = log.match(/(?:FATAL|PANIC): (?!.*the database system is ).*/g)?.at(-1);
+  const text = `PostgreSQL does not start: ${printable(cause ?? message, 300)}; see ${logFile}`;
+  return cause === undefined ? new Unexplained(code, text) : new Trouble(code, text);
+}

@@ -1,0 +1,138 @@
+/**
+ * The parts of a copy that lie outside of its folder: tablespaces, and a `pg_wal` that is a link.
+ * Only the copy in use has their places. One beside it, `DATA.ENDING`, has its tablespaces in
+ * `LOCATION/ha.ENDING`, and its WAL in its own folder. Each step may be cut short and repeated, and
+ * only what a link of such a copy leads to is moved or deleted.
+ */
+
+import {readdir, readlink} from 'node:fs/promises';
+import {basename, dirname} from 'node:path';
+import {onDisk} from './files.ts';
+import {Trouble, type Server} from './server.ts';
+
+const shell = (server: Server, script: string, ...words: readonly string[]): Promise<string> =>
+  server.run(['sh', '-ec', script, 'sh', ...words], {action: 'start'});
+const list = async (folder: string): Promise<readonly string[]> =>
+  (await onDisk(`list ${folder}`, () => readdir(folder))) ?? [];
+/** Null for all that is not a link. */
+const targetOf = (path: string): Promise<string | null> =>
+  onDisk(`read ${path}`, () => readlink(path).catch(() => null));
+/** For `find`: all in the folder of the WAL, which may be a mount point. */
+const contents = '-mindepth 1 -maxdepth 1 ! -name lost+found';
+
+async function tablespacesOf(copy: string): Promise<ReadonlyMap<string, string>> {
+  const links = (await list(`${copy}/pg_tblspc`)).map(async (name) => {
+    const link = `${copy}/pg_tblspc/${name}`;
+    const target = await targetOf(link);
+    return target === null ? [] : [[link, target] as const];
+  });
+  return new Map((await Promise.all(links)).flat());
+}
+
+/** The copies that were set aside. The last one that may have confirmed commits comes first. */
+async function endingsOf({resource: {data}}: Server): Promise<readonly string[]> {
+  const kept = (await list(dirname(data))).filter((one) =>
+    one.startsWith(`${basename(data)}.kept-`),
+  );
+  return [
+    ...kept
+      .map((one) => one.slice(basename(data).length + 1))
+      .toSorted()
+      .toReversed(),
+    'old',
+  ];
+}
+
+/** The locations that the present copy, or one that was set aside, has a link to. */
+async function usedLocations(server: Server): Promise<readonly string[]> {
+  const {data} = server.resource;
+  const copies = [data, ...(await endingsOf(server)).map((ending) => `${data}.${ending}`)];
+  return (await Promise.all(copies.map(tablespacesOf))).flatMap((links) => [...links.values()]);
+}
+
+/** Another major version may use the same location. */
+async function foldersIn(location: string, major: number): Promise<readonly string[]> {
+  const names = (await list(location)).filter((name) => name.startsWith(`PG_${major}_`));
+  return names.map((name) => `${location}/${name}`);
+}
+
+/** Deletes the copy that was set aside last. */
+export async function discardOld(server: Server): Promise<void> {
+  const old = `${server.resource.data}.old`;
+  const apart = [...(await tablespacesOf(old)).values()].filter((one) => one.endsWith('/ha.old'));
+  await server.run(['rm', '-rf', ...apart, old], {action: 'start'});
+}
+
+/** Deletes what an earlier fetch has left. Returns the options of pg_basebackup for the next. */
+export async function makeRoom(
+  server: Server,
+  locations: readonly string[],
+  major: number,
+): Promise<readonly string[]> {
+  const fresh = `${server.resource.data}.new`;
+  const used = await usedLocations(server);
+  const placed = [...(await tablespacesOf(fresh)).values()];
+  const left = [];
+  for (const location of locations) {
+    const folders = used.includes(location) ? [] : await foldersIn(location, major);
+    if (folders.length > 0 && !placed.includes(location)) {
+      const why = 'is in the place of a tablespace, but belongs to no copy here';
+      throw new Trouble('mismatch', `${folders[0]} ${why}: move it away`);
+    }
+    left.push(`${location}/ha.new`, ...folders);
+  }
+  if ((await targetOf(`${fresh}/pg_wal`)) !== null)
+    await shell(server, `find "$1/" ${contents} -exec rm -rf {} +`, `${fresh}/pg_wal`);
+  await server.run(['rm', '-rf', ...left, fresh], {action: 'start'});
+  const escaped = locations.map((one) => one.replaceAll('=', String.raw`\=`));
+  return escaped.map((one) => `--tablespace-mapping=${one}=${one}/ha.new`);
+}
+
+/** `DATA.wal` says where the WAL belongs, also while there is no data directory. */
+export async function noteWalPlace(server: Server): Promise<void> {
+  const {data} = server.resource;
+  if ((await targetOf(`${data}/pg_wal`)) !== null)
+    await shell(server, 'ln -sfnT "$(readlink -f "$1/pg_wal")" "$1.wal"', data);
+  else if ((await targetOf(`${data}.wal`)) !== null) await shell(server, 'rm "$1.wal"', data);
+}
+
+/** Gives the places to `DATA.new`. There must be no `DATA`. */
+export async function givePlaces(server: Server, major: number): Promise<void> {
+  const {data} = server.resource;
+  for (const ending of await endingsOf(server)) await vacate(server, ending, major);
+  for (const [link, target] of await tablespacesOf(`${data}.new`)) {
+    const script = 'ln -sfn "$3" "$1"; sync "${1%/*}"; mv "$2"/* "$3"; rmdir "$2"; sync "$3"';
+    if (target.endsWith('/ha.new')) await shell(server, script, link, target, dirname(target));
+  }
+  const place = await targetOf(`${data}.wal`);
+  if (place === null) return;
+  if ((await list(`${data}.wal`)).some((name) => name !== 'lost+found'))
+    return server.context.log(`${place} is not empty, so the WAL stays in ${data}/pg_wal`);
+  const script = `cd "$1.new"; mv pg_wal pg_wal.own; ln -s "$(readlink -f "$1.wal")" pg_wal; sync .
+    mv pg_wal.own/* pg_wal/; rmdir pg_wal.own; sync -f pg_wal/`;
+  await shell(server, script, data);
+}
+
+/** The copy stays whole, so that an operator can start it. */
+async function vacate(server: Server, ending: string, major: number): Promise<void> {
+  const copy = `${server.resource.data}.${ending}`;
+  for (const [link, location] of await tablespacesOf(copy)) {
+    if (location.endsWith(`/ha.${ending}`)) continue;
+    const script = `link=$1 apart=$2; shift 2; mkdir -p "$apart"; [ $# = 0 ] || mv "$@" "$apart"
+      sync "$apart" "$apart/.."; ln -sfn "$apart" "$link"; sync "\${link%/*}"`;
+    const folders = await foldersIn(location, major);
+    await shell(server, script, link, `${location}/ha.${ending}`, ...folders);
+  }
+  const links = await Promise.all(
+    ['pg_wal', 'pg_wal.left'].map((one) => targetOf(`${copy}/${one}`)),
+  );
+  if (links.every((one) => one === null)) return;
+  const script = `cd "$1"
+    if [ -L pg_wal ]; then
+      rm -rf pg_wal.own; mkdir pg_wal.own; find pg_wal/ ${contents} -exec cp -at pg_wal.own {} +
+      sync -f .; mv pg_wal pg_wal.left
+    fi
+    [ -d pg_wal ] || mv pg_wal.own pg_wal
+    sync .; find pg_wal.left/ ${contents} -exec rm -rf {} +; rm pg_wal.left; sync .`;
+  await shell(server, script, copy);
+}
