@@ -149,6 +149,8 @@ export interface HostFacts {
   readonly devdRules?: readonly DevdRule[];
   /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */
   readonly drbd?: ReadonlyMap<string, string>;
+  /** The files of each PostgreSQL server, by its data directory. Absent: not checked. */
+  readonly databases?: ReadonlyMap<string, DatabaseFact>;
   /** The state of each systemd unit, by name. Absent if systemd was not queried. */
   readonly units?: ReadonlyMap<string, UnitFact>;
   /** Fence agents and commands. Absent: not checked. */
@@ -171,6 +173,25 @@ export function unknownHost(nodeName: string): HostFacts {
     interfaces: null,
     scripts: new Map(),
   };
+}
+
+export interface DatabaseFact {
+  /** The settings in its files. Of several with one name the last counts. */
+  readonly entries: readonly Readonly<{name: string; value: string; file: string; line: number}>[];
+  /** Why PostgreSQL refuses these files. Null if it does not, or was not asked. */
+  readonly loading: string | null;
+  /** Its pg_hba.conf. */
+  readonly admission: {readonly file: string; readonly text: string} | null;
+  /** The major version of the data. Null if there is none. */
+  readonly major: number | null;
+  readonly programsMajor: number | null;
+  /** True if its last start was by ha. */
+  readonly hasRun: boolean;
+  /** True if Debian's start.conf keeps it from a start at boot. */
+  readonly isManual: boolean;
+  readonly tablespaces: readonly Readonly<{link: string; target: string; exists: boolean}>[];
+  /** What is wrong with the file of the password. */
+  readonly password: {readonly text: string; readonly isMissing: boolean} | null;
 }
 
 /** One unit, as `systemctl show` reports it. */

@@ -19,6 +19,7 @@ import type {ConfigFiles} from './config-files.ts';
 import {fencePrograms, fencesOn, withoutUnfit} from './check/fence-host.ts';
 import {checkAlerts} from './options/alert.ts';
 import {silent} from './findings/findings.ts';
+import type {DatabasePaths} from './declare/kind.ts';
 import type {Launch} from './declare/run-as.ts';
 import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
@@ -99,6 +100,7 @@ export interface NamedPaths {
   readonly stored: readonly StoredValue[];
   /** Names of the resources in drbd.conf that the services use. */
   readonly drbd: readonly string[];
+  readonly databases: readonly DatabasePaths[];
   /** True if a service holds its clients back. */
   readonly hasHolds: boolean;
   /** The watchdog of this node, or null. */
@@ -121,6 +123,7 @@ const noPaths: Omit<NamedPaths, 'deciding'> = {
   texts: [],
   stored: [],
   drbd: [],
+  databases: [],
   hasHolds: false,
   watchdog: null,
   fencePrograms: [],
@@ -166,6 +169,7 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
     texts: [...new Set(needs.flatMap(({texts}) => texts))],
     stored: services.flatMap(({resources}) => resources.flatMap(storedOf)),
     drbd: [...new Set(needs.flatMap(({drbd}) => drbd))],
+    databases: needs.flatMap(({databases}) => databases),
     hasHolds: services.some(({resources}) => heldAddresses(resources).length > 0),
     watchdog,
     fencePrograms: [...new Set(fences.flatMap(fencePrograms))],

@@ -140,6 +140,7 @@ export function needsOf(resource: ResourceConfig, files: ConfigFiles): Required<
     texts: [],
     foreignConfigs: [],
     drbd: [],
+    databases: [],
   };
   if (resource.disabled || resource.encap) return none;
   const needs = {...none, ...kindOf(resource).needs(resource, files)};

@@ -1,7 +1,7 @@
 /** Texts that produce each finding about resource agents and units. */
 
 import {readOcfMetadata} from '../../src/config/read/ocf-metadata.ts';
-import type {UnitFact} from '../../src/config/host-facts.ts';
+import type {DatabaseFact, UnitFact} from '../../src/config/host-facts.ts';
 import {twoLinks, type Texts} from './support.ts';
 
 const service = (text: string): Texts => ({
@@ -12,6 +12,25 @@ const service = (text: string): Texts => ({
 const ocf = (lines: string) => service(`[ocf#1]\ntype = own:web\nport = 80\n${lines}`);
 const unit = (lines = '') => service(`[systemd#1]\nunit = web\n${lines}`);
 const at = 'web.conf:3';
+
+function database(name: string, value: string) {
+  const data = '/var/lib/pgsql/data';
+  const fact: DatabaseFact = {
+    entries: [{name, value, file: `${data}/postgresql.conf`, line: 7}],
+    loading: null,
+    admission: null,
+    major: 15,
+    programsMajor: 15,
+    hasRun: false,
+    isManual: false,
+    tablespaces: [],
+    password: null,
+  };
+  return {
+    texts: service(`[app#1]\ntype = postgresql\ndata = ${data}\npassword_file = /pw\n`),
+    facts: {databases: new Map([[data, fact]])},
+  };
+}
 
 const read = readOcfMetadata(`<resource-agent name="web">
 <parameters>
@@ -142,6 +161,8 @@ export const agentRows = [
     texts: service('[app#1]\ntype = simple\nstart = env A=1 docker run web\n'),
     at: 'web.conf:5',
   },
+  {code: 'HA_CONF_DATABASE', ...database('fsync', 'off'), at},
+  {code: 'HA_CONF_DATABASE_UNFIT', ...database('wal_level', 'minimal'), at},
   {code: 'HA_CONF_UNIT_MISSING', texts: unit(), facts: units({load: 'not-found'}), at},
   {code: 'HA_CONF_UNIT_MASKED', texts: unit(), facts: units({load: 'masked'}), at},
   {code: 'HA_CONF_UNIT_ENABLED', texts: unit(), facts: units({file: 'enabled'}), at},

@@ -20,9 +20,9 @@ export interface Readiness {
   /** Set by a resource whose data is copied between the nodes. */
   readonly copy?: CopyOrigin;
   /**
-   * Set if only a takeover is hindered: a planned move mends this, by a last transfer or a start.
-   * Like a check of a proof, it does not count for `ReadyClaim.word`, which planned moves read,
-   * but sets `ReadyClaim.isUnproved`.
+   * Set if only a takeover is hindered: a planned move mends this by a last transfer or a start,
+   * or gets an answer of its own. Like a check of a proof, it does not count for `ReadyClaim.word`,
+   * which planned moves read, but sets `ReadyClaim.isUnproved`.
    */
   readonly isMendedByMove?: true;
   /** Ranks the instances of a promotable resource: a whole number from 0, the highest wins. */

@@ -101,7 +101,13 @@ export interface HostNeeds {
   readonly foreignConfigs?: readonly string[];
   /** Names of resources in drbd.conf. */
   readonly drbd?: readonly string[];
+  readonly databases?: readonly DatabasePaths[];
 }
+
+/** Where the files of a PostgreSQL server are, and who runs it. */
+export type DatabasePaths = Readonly<
+  Record<'data' | 'programs' | 'configFile' | 'passwordFile' | 'user', string>
+>;
 
 /**
  * Says which sections belong to a resource type. `section` is the part of the section name before

@@ -101,6 +101,16 @@ export const agentCodes = {
       'or lets DRBD promote a node by itself. Both nodes could then write at once.',
     remedy: 'Remove this setting from drbd.conf on both nodes, then type "drbdadm adjust all".',
   },
+  HA_CONF_DATABASE: {
+    severity: 'warning',
+    sentence: 'A setting or a file of PostgreSQL on this host endangers the service or its data.',
+    remedy: 'Correct the line that the finding names, on all nodes.',
+  },
+  HA_CONF_DATABASE_UNFIT: {
+    severity: 'error',
+    sentence: 'PostgreSQL can not run with copies, because of a setting, its data or the password.',
+    remedy: 'Correct what the finding names, on all nodes.',
+  },
   HA_CONF_UNIT_MISSING: {
     severity: 'warning',
     sentence: 'systemd on this host does not know the unit, or can not load it.',

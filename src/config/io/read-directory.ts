@@ -19,6 +19,7 @@ import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {aliasFacts} from './aliases.ts';
 import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
+import {databaseFacts} from './database-facts.ts';
 import {devdRules} from './devd-rules.ts';
 import {decodeText} from './decode-text.ts';
 import {drbdFact} from './drbd-dump.ts';
@@ -371,11 +372,6 @@ async function readFacts(
     const fact = await Deadline.in(deadlineMs).race(credentialFact(locate(path)));
     if (fact !== undefined) credentials.set(path, fact);
   });
-  const texts = new Map<string, string | {failure: string}>();
-  await mapBounded(paths.texts, parallelMax, async (path) => {
-    const read = await Deadline.in(deadlineMs).race(readBounded(locate(path), fileBytesMax));
-    if (read !== undefined) texts.set(path, 'bytes' in read ? read.bytes.toString('utf8') : read);
-  });
   for (const folder of lost) scripts.set(folder, 'missing');
   const secret = await Deadline.in(deadlineMs).race(
     secretFact(locate(`${files.directory}/secret.key`)),
@@ -400,13 +396,27 @@ async function readFacts(
     addresses: ownAddresses(),
     scripts,
     programs,
-    texts,
     aliases: await aliasFacts(paths.things, deadlineMs),
     ...(await readDevdFacts(paths, deadlineMs)),
+    ...(await readForeignFacts(paths, {deadlineMs, asksAgents, coming})),
     stored: await storedFacts(stored, {deadlineMs, parallelMax}),
     ...(await readAgentFacts(paths, {deadlineMs, asksAgents})),
     ...(await readFenceFacts(files, paths, {deadlineMs, asksAgents, coming})),
   };
+}
+
+/** The files of other programs. */
+async function readForeignFacts(
+  paths: NamedPaths,
+  {deadlineMs, asksAgents: mayRun, coming}: Required<FactOptions>,
+): Promise<Pick<HostFacts, 'texts' | 'databases'>> {
+  const locate = (path: string): string => coming.locate(path);
+  const texts = new Map<string, string | {failure: string}>();
+  await mapBounded(paths.texts, parallelMax, async (path) => {
+    const read = await Deadline.in(deadlineMs).race(readBounded(locate(path), fileBytesMax));
+    if (read !== undefined) texts.set(path, 'bytes' in read ? read.bytes.toString('utf8') : read);
+  });
+  return {texts, databases: await databaseFacts(paths.databases, {deadlineMs, mayRun, locate})};
 }
 
 async function readDevdFacts(

@@ -26,7 +26,8 @@ export function tendStandby(engine: Engine, service: ServiceRuntime, election: E
   const instances = probesOf('instance');
   const checks = instances.flatMap(({rid}) => ready.answers.get(rid)?.check ?? []);
   // Without a primary there is nothing to keep up with.
-  const weakest = election.roles.primary === null ? null : weakestOf(checks);
+  const forReaders = checks.filter(({isMendedByMove}) => isMendedByMove !== true);
+  const weakest = election.roles.primary === null ? null : weakestOf(forReaders);
   const fault = weakest?.word === 'behind' ? null : weakest;
   const before = election.standby;
   const faultSinceMs = fault === null ? null : (before.faultSinceMs ?? engine.nowMs);

@@ -55,6 +55,8 @@ export class World {
   readonly lines: string[] = [];
   readonly network = `127.${randomInt(100, 250)}.${randomInt(256)}`;
   base = '';
+  /** Further sections of the service. */
+  sections = '';
   primary: Node | null = null;
   out: readonly Node[] = [];
   epoch = 0;
@@ -212,9 +214,9 @@ fsync = off`);
     return seen;
   }
 
-  ready() {
+  ready(question: {isForMove?: true} = {}) {
     const [resource, context] = this.#order('instance', {});
-    return this.#driver.ready(resource, asking(context));
+    return this.#driver.ready(resource, {...asking(context), ...question});
   }
 
   stored() {
@@ -242,7 +244,7 @@ fsync = off`);
     const text = `[DEFAULT]
 nodes = ${listOf(nodes.filter((one) => !far.includes(one)))}
 drpnodes = ${listOf(far)}
-[app#1]
+${this.#world.sections}[app#1]
 type = postgresql
 data = ${this.data}
 programs = ${programs}

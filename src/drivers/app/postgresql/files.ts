@@ -5,8 +5,10 @@ import {open, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
+import {withStandIn} from './rules/loading.ts';
 import {positionOf} from './rules/look.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
+import {passwordFault, prepared} from './rules/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits, type Course} from './rules/settings.ts';
 import {answerMs, Trouble, type Server} from './server.ts';
 
@@ -141,6 +143,9 @@ export async function readControl(server: Server): Promise<Control> {
 
 export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.conf`;
 
+/** While it exists, it takes the place of the user's files: see loading.ts. */
+export const standInFile = ({folder}: Server): string => `${folder}/stand-in.conf`;
+
 /** The value with which the server would start. It fails if a file does not load. */
 export async function settingOf(server: Server, name: string): Promise<string> {
   const words = [
@@ -162,11 +167,13 @@ export function writeSettings(server: Server, course: Course): boolean {
   const before = readSettings(server);
   const {memory} = server;
   memory.course = course;
-  const text = settingsText(server, {
+  const plain = settingsText(server, {
     hasFailoverSlots: hasFailoverSlotsIn(before),
     senderTimeoutMs: memory.senderTimeoutMs,
     ...course,
   });
+  const standIn = standInFile(server);
+  const text = withStandIn(plain, fs.existsSync(standIn) ? standIn : null);
   if (text === before) return false;
   put(settingsFile(server), text, null);
   return true;
@@ -183,14 +190,13 @@ export async function passPassword(server: Server): Promise<string> {
   const {passwordFile} = server.resource;
   const secret = (await onDisk(passwordFile, () => readSecret(passwordFile)))!;
   if (!secret.ok) throw new Trouble('unreadable', secret.fault);
-  // Clients normalise other characters before they hash them.
-  if (!/^[ -~]+$/.test(secret.text)) {
-    throw new Trouble('unsupported', `${passwordFile}: the password must be printable ASCII`);
-  }
+  const fault = passwordFault(secret.text);
+  if (fault !== null) throw new Trouble('unsupported', `${passwordFile}: ${fault}`);
+  const password = prepared(secret.text);
   const path = `${server.folder}/pgpass`;
-  const line = `*:*:*:*:${secret.text.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;
+  const line = `*:*:*:*:${password.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;
   if (textOf(path) !== line) put(path, line, Number(await server.run(['id', '-u'])));
-  return secret.text;
+  return password;
 }
 
 /** These files are in memory: no call blocks, and a full disk is no obstacle. */
@@ -198,7 +204,7 @@ function textOf(path: string): string {
   return fs.existsSync(path) ? fs.readFileSync(path, 'utf8') : '';
 }
 
-function put(path: string, text: string, onlyReader: number | null): void {
+export function put(path: string, text: string, onlyReader: number | null): void {
   for (const folder of [dirname(dirname(path)), dirname(path)]) makeOpenFolder(folder);
   const draft = `${path}.new`;
   fs.writeFileSync(draft, text, {mode: 0o600});

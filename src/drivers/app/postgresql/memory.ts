@@ -1,9 +1,11 @@
 /** What the daemon knows about one database between two calls. A new daemon finds it out again. */
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
+import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Backlog} from './rules/archive.ts';
 import type {Course} from './rules/settings.ts';
 import type {Copy, Mending} from './rules/following.ts';
+import type {Needing} from './rules/offer.ts';
 import type {Place} from './session.ts';
 import {Sessions} from './sessions.ts';
 
@@ -26,6 +28,9 @@ export class Memory {
   resting: Copy | null = null;
   /** How far the WAL of a standby that admits nobody has been read. */
   walChecked: {readonly pid: number; upTo: number} | null = null;
+  /** What the last check beside a primary has found that clients would miss here. */
+  warning: Readiness | null = null;
+  databases: readonly Needing[] = [];
   /** What holds only until the next start or stop. */
   run: Run = {};
   #leader: string | null = null;
@@ -78,6 +83,8 @@ interface Run {
   checkpoint?: Promise<boolean>;
   barrier?: Promise<boolean> | null;
   hasAskedToMove?: boolean;
+  /** See offer.ts. `dueMs` is infinite while one runs. */
+  review?: {dueMs: number; fault: string | null; published: string};
   /** See rules/waiting.ts. */
   shown?: Quorum;
   told?: Quorum;

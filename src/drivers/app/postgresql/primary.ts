@@ -16,6 +16,7 @@ import {
   writeMark,
   writeSettings,
 } from './files.ts';
+import {reviewApart} from './offer.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {keepRole} from './replication.ts';
 import {standbyOf, streamsTo, type Look} from './rules/look.ts';
@@ -106,6 +107,8 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   await keepRole(server, here, own);
   await keepPrimary(server, here, own);
   const setting = overridden(own, awaited);
+  const fault = reviewApart(server, here, setting !== null);
+  if (fault !== null) throw new Trouble('degraded', fault);
   if (setting !== null && others.length > 0) {
     throw new Trouble(
       'mismatch',

@@ -20,7 +20,7 @@ import {lookCommand, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
 import {states} from './rules/states.ts';
 import {stateOf, type Kind, type Place} from './session.ts';
-import type {Sessions} from './sessions.ts';
+import {Sessions} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
@@ -47,7 +47,14 @@ export function asTrouble(error: unknown): Trouble {
 }
 
 /** A server of this node, by the folder of its socket, or that of another node. */
-export type Target = {readonly socket: string; readonly port: number} | string;
+export type Target = LocalTarget | string;
+
+interface LocalTarget {
+  readonly socket: string;
+  readonly port: number;
+  /** For one question to another database than `postgres`. That connection is not kept. */
+  readonly database?: string;
+}
 
 interface How extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
   /** A start or a stop is logged and recorded. */
@@ -66,7 +73,7 @@ const outputBytesMax = 4 * 2 ** 20;
 export class Server implements Site {
   readonly host: DriverHost;
   readonly resource: PostgresqlResource;
-  readonly context: ActContext;
+  readonly context: ActContext & {readonly isForMove?: true};
   readonly memory: Memory;
   readonly node: NodeName;
   readonly others: readonly NodeName[];
@@ -199,7 +206,11 @@ export class Server implements Site {
             password: () => passedPassword(this.folder),
           }
         : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
-    return this.memory.sessionsTo(place);
+    if (typeof target === 'string' || (target.database ?? 'postgres') === 'postgres')
+      return this.memory.sessionsTo(place);
+    const once = new Sessions({...place, database: target.database!});
+    once.close();
+    return once;
   }
 
   async asUser(): Promise<readonly string[]> {

@@ -10,7 +10,7 @@ import {states} from './rules/states.ts';
 
 /** The socket of this node takes no password. */
 export type Place =
-  | {readonly user: string; readonly path: string}
+  | {readonly user: string; readonly path: string; readonly database?: string}
   | {readonly user: string; readonly host: string; readonly port: number; password(): string};
 
 /** A replication connection takes SQL too. It counts for `max_wal_senders`, and not as a client. */
@@ -74,7 +74,7 @@ export class Session {
       host: 'host' in place ? place.host : 'localhost',
       user: place.user,
       password: 'host' in place ? () => place.password() : noPassword,
-      database: 'postgres',
+      database: ('path' in place && place.database) || 'postgres',
       replication: how.kind === 'replication' ? 'database' : 'false',
       ssl: how.hasTls && {rejectUnauthorized: false},
       sslnegotiation: 'postgres' as const,

@@ -9,7 +9,10 @@ import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {ownCopy, rests} from './disk.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
+import {checkedSettings} from './loading.ts';
+import {shortfall} from './offer.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
+import {slowReplay} from './replay.ts';
 import {renewSlots} from './replication.ts';
 import {isOpen, mendingFor, type Copy, type Mending} from './rules/following.ts';
 import {isInStep, standbyOf, strangeness, streamsTo, type Look} from './rules/look.ts';
@@ -110,7 +113,9 @@ export async function readiness(server: Server): Promise<Readiness> {
   const measured = {...score, ...(own.isSettled && {reach})};
   if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...measured};
   const found = grows ? unknown('its copy may still get WAL') : ready('its copy has all commits');
-  return {...((await unfitness(server, own)) ?? found), ...measured};
+  // Nobody is asked now, but another standby may serve more clients.
+  const warning = own.mark === null && !grows ? server.memory.warning : null;
+  return {...((await unfitness(server, own)) ?? warning ?? found), ...measured};
 }
 
 /** In a move to the other site, perhaps only the former primary can show that nothing is lost. */
@@ -137,9 +142,10 @@ async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
   const full = await fullDisk(server, own.segmentBytes);
   if (full !== null) return notReady(full);
   if (!own.isPaused) return null;
+  const {user, port} = server.resource;
   return notReady(
     'its replay is paused',
-    `runuser -u ${server.resource.user} -- psql -c 'select pg_wal_replay_resume()'`,
+    `runuser -u ${user} -- psql -p ${port} -c 'select pg_wal_replay_resume()'`,
   );
 }
 
@@ -162,10 +168,30 @@ async function besidePrimary(server: Server, here: Postmaster): Promise<Readines
   const bytes = isWhole ? 0 : (server.memory.run.lagBytes ?? 0);
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
-    return copyReadiness(copy, 'cut', {why: 'see the log of PostgreSQL'});
+    // The primary may not be the one that it was told to follow.
+    const checked = await checkedSettings(server, here).catch(asTrouble);
+    const fault = checked instanceof Trouble ? null : checked.fault;
+    return copyReadiness(copy, 'cut', {why: fault ?? 'see the log of PostgreSQL'});
   }
-  if (isWhole && !server.mayAwait(leader))
-    return {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
-  if (isWhole || bytes > 0) return copyReadiness(copy, 'flowing');
-  return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
+  if (bytes > 0) return copyReadiness(copy, 'flowing');
+  if (!isWhole)
+    return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
+  const hindrance = await forClients(server, here).catch(asTrouble);
+  if (hindrance instanceof Trouble)
+    return {...unknown(`it is not known whom it would serve: ${hindrance.message}`), copy};
+  if (hindrance !== null) return {...hindrance, copy};
+  if (server.mayAwait(leader)) return copyReadiness(copy, 'flowing');
+  return {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
+}
+
+/**
+ * A database that serves most clients is better than none. So these faults refuse a planned move,
+ * but otherwise only warn: a primary that fails still leaves for this node, and readers stay here.
+ */
+async function forClients(server: Server, here: Postmaster): Promise<Readiness | null> {
+  const lack = await shortfall(server, here);
+  const found = lack === null ? await slowReplay(server, here) : notReady(lack);
+  const warning = found?.word === 'not-ready' ? {...found, isMendedByMove: true as const} : null;
+  server.memory.warning = warning;
+  return server.context.isForMove === true ? found : (warning ?? found);
 }

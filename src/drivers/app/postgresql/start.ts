@@ -20,6 +20,7 @@ import {
   writeSettings,
 } from './files.ts';
 import {launch} from './launch.ts';
+import {endStandIn} from './loading.ts';
 import {discardOld, givePlaces, makeRoom, noteWalPlace} from './places.ts';
 import {findPostmaster, halt} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
@@ -42,6 +43,7 @@ export async function startInstance(server: Server): Promise<string> {
   await passPassword(server);
   const {data, leader} = await admit(server, true);
   server.isTouched = true;
+  await endStandIn(server);
   if (data === 'none') return fetchCopy(server, leader!, 'old');
   await dropFormerSettings(server);
   if (data === 'newcomer') await writeMark(server, newcomer);

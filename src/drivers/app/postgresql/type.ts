@@ -7,6 +7,7 @@ import {
   type Resource,
   type ResourceKind,
 } from '../../../config/declare/kind.ts';
+import {checkDatabases, unitsOf} from './config/check-host.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
@@ -119,8 +120,13 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       startMs: isTimed ? base.startMs : Math.max(base.startMs, startMsMin),
     };
   },
-  needs: ({part, programs, passwordFile}) =>
-    part === 'primary' ? {} : {scripts: [`${programs}/pg_ctl`], secrets: [passwordFile]},
+  needs(resource) {
+    const {part, data, programs, passwordFile} = resource;
+    if (part === 'primary') return {};
+    const scripts = [`${programs}/pg_ctl`];
+    return {scripts, secrets: [passwordFile], units: unitsOf(data), databases: [resource]};
+  },
+  checkHost: checkDatabases,
   isPromotable: () => true,
 });
 

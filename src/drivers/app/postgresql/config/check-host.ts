@@ -1,0 +1,156 @@
+/** Checks `[app#N]` with `type = postgresql` against the files of PostgreSQL on this host. */
+
+import type {ResourceBase} from '../../../../config/declare/base.ts';
+import type {Report} from '../../../../config/findings/findings.ts';
+import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
+import {linesForCopies, rulesIn} from '../rules/admission.ts';
+import {isOn, listIn, type Entry} from '../rules/loading.ts';
+
+type Database = ResourceBase & {
+  readonly data: string;
+  readonly programs: string;
+  readonly configFile: string;
+  readonly port: number;
+  readonly replicationUser: string;
+  readonly addresses: ReadonlyMap<string, string>;
+};
+
+interface Fault {
+  readonly message: string;
+  readonly hint: string;
+  /** Set if the service can not work with it. */
+  readonly isFatal?: true;
+}
+
+export function checkDatabases(all: readonly Database[], facts: HostFacts, report: Report): void {
+  for (const resource of all.filter(({part}) => part !== 'primary')) {
+    const {rid, place, data} = resource;
+    const fact = facts.databases?.get(data);
+    if (fact === undefined) continue;
+    if (fact.password !== null) {
+      const {text, isMissing} = fact.password;
+      const hint = 'Write the password into this file, as its only line, with mode 0600.';
+      report(
+        isMissing ? 'HA_CONF_DATABASE' : 'HA_CONF_DATABASE_UNFIT',
+        place,
+        `${rid}: ${text}`,
+        hint,
+      );
+    }
+    const faults = [
+      ...settingFaults(resource, fact),
+      ...admissionFaults(resource, fact),
+      ...dataFaults(resource, fact),
+    ];
+    // A slip in the files of a database that has run must not keep the daemon from its services.
+    const isNew = fact.major !== null && !fact.hasRun;
+    for (const {message, hint, isFatal} of faults) {
+      const code = isFatal && isNew ? 'HA_CONF_DATABASE_UNFIT' : 'HA_CONF_DATABASE';
+      report(code, place, `${rid}: ${message}`, hint);
+    }
+    for (const unit of unitsOf(data)) {
+      // Debian's unit starts only the clusters that start.conf marks for that.
+      const starts = unit !== 'postgresql.service' || !fact.isManual;
+      if (!starts || facts.units?.get(unit)?.file.startsWith('enabled') !== true) continue;
+      const message = `${rid}: ${unit} is enabled, so systemd starts PostgreSQL at boot without ha`;
+      report('HA_CONF_UNIT_ENABLED', place, message, `Type "systemctl disable ${unit}".`);
+    }
+  }
+}
+
+/** The units with which the packages start this data. */
+export function unitsOf(data: string): readonly string[] {
+  const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
+  if (version !== undefined) return ['postgresql.service', `postgresql@${version}-${name}.service`];
+  const found = /^\/var\/lib\/pgsql\/(?:(\d+)\/)?data$/.exec(data);
+  return found === null ? [] : [`postgresql${found[1] ? `-${found[1]}` : ''}.service`];
+}
+
+/** Returns what is wrong with the value, or null. */
+type Judge = (value: string, resource: Database) => Fault | null;
+
+const unfit = (message: string, hint: string): Fault => ({message, hint, isFatal: true});
+
+/** `needed` is what the copies can not do without, and `spare` what backups and checks take. */
+function enough(spare: number): Judge {
+  return (value, {addresses}) => {
+    const needed = addresses.size - 1;
+    const hint = 'Remove the line: ha then sets 32.';
+    if (Number(value) < needed) return unfit(`is too low for ${addresses.size} nodes`, hint);
+    if (needed === 0 || !(Number(value) < needed + spare)) return null;
+    return {message: 'leaves too little while a copy is fetched', hint};
+  };
+}
+
+const unsafe: Judge = (value) =>
+  isOn(value) ? null : {message: 'lets a power cut damage the database', hint: 'Remove the line.'};
+
+const leftover: Judge = (value) =>
+  value === ''
+    ? null
+    : {message: 'is left from a recovery, and would stop a standby', hint: 'Remove the line.'};
+
+const judges: Readonly<Record<string, Judge>> = {
+  port: (value, {port}) =>
+    Number(value) === port
+      ? null
+      : {
+          message: `has no effect, because ha starts PostgreSQL on port ${port}`,
+          hint: 'Write the same port into that line, and into the key "port" of this section.',
+        },
+  wal_level: (value) =>
+    /^minimal$/i.test(value) ? unfit('allows no standby', 'Remove the line.') : null,
+  max_wal_senders: enough(3),
+  max_replication_slots: enough(0),
+  fsync: unsafe,
+  synchronous_commit: (value, {addresses}) =>
+    addresses.size === 1 || isOn(value) || /^remote_apply$/i.test(value)
+      ? null
+      : {message: 'lets commits pass without a standby, so none takes over', hint: 'Write "on".'},
+  listen_addresses: (value, {addresses}) =>
+    addresses.size > 1 && listIn(value).every((one) => /^(?:localhost|127\.0\.0\.1|::1)$/.test(one))
+      ? unfit('keeps the other nodes out', "Write '*'.")
+      : null,
+  ...Object.fromEntries(
+    ['', '_time', '_xid', '_lsn', '_name'].map((end) => [`recovery_target${end}`, leftover]),
+  ),
+};
+
+function settingFaults(resource: Database, {entries, loading}: DatabaseFact): readonly Fault[] {
+  const last = new Map(entries.map((entry) => [entry.name, entry]));
+  const judged = ({file, line, name, value}: Entry): readonly Fault[] => {
+    const fault = Object.hasOwn(judges, name) ? judges[name]!(value, resource) : null;
+    if (fault === null) return [];
+    return [{...fault, message: `${file}:${line}: ${name} = '${value}' ${fault.message}`}];
+  };
+  const hint = 'Correct that, or PostgreSQL does not start and ignores each reload.';
+  return [
+    ...[...last.values()].flatMap(judged),
+    ...(loading === null ? [] : [{message: loading, hint}]),
+  ];
+}
+
+function admissionFaults(resource: Database, {admission}: DatabaseFact): readonly Fault[] {
+  const rules = admission && rulesIn(admission.file, admission.text);
+  if (rules === null || resource.addresses.size === 1) return [];
+  return linesForCopies(rules, resource.replicationUser, []).map((line) => ({
+    message: `${admission!.file} does not admit the other nodes`,
+    hint: `Add "${line}", with the network of the nodes.`,
+  }));
+}
+
+function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fault[] {
+  const faults = fact.tablespaces.flatMap(({link, target, exists}) => {
+    if (`${target}/`.startsWith(`${data}/`)) {
+      const why = 'lies in the data directory, so no copy can be fetched';
+      const hint = `Stop PostgreSQL, move that folder out of ${data}, and correct the link ${link}.`;
+      return [unfit(`the tablespace ${target} ${why}`, hint)];
+    }
+    const message = `the tablespace ${target} is missing`;
+    return exists ? [] : [{message, hint: `Mount it, or correct the link ${link}.`}];
+  });
+  const {major, programsMajor} = fact;
+  if (major === null || programsMajor === null || major === programsMajor) return faults;
+  const message = `${data} is of PostgreSQL ${major}, but ${programs} has ${programsMajor}`;
+  return [...faults, unfit(message, 'Correct "data" or "programs".')];
+}

@@ -1,0 +1,63 @@
+/**
+ * PostgreSQL binds its addresses only at its start. It runs before the address of the service
+ * comes to the node, so it hears clients there only if it listens on all addresses.
+ */
+
+import {hexOf, ownAddress, ownPort} from '../../../base/common/connection.ts';
+import {familyOf} from '../../../base/common/families.ts';
+import {parseAddress, type IpAddress} from '../../../base/common/ip-address.ts';
+import {system} from '../../../base/os/system.ts';
+import {Names} from '../../ip/resolve.ts';
+import type {Postmaster} from './postmaster.ts';
+import {listIn} from './rules/loading.ts';
+import type {Server} from './server.ts';
+
+const names = new Names();
+const loopbacks = new Set(['127.0.0.1', '::1'].map((text) => hexOf(parseAddress(text)!.bytes)));
+
+/** As the service file has them: addresses or host names. */
+export function serviceAddresses({context}: Server): readonly string[] {
+  return context.service.resources.flatMap((one) => {
+    if (one.disabled || one.encap) return [];
+    if (one.type === 'ip') return [one.address?.text ?? one.name];
+    return one.type === 'ip.carp' ? [one.address.text] : [];
+  });
+}
+
+/** Null if it listens where clients and copies come, or if the system does not tell. */
+export async function listeningFault(
+  server: Server,
+  here: Postmaster,
+  setting: string,
+): Promise<string | null> {
+  if (listIn(setting).includes('*')) return null;
+  const bound = new Set<string>();
+  const fault = await system.network.connections?.listeners((one) => {
+    if (Number.parseInt(ownPort(one), 16) === here.port) bound.add(ownAddress(one));
+    return true;
+  });
+  if (fault !== null) return null;
+  const hears = ({bytes}: IpAddress): boolean =>
+    bound.has(hexOf(bytes)) || bound.has('00'.repeat(bytes.length));
+  const wanted = serviceAddresses(server);
+  const deaf: string[] = [];
+  for (const text of wanted) {
+    const address = parseAddress(text) ?? (await names.recall(text, server.context));
+    if (typeof address !== 'string' && !hears(address)) deaf.push(text);
+  }
+  // A pooler or an application of the service may be what clients reach there.
+  const isAlone = server.context.service.resources.every(
+    ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
+  );
+  const missed =
+    deaf.find((text) => listIn(setting).includes(text)) ??
+    (isAlone && deaf.length === wanted.length ? deaf[0] : undefined) ??
+    (server.others.length > 0 && [...bound].every((one) => loopbacks.has(one))
+      ? 'the network'
+      : undefined);
+  if (missed === undefined) return null;
+  return (
+    `PostgreSQL does not listen on ${missed}: set listen_addresses = '*', ` +
+    `and type "ha restart ${server.context.service.name}"`
+  );
+}

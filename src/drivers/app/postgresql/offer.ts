@@ -1,0 +1,190 @@
+/** Finds out whether clients are served here, or would be: see rules/offer.ts. */
+
+import {X509Certificate} from 'node:crypto';
+import {readdir, stat} from 'node:fs/promises';
+import {networkInterfaces} from 'node:os';
+import {basename, resolve} from 'node:path';
+import {parseAddress} from '../../../base/common/ip-address.ts';
+import {isAcross} from '../../../config/times/sites.ts';
+import {needsOfDatabases} from './databases.ts';
+import {onDisk} from './files.ts';
+import {listeningFault, serviceAddresses} from './listening.ts';
+import {checkedSettings, tlsFiles} from './loading.ts';
+import type {Postmaster} from './postmaster.ts';
+import {isOn, listIn, valueIn, type Settings} from './rules/loading.ts';
+import {admissionFault, factsCommand, followerFault, offeredBy} from './rules/offer.ts';
+import {publishCommand, publishedCommand, settingsFault, sortingFault} from './rules/offer.ts';
+import type {Facts, Needing, Offer, Pair, Published} from './rules/offer.ts';
+import {asTrouble, Trouble, type Server} from './server.ts';
+
+/** The primary looks at its files so often. */
+const reviewMs = 5_000;
+
+interface Survey {
+  readonly settings: Settings;
+  readonly facts: Facts;
+  readonly offer: Offer;
+  /** Where the server looks for libraries. */
+  readonly folders: readonly string[];
+  /** What is wrong here, whatever the other nodes have. */
+  readonly fault: string | null;
+}
+
+/** A text if the server can not read one of its files. */
+async function survey(server: Server, here: Postmaster): Promise<Survey | string> {
+  const {settings, fault: loading} = await checkedSettings(server, here);
+  const answer = await server.sql(here, [factsCommand]).catch(asTrouble);
+  if (answer instanceof Trouble) {
+    if (/^(?:58|F0|42501)/.test(answer.state ?? '')) return loading ?? answer.message;
+    throw answer;
+  }
+  const facts = JSON.parse(answer) as Facts;
+  const path = valueIn(settings, 'dynamic_library_path').split(':');
+  const folders = [...new Set(['$libdir', ...path])]
+    .map((one) => one.replace(/^\$libdir/, facts.libraryFolder))
+    .filter((one) => one.startsWith('/'));
+  const lists = folders.map((one) => onDisk(`list ${one}`, () => readdir(one)));
+  const offer = {
+    ...offeredBy(settings, facts),
+    libraries: (await Promise.all(lists)).flatMap((names) => names ?? []),
+    certified: certified(facts.certificate, serviceAddresses(server)),
+    addresses: addressesOf(server),
+  };
+  const bad = facts.rules.find(({type}) => type === null);
+  const fault =
+    loading ??
+    (bad && `${bad.file}:${bad.line} does not load, so PostgreSQL would not start again`) ??
+    (await listeningFault(server, here, settings.inForce['listen_addresses']!.value)) ??
+    (await missingFile(server, settings, folders));
+  return {settings, facts, offer, folders, fault};
+}
+
+function certified(text: string | null, names: readonly string[]): readonly string[] | null {
+  try {
+    const own = new X509Certificate(text ?? '');
+    if (own.validToDate < new Date()) return null;
+    return names.filter((one) => (parseAddress(one) ? own.checkIP(one) : own.checkHost(one)));
+  } catch {
+    return null; // There is none, or it is damaged.
+  }
+}
+
+function addressesOf(server: Server): readonly string[] {
+  const found = Object.values(networkInterfaces()).flatMap((list = []) =>
+    list.filter(({internal}) => !internal).map(({address}) => address),
+  );
+  const named = server.resource.addresses.get(server.node) ?? server.node;
+  return [...new Set([named, ...found])].filter((one) => !serviceAddresses(server).includes(one));
+}
+
+async function exists(path: string): Promise<boolean> {
+  return ((await onDisk(`stat ${path}`, () => stat(path)))?.size ?? 0) > 0;
+}
+
+async function hasLibrary(name: string, folders: readonly string[]): Promise<boolean> {
+  const paths = folders.map((folder) => resolve(folder, name.replace(/^\$libdir\//, '')));
+  for (const path of paths) if ((await exists(`${path}.so`)) || (await exists(path))) return true;
+  return false;
+}
+
+/** The server runs on without these files, but does not start again. */
+async function missingFile(
+  server: Server,
+  settings: Settings,
+  folders: readonly string[],
+): Promise<string | null> {
+  for (const setting of ['shared_preload_libraries', 'session_preload_libraries']) {
+    for (const name of listIn(valueIn(settings, setting))) {
+      if (!(await hasLibrary(name, folders)))
+        return `the library ${name} of ${setting} is missing: install its package`;
+    }
+  }
+  for (const setting of isOn(valueIn(settings, 'ssl')) ? tlsFiles : []) {
+    const name = valueIn(settings, setting);
+    const path = resolve(server.resource.data, name);
+    if (name !== '' && !(await exists(path))) return `${path} is missing, which ${setting} names`;
+  }
+  return null;
+}
+
+/**
+ * For the probe of the primary, which does not wait for it. Returns what the last review has found.
+ * `isUrgent` says that a setting of ha is not in force.
+ */
+export function reviewApart(server: Server, here: Postmaster, isUrgent: boolean): string | null {
+  const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
+  const isDue = isUrgent || review.fault !== null || performance.now() >= review.dueMs;
+  if (!isDue || review.dueMs === Infinity) return review.fault;
+  review.dueMs = Infinity;
+  const work = async (own: Server): Promise<void> => {
+    const found = await survey(own, here);
+    review.fault = typeof found === 'string' ? found : found.fault;
+    if (typeof found === 'string' || own.others.length === 0) return;
+    const text = Buffer.from(JSON.stringify(found.offer)).toString('base64');
+    if (text !== review.published) await own.sql(here, [publishCommand(own.resource.data, text)]);
+    review.published = text;
+  };
+  void work(server.apart(server.resource.probeMs))
+    // The probe itself reports a server that does not answer.
+    .catch(() => undefined)
+    .finally(() => (review.dueMs = performance.now() + reviewMs));
+  return review.fault;
+}
+
+/** Why this standby would not serve all clients of the primary. Null if it would. */
+export async function shortfall(server: Server, here: Postmaster): Promise<string | null> {
+  const {resource, context, node} = server;
+  const leader = server.leader!;
+  const found = await survey(server, here);
+  if (typeof found === 'string') return found;
+  if (found.fault !== null) return found.fault;
+  const {base64, inserts} = JSON.parse(await server.sql(leader, [publishedCommand])) as Published;
+  const primary = offerIn(base64);
+  if (primary === null) return null;
+  const pair = {own: found.offer, primary, leader};
+  const role = resource.replicationUser;
+  const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
+  // The other site has other clients.
+  const isNear = !isAcross(context.service, node, leader);
+  const fault =
+    (isNear ? admissionFault(pair, {role, hosts}) : null) ??
+    followerFault(pair, role) ??
+    settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
+  if (fault !== null) return fault;
+  const lacked = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
+  // To look into a database costs a connection. A new row may be the first use of such a library.
+  const isWary = lacked.length > 0 || context.isForMove === true;
+  const databases = found.facts.databases.map(({oid, name, stamp}) => ({
+    name,
+    stamp: `${oid} ${stamp} ${lacked.length}`,
+    inserts: inserts[oid] ?? 0,
+  }));
+  for (const one of await needsOfDatabases(server, here, databases, isWary)) {
+    const why = await unmet(one, pair, found.folders);
+    if (why !== null) return `the database ${one.name} ${why}`;
+  }
+  return null;
+}
+
+/** Null also while the primary writes the file. */
+function offerIn(base64: string | null): Offer | null {
+  try {
+    return JSON.parse(Buffer.from(base64 ?? '', 'base64').toString()) as Offer;
+  } catch {
+    return null; // What can not be compared is no fault.
+  }
+}
+
+async function unmet({needs}: Needing, pair: Pair, folders: readonly string[]) {
+  if (typeof needs === 'string')
+    return `does not open there: install its locale, and restart PostgreSQL (${needs})`;
+  const {libraries} = pair.primary;
+  // A function whose library is gone on the primary too has no clients.
+  const isUsed = (name: string): boolean =>
+    name.startsWith('/') || libraries.includes(`${basename(name, '.so')}.so`);
+  for (const name of needs.libraries.filter(isUsed)) {
+    if (!(await hasLibrary(name, folders)))
+      return `needs the library ${name}, which is missing there: install its package`;
+  }
+  return sortingFault(pair, needs);
+}

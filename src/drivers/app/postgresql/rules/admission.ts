@@ -1,0 +1,166 @@
+/** What pg_hba.conf lets clients do. The first rule that fits a client decides. */
+
+import {parseAddress, prefixOfMask, sameNetwork} from '../../../../base/common/ip-address.ts';
+import type {IpAddress} from '../../../../base/common/ip-address.ts';
+
+/** A row of `pg_hba_file_rules`, without secrets. */
+export interface Rule {
+  readonly file: string;
+  readonly line: number;
+  readonly type: string;
+  readonly databases: readonly string[];
+  readonly users: readonly string[];
+  /** Null for the socket. It may be a host name, or a word such as `samenet`. */
+  readonly address: string | null;
+  readonly mask: string | null;
+  /** With the options that decide who gets in. */
+  readonly method: string;
+}
+
+interface Network {
+  readonly base: IpAddress;
+  readonly prefix: number;
+}
+
+type Parsed = Rule & {readonly network: Network | null};
+
+interface Client {
+  readonly channel: string;
+  readonly database: string;
+  readonly user: string;
+  readonly from: Parsed;
+}
+
+const channels: Readonly<Record<string, readonly string[]>> = {
+  local: ['local'],
+  host: ['tls', 'plain', 'gss'],
+  hostssl: ['tls'],
+  hostnossl: ['plain', 'gss'],
+  hostgssenc: ['gss'],
+  hostnogssenc: ['tls', 'plain'],
+};
+
+function parsed(rule: Rule): Parsed {
+  const base = parseAddress(rule.address ?? '');
+  if (base === null) return {...rule, network: null};
+  return {
+    ...rule,
+    network: {base, prefix: prefixOfMask(rule.mask ?? '', base.family) ?? bits(rule)},
+  };
+}
+
+/** `prefixOfMask` takes neither a length of 0, nor a mask of IPv6. */
+function bits({mask}: Rule): number {
+  const bytes = parseAddress(mask ?? '')?.bytes ?? [];
+  return bytes.reduce((sum, byte) => sum + byte.toString(2).replaceAll('0', '').length, 0);
+}
+
+const isWithin = (inner: Network, {base, prefix}: Network): boolean =>
+  prefix <= inner.prefix && sameNetwork(base, inner.base, prefix);
+
+const hasDatabase = ({databases}: Rule, name: string): boolean =>
+  databases.includes(name) || (name !== 'replication' && databases.includes('all'));
+
+function fits(rule: Parsed, {channel, database, user, from}: Client): boolean {
+  if (channels[rule.type]?.includes(channel) !== true || !hasDatabase(rule, database)) return false;
+  if (!rule.users.includes(user) && !rule.users.includes('all')) return false;
+  if (rule.network !== null && from.network !== null) return isWithin(from.network, rule.network);
+  return rule.address === 'all' || rule.address === from.address;
+}
+
+function clientsOf(from: Parsed): readonly Client[] {
+  return (channels[from.type] ?? []).flatMap((channel) =>
+    from.databases.flatMap((database) =>
+      from.users.map((user) => ({channel, database, user, from})),
+    ),
+  );
+}
+
+/** What may differ: the lines for the role of the copies, and those for a single node. */
+export interface Insiders {
+  readonly role: string;
+  /** Names and addresses. */
+  readonly hosts: readonly string[];
+}
+
+function isInsider({user, from: {address, network}}: Client, {role, hosts}: Insiders): boolean {
+  if (user === role) return true;
+  if (network === null) return hosts.some((host) => `${address}.`.startsWith(`${host}.`));
+  return network.prefix === network.base.bytes.length * 8 && hosts.includes(network.base.text);
+}
+
+/**
+ * The first rule of the primary whose clients the standby would treat in another way. The standby
+ * may admit more, such as its readers, unless the primary has a rule against them.
+ */
+export function unmatchedRule(
+  primary: readonly Rule[],
+  standby: readonly Rule[],
+  insiders: Insiders,
+): Rule | undefined {
+  const sense = (rule?: Rule): string => JSON.stringify({...rule, file: '', line: 0});
+  const [theirs, own] = [primary.map(parsed), standby.map(parsed)];
+  const first = primary.findIndex((rule, at) => sense(rule) !== sense(standby[at]));
+  if (first === -1) return undefined;
+  for (const client of [...theirs.slice(first), ...own.slice(first)].flatMap(clientsOf)) {
+    if (isInsider(client, insiders)) continue;
+    const [there, here] = [theirs, own].map((rules) => rules.find((one) => fits(one, client)));
+    if (there !== undefined && there.method !== (here?.method ?? 'reject')) return there;
+  }
+  return undefined;
+}
+
+/**
+ * The lines that are missing for a copy which connects from one of these addresses. Without any, it
+ * is on some other machine. What only the server could tell, such as a group, counts as fitting.
+ */
+export function linesForCopies(
+  rules: readonly Rule[],
+  role: string,
+  addresses: readonly string[],
+): readonly string[] {
+  const sources = addresses.flatMap((text) => parseAddress(text) ?? []);
+  const isOpaque = (name: string): boolean => /^[+@/]/.test(name);
+  const reaches = ({network, address}: Parsed): boolean => {
+    if (network === null) return address !== 'localhost' && address !== 'samehost';
+    if (sources.length === 0) return !['127.0.0.1', '::1'].includes(network.base.text);
+    return sources.some((one) => sameNetwork(network.base, one, network.prefix));
+  };
+  const open = rules
+    .filter(({type, method}) => type !== 'local' && method !== 'reject')
+    .filter(({users}) => users.some((one) => one === role || one === 'all' || isOpaque(one)))
+    .map(parsed)
+    .filter(reaches);
+  const [source] = sources;
+  const network = source === undefined ? 'NETWORK' : `${source.text}/${source.bytes.length * 8}`;
+  return ['postgres', 'replication']
+    .filter((name) => !open.some((one) => hasDatabase(one, name) || one.databases.some(isOpaque)))
+    .map((name) => `host ${name} ${role} ${network} scram-sha-256`);
+}
+
+/** The words of each line of pg_hba.conf or pg_ident.conf, without quotes. */
+export function wordsIn(text: string): readonly (readonly string[])[] {
+  return text
+    .replaceAll(/\\\r?\n/g, '')
+    .split('\n')
+    .map((line) => /^(?:"[^"]*"|[^"#])*/.exec(line)![0].replaceAll(/,\s+/g, ','))
+    .map((line) =>
+      [...line.matchAll(/(?:"[^"]*"|[^\s"])+/g)].map(([one]) => one.replaceAll('"', '')),
+    )
+    .filter((words) => words.length > 0);
+}
+
+/** For a server that does not run. Null if the file includes others. Lines are not counted. */
+export function rulesIn(file: string, text: string): readonly Rule[] | null {
+  const lines = wordsIn(text);
+  if (lines.some(([type]) => type!.startsWith('include'))) return null;
+  return lines
+    .filter(([type]) => type !== 'local')
+    .map(([type = '', databases = '', users = '', network = '', ...rest]) => {
+      const [address = '', length = null] = network.split('/');
+      const hasMask = length === null && parseAddress(address) !== null;
+      const [mask = null, method = ''] = hasMask ? rest : [length ?? '', ...rest];
+      const names = {databases: databases.split(','), users: users.split(',')};
+      return {file, line: 0, type, ...names, address, mask, method};
+    });
+}
