@@ -49,6 +49,9 @@ const look = (changes: Partial<Look> = {}): Look => ({
   limits: {},
   isRaised: false,
   login: null,
+  rules: null,
+  inserted: 0,
+  archivesByTime: false,
   ...changes,
 });
 const mark = (epoch: number, changes: Partial<Mark> = {}): Mark => ({

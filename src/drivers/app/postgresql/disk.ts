@@ -31,9 +31,13 @@ export function rests(server: Server): boolean {
  * A standby admits nobody until it is consistent, or while its WAL shows an open transaction with
  * more than 64 subtransactions. Only more WAL or a promotion ends that.
  */
-export async function ownCopy(server: Server, here: Postmaster | null): Promise<Copy> {
+export async function ownCopy(
+  server: Server,
+  here: Postmaster | null,
+  ask = (_: Server, one: Postmaster) => server.look(one),
+): Promise<Copy> {
   if (here === null) return restingCopy(server);
-  const look = await server.look(here).catch(asTrouble);
+  const look = await ask(server, here).catch(asTrouble);
   if (!(look instanceof Trouble)) return look;
   if (look.state !== states.notNow || here.isStopping || !(await seemsStandby(server))) throw look;
   const {isWaiting, receives} = await recoveryOf(here);

@@ -3,13 +3,15 @@
  * primary is its promotion. `rules/` has the decisions, and the files beside this one the calls.
  */
 
+import type {Readiness} from '../../../base/common/readiness.ts';
 import type {DriverHost} from '../../kit/call.ts';
 import {refused, type Untimed} from '../../kit/outcome.ts';
-import {refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
+import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts';
 import {answer} from '../../kit/verdict.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {handBack} from './hand-back.ts';
 import {ownCopy, rests} from './disk.ts';
+import {checkEntry, closureOf, ownLook} from './health.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
@@ -25,7 +27,7 @@ import {readControl} from './files.ts';
 import {findPostmaster, isOutdated, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';
 import {standbyOf, type Look} from './rules/look.ts';
-import {isDamage} from './rules/states.ts';
+import {isDamage, isRefusal, states} from './rules/states.ts';
 
 const parts = {
   instance: {probe: probeInstance, start: startInstance, stop: stopInstance},
@@ -71,8 +73,9 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     },
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured('its instance answers for it');
-      const found = await readiness(serverOf(act)).catch(asTrouble);
-      if (!(found instanceof Trouble)) return found;
+      const server = serverOf(act);
+      const found = await readiness(server).catch(asTrouble);
+      if (!(found instanceof Trouble)) return withRefusal(server, found);
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
     async start(act) {
@@ -106,6 +109,14 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   };
 }
 
+/** The kept connections would still serve a takeover, but not the next start of the server. */
+function withRefusal({memory, leader, context}: Server, found: Readiness): Readiness {
+  const isWorse = found.word === 'not-ready' || found.word === 'behind';
+  if (memory.refusal === null || leader === null || isWorse) return found;
+  const warns = context.isForMove !== true && {isMendedByMove: true as const};
+  return {...found, ...notReady(memory.refusal), ...warns};
+}
+
 async function change(server: Server, work: (server: Server) => Promise<string>): Promise<Untimed> {
   const {memory} = server;
 
@@ -115,6 +126,7 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
     .catch(asTrouble)
     .finally(() => {
       memory.actions -= 1;
+      memory.isUseless = false;
       memory.interrupt();
     });
   if (!(end instanceof Trouble)) return {kind: 'done', detail: end};
@@ -131,22 +143,33 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
 
 /** A server that says nothing for so long hangs. A shorter silence may come from load. */
 const silentMsMax = 20_000;
+const stuckText = 'its recovery makes no progress';
 
 const broken = (detail: string): ProbeOutcome => ({
   ...answer('unknown', detail, 'degraded'),
   broken: true,
 });
 
+const impaired = (detail: string): ProbeOutcome => ({
+  ...answer('up', detail, 'degraded'),
+  impaired: true,
+});
+
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
   const {run} = server.memory;
   const seen = await probe(server).catch(asTrouble);
-  // A refusal is an answer, as during the recovery from a crash. A restart would not help.
+  // An error is an answer, and a restart would not help. The system below the server may hang.
   const isSilent =
     seen instanceof Trouble &&
     (seen.state === null || isDamage(seen.state)) &&
     seen.code !== 'not-run';
   run.silentSinceMs = isSilent ? (run.silentSinceMs ?? performance.now()) : null;
-  if (!(seen instanceof Trouble)) return seen;
+  if (!(seen instanceof Trouble)) {
+    const {refusal: why} = server.memory;
+    return why === null || seen.state !== 'up' ? seen : {...seen, ...impaired(why)};
+  }
+  if (isRefusal(seen.state)) return impaired(seen.message);
+  if (seen.state === states.notNow && closureOf(server) === 'stuck') return broken(stuckText);
   const hangs = performance.now() - (run.silentSinceMs ?? Infinity) >= silentMsMax;
   return hangs ? broken(seen.message) : answer('unknown', seen.message, seen.code);
 }
@@ -155,6 +178,7 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
+  if (here === null) memory.refusal = memory.entry = null;
   if (here === null && rests(server)) return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
@@ -164,7 +188,9 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   // Clients wait, and the promotion that comes next asks the server itself.
   const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
-  const own = await ownCopy(server, here);
+  const own = await ownCopy(server, here, ownLook);
+  if (isOpen(own)) await checkEntry(server, here, own);
+  else if (closureOf(server) === 'stuck') return broken(stuckText);
   const pending = {
     ...(isOpen(own) && pendingRestart(here, own)),
     ...(run.warning && {warning: run.warning}),

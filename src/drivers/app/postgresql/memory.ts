@@ -6,6 +6,8 @@ import type {Backlog} from './rules/archive.ts';
 import type {Course} from './rules/settings.ts';
 import type {Copy, Mending} from './rules/following.ts';
 import type {Needing} from './rules/offer.ts';
+import type {Closed, Flow} from './rules/health.ts';
+import type {Look} from './rules/look.ts';
 import type {Place} from './session.ts';
 import {Sessions} from './sessions.ts';
 
@@ -31,6 +33,12 @@ export class Memory {
   /** What the last check beside a primary has found that clients would miss here. */
   warning: Readiness | null = null;
   databases: readonly Needing[] = [];
+  /** Why a new login of ha fails, and what to do. */
+  refusal: string | null = null;
+  /** When the postmaster is asked next, and under which rules a login was last tried. */
+  entry: {readonly dueMs: number; readonly rules: Look['rules']} | null = null;
+  /** True if the last probe has found that the primary can not commit. A clean stop would hang. */
+  isUseless = false;
   /** What holds only until the next start or stop. */
   run: Run = {};
   #leader: string | null = null;
@@ -67,6 +75,8 @@ export class Memory {
 }
 
 interface Run {
+  look?: {readonly sinceMs: number; readonly seen: Promise<Look>} | null;
+  closed?: Closed | null;
   silentSinceMs?: number | null;
   waitsSince?: string | null;
   /** See upkeep.ts. */
@@ -85,6 +95,10 @@ interface Run {
   hasAskedToMove?: boolean;
   /** See offer.ts. `dueMs` is infinite while one runs. */
   review?: {dueMs: number; fault: string | null; published: string};
+  /** See flush.ts. */
+  flow?: Flow;
+  trial?: Promise<void> | null;
+  trialFault?: string | null;
   /** See rules/waiting.ts. */
   shown?: Quorum;
   told?: Quorum;

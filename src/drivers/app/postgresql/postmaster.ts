@@ -9,6 +9,8 @@ export interface Postmaster {
   readonly pid: number;
   readonly port: number;
   readonly socket: string;
+  /** One on which it listens. Null if it has only its socket. */
+  readonly address: string | null;
   /** False if it runs without the settings of ha. */
   readonly isOurs: boolean;
   readonly isStopping: boolean;
@@ -24,7 +26,7 @@ const quickStopMs = 7_000;
 /** Null if none runs. After a power cut the pid in the file may be that of another process. */
 export async function findPostmaster(server: Server): Promise<Postmaster | null> {
   const lines = (await dataFile(server, 'postmaster.pid'))?.split('\n') ?? [];
-  const [first = '', data, , port, socket = ''] = lines;
+  const [first = '', data, , port, socket = '', listens = '', , status = ''] = lines;
   if (!/^[1-9]\d{0,9}$/.test(first)) return null;
   const pid = Number(first);
   if (!(await lives(pid))) return null;
@@ -33,7 +35,9 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const named = words.includes('-D') ? (words[words.indexOf('-D') + 1] ?? '') : '';
   if (named.startsWith('/') && named.replace(/\/+$/, '') !== data) return null;
   const isOurs = words.includes(`config_file=${settingsFile(server)}`);
-  return {pid, port: Number(port), socket, isOurs, isStopping: lines[7]?.trim() === 'stopping'};
+  const address = (listens === '*' ? 'localhost' : listens) || null;
+  const isStopping = status.startsWith('stopping');
+  return {pid, port: Number(port), socket, address, isStopping, isOurs};
 }
 
 async function lives(pid: number): Promise<boolean> {
@@ -96,7 +100,7 @@ async function end(server: Server, pid: number): Promise<void> {
     ['KILL', quickStopMs],
   ] as const;
   const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
-  for (const [signal, withinMs] of steps) {
+  for (const [signal, withinMs] of steps.slice(server.memory.isUseless ? 1 : 0)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // It may have ended just now. Only its absence counts.

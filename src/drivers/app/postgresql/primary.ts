@@ -8,6 +8,7 @@ import {isAcross} from '../../../config/times/sites.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {answer} from '../../kit/verdict.ts';
 import {
+  dataFile,
   fullDisk,
   hasFile,
   isNewcomer,
@@ -17,12 +18,15 @@ import {
   writeSettings,
 } from './files.ts';
 import {reviewApart} from './offer.ts';
+import {stallIn, tryFlush} from './flush.ts';
+import {closureOf, ownLook} from './health.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {keepRole} from './replication.ts';
 import {standbyOf, streamsTo, type Look} from './rules/look.ts';
-import {markFile, markText, newcomer, type Mark} from './rules/mark.ts';
+import {markFile, markText, newcomer, readMark, type Mark} from './rules/mark.ts';
 import {awaitedIn, namesOf} from './rules/settings.ts';
-import {isCovered, nobody, overridden, stepToward, toAwait} from './rules/waiting.ts';
+import {isRefusal, states} from './rules/states.ts';
+import {isCovered, nobody, overridden, stepToward, toAwait, type Steered} from './rules/waiting.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {keepPrimary} from './upkeep.ts';
@@ -34,7 +38,7 @@ const checkpointMs = 3_600_000;
 const standby = answer('down', 'this copy is a standby');
 
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
-  const {memory, context, node} = server;
+  const {memory} = server;
   const {run} = memory;
   const leading = server.apart(server.restMs);
   const here = await findPostmaster(server);
@@ -42,21 +46,21 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
   const isMarked = await hasFile(server, markFile);
   if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
-  const own = await server.look(here).catch(asTrouble);
+  const own = await ownLook(server, here).catch(asTrouble);
+  memory.isUseless = false;
   if (own instanceof Trouble || !own.writes) {
     if (await seemsStandby(server)) return standby;
-    if (own instanceof Trouble) throw own;
+    if (own instanceof Trouble) return unseen(leading, here, own);
     return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
   }
-  const isOwner = [context.roles?.primary, context.roles?.promoting].some((one) => one === node);
   if (!here.isOurs || own.mark === null) {
     // Nothing says that its commits wait.
     await changeMark(server, own, {isAlone: true});
     return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
   }
   const full = await fullDisk(server, own.segmentBytes);
-  if (!isOwner || memory.actions > 0 || run.isLeading === true)
-    return answer('up', 'this copy writes');
+  if (!mayLead(server)) return answer('up', 'this copy writes');
+  const stall = stallIn(server, own);
   const hasHeir = (): boolean => (run.told?.acks ?? 0) > 0;
   if (full !== null && hasHeir() && run.hasAskedToMove !== true) {
     // The standbys lose their connection if it crashes now. They must not count as behind for that.
@@ -64,15 +68,62 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
     if (overridden(own, awaitedIn(readSettings(server))) === null) return unfit(full);
   }
   run.hasAskedToMove = full !== null;
-  run.isLeading = true;
-  const found = await lead(leading, here, own)
-    .catch(asTrouble)
-    .finally(() => (run.isLeading = false));
+  if (stall?.hasFailed === true) return useless(server, stall.why);
+  const found = await alone(server, () => lead(leading, here, own));
   const word = {quorum: run.told ?? nobody};
+  await tryFlush(leading, here, own);
   if (full !== null && hasHeir()) return {...unfit(full), ...word};
   if (found instanceof Trouble)
     return {...answer('up', found.message, found.code), ...word, impaired: true};
-  return {...answer('up', full ?? found), ...word, ...(full !== null && {impaired: true})};
+  const fault = full ?? stall?.why;
+  return {...answer('up', fault ?? found), ...word, ...(fault !== undefined && {impaired: true})};
+}
+
+function mayLead({context: {roles}, node, memory}: Server): boolean {
+  const isOwner = roles?.primary === node || roles?.promoting === node;
+  return isOwner && memory.actions === 0 && memory.run.isLeading !== true;
+}
+
+function alone<Value>(
+  {memory: {run}}: Server,
+  work: () => Promise<Value>,
+): Promise<Value | Trouble> {
+  run.isLeading = true;
+  // The next probe must not go by a look from before these changes.
+  return work()
+    .catch(asTrouble)
+    .finally(() => Object.assign(run, {isLeading: false, look: null}));
+}
+
+/** The service moves if a standby can take it. Otherwise it stays, with an alarm. */
+function useless({memory}: Server, why: string): ProbeOutcome {
+  memory.isUseless = true;
+  return unfit(why);
+}
+
+/** For a primary that does not answer the look. The instance judges a silence. */
+async function unseen(server: Server, here: Postmaster, trouble: Trouble): Promise<ProbeOutcome> {
+  if (trouble.state === states.notNow && closureOf(server) === 'long')
+    return useless(server, trouble.message);
+  if (!isRefusal(trouble.state) || (await hasFile(server, 'standby.signal'))) throw trouble;
+  const writes = answer('up', 'this copy writes, but does not admit ha', 'degraded');
+  if (!here.isOurs || !mayLead(server)) return writes;
+  await alone(server, async () => steer(server, here, await guessed(server)));
+  const {told} = server.memory.run;
+  return {...writes, ...(told && {quorum: told})};
+}
+
+/** By this, commits stop waiting for a standby that is gone. They wait for no new one. */
+async function guessed(server: Server): Promise<Steered> {
+  const awaited = awaitedIn(readSettings(server));
+  const living = awaited.copies.filter((node) => server.context.roles?.living.includes(node));
+  const standbys = living.map(async (node) => {
+    const look = await server.look(node).catch(asTrouble);
+    const streams = look instanceof Trouble ? look.code !== 'unreachable' : look.receives;
+    return {node, streams, isAwaited: true, position: 0};
+  });
+  const found = {standbys: await Promise.all(standbys), position: 0, commitLevel: 'on'};
+  return {...found, names: namesOf(awaited), mark: readMark(await dataFile(server, markFile))};
 }
 
 const unfit = (detail: string): ProbeOutcome => ({
@@ -80,8 +131,13 @@ const unfit = (detail: string): ProbeOutcome => ({
   unfit: true,
 });
 
-async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
-  const {others, context} = server;
+/** Takes one step towards the standbys that commits should wait for. */
+async function steer(
+  server: Server,
+  here: Postmaster,
+  first: Steered,
+): Promise<Record<'awaited' | 'wanted', Quorum>> {
+  const {context} = server;
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
   const wanted = wantedBy(server, first, before);
@@ -93,6 +149,13 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   // The mark is on disk BEFORE a commit is confirmed that no other copy has.
   if (awaited.acks === 0 || !isHeeded) await changeMark(server, first, {isAlone: true});
   if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
+  return {awaited, wanted};
+}
+
+async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
+  const {others, context} = server;
+  const {run} = server.memory;
+  const {awaited, wanted} = await steer(server, here, first);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   let own = first;
@@ -120,7 +183,7 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   return acks === 0 ? 'this copy writes alone' : `each commit goes to ${some}${copies.join(', ')}`;
 }
 
-function wantedBy(server: Server, own: Look, awaited: Quorum): Quorum {
+function wantedBy(server: Server, own: Steered, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
   // peer 0.3: it takes over only if each standby has each commit.
   const isMixed = roles?.isMixed === true;
@@ -184,7 +247,7 @@ function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
   );
 }
 
-async function changeMark(server: Server, {mark}: Look, change: Partial<Mark>): Promise<void> {
+async function changeMark(server: Server, {mark}: Steered, change: Partial<Mark>): Promise<void> {
   const next = {...(mark ?? newcomer), ...change};
   if (mark === null || markText(next) !== markText(mark)) await writeMark(server, next);
 }

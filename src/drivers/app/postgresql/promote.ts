@@ -132,7 +132,7 @@ export async function demote(server: Server): Promise<string> {
   if (await isStandby(server, here)) return 'PostgreSQL is a standby';
   // Clients still work during this checkpoint, and the one of the stop has little left to write.
   const withinMs = Math.min(checkpointMs, server.restMs / 8);
-  await server.sql(here, ['checkpoint'], {withinMs}).catch(asTrouble);
+  if (!server.memory.isUseless) await server.sql(here, ['checkpoint'], {withinMs}).catch(asTrouble);
   return stopInstance(server);
 }
 

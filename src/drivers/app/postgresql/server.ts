@@ -18,9 +18,9 @@ import {codeOf, sentence} from '../../kit/outcome.ts';
 import type {Memory} from './memory.ts';
 import {lookCommand, readLook, type Look} from './rules/look.ts';
 import type {Site} from './rules/settings.ts';
-import {states} from './rules/states.ts';
-import {stateOf, type Kind, type Place} from './session.ts';
-import {Sessions} from './sessions.ts';
+import {isRefusal, remedyFor, states} from './rules/states.ts';
+import {stateOf, type Place} from './session.ts';
+import {Sessions, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Act} from '../../kit/act.ts';
@@ -62,9 +62,7 @@ interface How extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> 
   readonly withinMs?: number;
 }
 
-interface Asking extends Omit<How, 'input'> {
-  readonly kind?: Kind;
-}
+type Asking = Omit<How, 'input'> & Partial<Pick<Question, 'kind' | 'isFresh' | 'isLong'>>;
 
 /** A server that needs longer counts as silent. */
 export const answerMs = 4_000;
@@ -154,7 +152,7 @@ export class Server implements Site {
    * a reload only after a moment.
    */
   async sql(target: Target, commands: readonly string[], how: Asking = {}): Promise<string> {
-    const {withinMs = answerMs, hidden = [], kind} = how;
+    const {withinMs = answerMs, hidden = [], kind, isFresh, isLong = withinMs > answerMs} = how;
     const hide = (text: string): string =>
       printable(
         hidden.reduce((rest, one) => rest.replaceAll(one, '***'), text.replaceAll(/\s+/g, ' ')),
@@ -163,26 +161,40 @@ export class Server implements Site {
     if (how.action !== undefined) for (const one of commands) this.context.log(`sql: ${hide(one)}`);
     const deadline = this.context.deadline.atMost(withinMs);
     const where = `PostgreSQL${typeof target === 'string' ? ` on ${target}` : ''}`;
+    const troubleOf = (error: Error): Trouble => {
+      const state = stateOf(error);
+      const isMendable = typeof target !== 'string' && isRefusal(state);
+      const remedy = isMendable ? `; ${remedyFor(state!, this.resource.user)}` : '';
+      const text = `${where}${isMendable ? ' does not admit ha' : ''}: ${hide(error.message)}`;
+      return new Trouble(codeFor(error), text + remedy, state);
+    };
     const end = new AbortController();
     this.heedCancel();
-    const asked = this.#sessionsTo(target)
-      .ask(commands, end.signal, kind)
-      .catch(
-        (error: Error) =>
-          new Trouble(codeFor(error), hide(`${where}: ${error.message}`), stateOf(error)),
-      );
+    const question = {commands, signal: end.signal, isLong, kind, isFresh};
+    const asked = this.#sessionsTo(target).ask(question).catch(troubleOf);
     const answer = await deadline.race(asked, null, this.context.signal);
     if (typeof answer === 'string') return answer;
     if (answer !== null) throw answer;
     end.abort();
     this.heedCancel();
-    throw new Trouble(
-      'timed-out',
-      `${where} does not answer within ${formatDuration(Math.round(deadline.limitMs))}`,
-    );
+    const limit = formatDuration(Math.round(deadline.limitMs));
+    throw new Trouble('timed-out', `${where} does not answer within ${limit}`);
   }
 
+  /** If the socket refuses ha, it looks at its own server as the other nodes do. */
   async look(target: Target): Promise<Look> {
+    const seen = await this.#lookAt(target).catch(asTrouble);
+    if (!(seen instanceof Trouble)) return seen;
+    if (typeof target === 'string' || !isRefusal(seen.state)) throw seen;
+    this.memory.refusal = seen.message;
+    return this.#lookAt(this.node).catch(() => Promise.reject(seen));
+  }
+
+  hangUp(target: Target): void {
+    this.#sessionsTo(target).drop();
+  }
+
+  async #lookAt(target: Target): Promise<Look> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
     const facts = await this.sql(target, [lookCommand(role)]);
     // Only the replication protocol tells the timeline that a standby replays.

@@ -114,7 +114,8 @@ export class Session {
       return this;
     } catch (error) {
       this.#socket.destroy();
-      throw error;
+      // A database that allows no connections has a state that many commands have too.
+      throw stateOf(error) === '55000' ? refusal('3D000', (error as Error).message) : error;
     }
   }
 
@@ -157,7 +158,7 @@ function noPassword(): never {
   throw refusal(states.wrongPassword, 'it asks for a password');
 }
 
-export async function reach(
+async function reach(
   {host, port}: {readonly host: string; readonly port: number},
   signal: AbortSignal,
 ): Promise<Socket> {
@@ -171,4 +172,23 @@ export async function reach(
     socket.destroy();
     throw error instanceof AggregateError ? error.errors[0] : error;
   }
+}
+
+/**
+ * Connects, and hangs up without a word. A postmaster that works starts a process, which ends at
+ * once and logs nothing. It speaks first only if it can start none.
+ */
+export async function knock(
+  place: {readonly host: string; readonly port: number},
+  signal: AbortSignal,
+): Promise<'taken' | 'refused' | 'silent'> {
+  const socket = await reach(place, signal).catch(() => null);
+  if (socket === null) return 'silent';
+  const heard = new Promise<'taken' | 'refused'>((resolve) => {
+    socket.once('data', () => resolve('refused')).once('end', () => resolve('taken'));
+  });
+  socket.end();
+  return Deadline.in(reachMs)
+    .race(heard, 'silent', signal)
+    .finally(() => socket.destroy());
 }

@@ -1,11 +1,24 @@
 /**
- * The connections that are kept to one server. A question takes one that is free, or opens another,
- * so a long checkpoint delays no probe. A free one has no transaction and holds no snapshot.
+ * The connections that are kept to one server. Short questions take turns. A long one, such as a
+ * checkpoint, holds up no other. A free connection has no transaction and holds no snapshot.
  */
 
+import {Deadline} from '../../../base/os/deadline.ts';
 import {endsSession, states} from './rules/states.ts';
 import {Session, stateOf, type Kind, type Place} from './session.ts';
 
+export interface Question {
+  readonly commands: readonly string[];
+  readonly signal: AbortSignal;
+  readonly isLong: boolean;
+  /** Absent if any connection will do. */
+  readonly kind?: Kind | undefined;
+  /** Set if it must log in anew. */
+  readonly isFresh?: true | undefined;
+}
+
+/** A question waits so long for its turn, before it takes another connection. */
+const turnMs = 1_000;
 /** One for the probes, and one for what runs beside them. */
 const freeMax = 2;
 /** A kept connection hides that a login fails. One to another node costs no program. */
@@ -16,14 +29,24 @@ export class Sessions {
   #free: Session[] = [];
   readonly #old = new WeakSet<Session>();
   #isClosed = false;
+  #last: Promise<unknown> = Promise.resolve();
 
   constructor(place: Place) {
     this.#place = place;
   }
 
   /** Runs the commands in one session, each in its own transaction, until one fails. */
-  async ask(commands: readonly string[], signal: AbortSignal, kind?: Kind): Promise<string> {
-    const kept = this.#take(kind);
+  ask(question: Question): Promise<string> {
+    const turn = Deadline.in(turnMs).race(this.#last, null, question.signal);
+    const answer = turn.then(() => this.#askNow(question));
+    if (!question.isLong) this.#last = answer.catch(() => null); // Its caller gets the error.
+    return answer;
+  }
+
+  async #askNow(question: Question): Promise<string> {
+    const {commands, signal, kind, isFresh} = question;
+    signal.throwIfAborted();
+    const kept = isFresh ? undefined : this.#take(kind);
     const session = kept ?? (await this.#open(signal, kind));
     const answers: string[] = [];
     // The next question must not inherit a setting or a transaction.
@@ -33,10 +56,10 @@ export class Sessions {
     } catch (error) {
       if (!endsSession(stateOf(error))) throw error;
       session.close();
-      this.#drop();
+      this.drop();
       // The server may have been restarted since the last question.
       if (kept === undefined || answers.length > 0 || signal.aborted) throw error;
-      return await this.ask(commands, signal, kind);
+      return await this.#askNow(question);
     } finally {
       if (isSpoilt) session.close();
       this.#keep(session);
@@ -52,10 +75,11 @@ export class Sessions {
 
   close(): void {
     this.#isClosed = true;
-    this.#drop();
+    this.drop();
   }
 
-  #drop(): void {
+  /** Ends the free connections. */
+  drop(): void {
     for (const one of this.#free) one.close();
   }
 

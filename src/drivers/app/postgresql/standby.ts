@@ -9,6 +9,7 @@ import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {ownCopy, rests} from './disk.ts';
 import {fullDisk, passPassword, readSettings, removeMark, writeSettings} from './files.ts';
+import {ownLook} from './health.ts';
 import {checkedSettings} from './loading.ts';
 import {shortfall} from './offer.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
@@ -152,7 +153,7 @@ async function unfitness(server: Server, own: Copy): Promise<Readiness | null> {
 async function besidePrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.leader!;
   await server.memory.run.following;
-  const own = await ownCopy(server, here);
+  const own = await ownCopy(server, here, ownLook);
   const primary = await askLeader(server).catch(asTrouble);
   if (primary instanceof Trouble) {
     // If this copy misses commits by that, the primary says so.

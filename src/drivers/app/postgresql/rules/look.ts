@@ -48,6 +48,16 @@ export interface Look extends Identity {
   readonly isRaised: boolean;
   /** A checksum of the stored password of the replication user. Only a superuser sees it. */
   readonly login: string | null;
+  /** When the rules for logins were loaded and changed, in seconds. Only a superuser sees it. */
+  readonly rules: {
+    readonly loaded: number;
+    readonly changed: number;
+    readonly mayLogIn: boolean;
+  } | null;
+  /** Of a primary: the end of the WAL in its memory. */
+  readonly inserted: number;
+  /** True if any change makes it archive a file of WAL soon. */
+  readonly archivesByTime: boolean;
 }
 
 export interface Standby {
@@ -67,7 +77,16 @@ const fileText = (path: string): string =>
 export function lookCommand(role: string | null): string {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
     where rolname = '${role}' and rolcanlogin and rolreplication)`;
+  const rules = `jsonb_build_object('loaded', extract(epoch from pg_conf_load_time()),
+    'changed', (select extract(epoch from max(change)) from unnest('{hba_file,ident_file}'::text[])
+      name, pg_stat_file(current_setting(name), true)),
+    'mayLogIn', (select rolcanlogin and datallowconn from pg_roles, pg_database
+      where rolname = session_user and datname = current_database()))`;
   const facts = `select jsonb_build_object(
+    'rules', ${role === null ? 'null' : rules},
+    'inserted', case when reads then 0 else pg_current_wal_insert_lsn() - '0/0' end,
+    'archivesByTime', current_setting('archive_mode') <> 'off'
+      and current_setting('archive_timeout') <> '0',
     'major', current_setting('server_version_num')::int / 10000,
     'writes', not reads,
     'applied', case when reads then pg_last_wal_replay_lsn() else redo_lsn end - '0/0',
@@ -146,7 +165,7 @@ export function positionOf(lsn: string): number {
   return hex(high) * 2 ** 32 + hex(low);
 }
 
-export function standbyOf({standbys}: Look, node: string): Standby | undefined {
+export function standbyOf({standbys}: Pick<Look, 'standbys'>, node: string): Standby | undefined {
   return standbys.find((one) => one.node === node);
 }
 

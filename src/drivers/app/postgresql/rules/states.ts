@@ -18,3 +18,16 @@ export function endsSession(state: string | null): boolean {
 export function isDamage(state: string): boolean {
   return /^(?:58|XX)/.test(state);
 }
+
+/** True if a server that runs does not let ha in. `3D000`: the database is missing. */
+export function isRefusal(state: string | null): boolean {
+  const {notUnderstood, notAdmitted, wrongPassword, tooMany} = states;
+  return [notUnderstood, notAdmitted, wrongPassword, tooMany, '3D000'].includes(state ?? '');
+}
+
+/** What lets ha in again on the socket. */
+export function remedyFor(state: string, user: string): string {
+  if (state === states.tooMany) return 'raise max_connections and max_wal_senders';
+  if (!/^(?:08|28)/.test(state)) return 'ha needs the database postgres';
+  return `let ${user} log in by "local all ${user} peer" at the top of pg_hba.conf, and reload`;
+}

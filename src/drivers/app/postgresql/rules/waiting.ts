@@ -10,6 +10,9 @@ import {namesOf} from './settings.ts';
 
 export const nobody = allOf([]);
 
+/** What must be known of a primary to decide for whom it waits. */
+export type Steered = Pick<Look, 'standbys' | 'position' | 'names' | 'commitLevel' | 'mark'>;
+
 export interface Company {
   /** Those for which a commit may wait. */
   readonly others: readonly NodeName[];
@@ -27,7 +30,7 @@ export interface Company {
 const lagBytesMax = 16 * 2 ** 20;
 
 /** All but one confirm. So the loss of one delays nothing, and any two together have all. */
-export function toAwait(primary: Look, company: Company): Quorum {
+export function toAwait(primary: Steered, company: Company): Quorum {
   const {others, awaited, living, out, earlier, needsAll} = company;
   const streaming = others.filter((node) => {
     const one = standbyOf(primary, node);
@@ -72,7 +75,7 @@ function common(one: Quorum, other: Quorum): Quorum {
 }
 
 /** Names a setting with which commits do not wait as ha has ordered. Null if there is none. */
-export function overridden(primary: Look, awaited: Quorum): string | null {
+export function overridden(primary: Steered, awaited: Quorum): string | null {
   if (primary.names !== namesOf(awaited)) return 'synchronous_standby_names';
   return ['on', 'remote_apply'].includes(primary.commitLevel) ? null : 'synchronous_commit';
 }

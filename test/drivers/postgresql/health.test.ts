@@ -1,0 +1,43 @@
+import {expect, test} from 'vitest';
+import {closedFor, hasNewRules, stallOf} from '../../../src/drivers/app/postgresql/rules/health.ts';
+import {trialFor} from '../../../src/drivers/app/postgresql/rules/health.ts';
+import type {Look} from '../../../src/drivers/app/postgresql/rules/look.ts';
+
+test.each([
+  ['clients commit', 5_000, 5_000, false, 1_000, null],
+  ['it is idle', 5_000, 5_000, false, 15_000, 'commit'],
+  ['it is idle, and archives by time', 5_000, 5_000, true, 15_000, 'write'],
+  ['a new file of WAL has only its header', 2 ** 24, 2 ** 24 + 40, true, 15_000, 'write'],
+  ['WAL waits to be flushed', 5_000, 5_032, true, 2_000, 'commit'],
+])('the trial when %s', (_, position, inserted, archivesByTime, nowMs, wanted) => {
+  const own = {position, inserted, archivesByTime} as Look;
+  expect(trialFor(own, {position, sinceMs: 0, probes: 2}, nowMs)).toBe(wanted);
+});
+
+test.each([
+  [9_000, 9, null],
+  [10_000, 3, 'slow'],
+  [30_000, 3, 'stalled'],
+  [600_000, 2, null],
+])('a trial of %i ms that %i probes have seen is %s', (nowMs, probes, wanted) => {
+  expect(stallOf({position: 1, sinceMs: 0, probes}, nowMs)).toBe(wanted);
+});
+
+test.each([
+  [29_000, 0, 'brief'],
+  [30_000, 0, 'long'],
+  [3_600_000, 3_590_000, 'long'],
+  [60_000, 0, 'stuck'],
+])('after %i ms a recovery that has last worked at %i is %s', (nowMs, workedMs, wanted) => {
+  expect(closedFor({sinceMs: 0, work: '', workedMs}, nowMs)).toBe(wanted);
+});
+
+test.each([
+  ['a reload of other files', {loaded: 200}, false],
+  ['an edit without a reload', {changed: 150}, false],
+  ['an edit in the second of the last reload', {changed: 100, loaded: 200}, true],
+  ['a role that may not log in', {mayLogIn: false}, true],
+])('a login is tried after %s', (_, change, wanted) => {
+  const former = {loaded: 100.5, changed: 50, mayLogIn: true};
+  expect(hasNewRules(former, {...former, ...change})).toBe(wanted);
+});

@@ -1,0 +1,220 @@
+/** What the probes make of real servers that refuse, hang or recover, and what they cost. */
+
+import {execFileSync} from 'node:child_process';
+import {subscribe, unsubscribe} from 'node:diagnostics_channel';
+import {readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {expect, onTestFinished, test, vi} from 'vitest';
+import {overseeRuns} from '../../../src/base/host/run.ts';
+import {Server} from '../../../src/drivers/app/postgresql/server.ts';
+import {asOwner, canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
+
+const real = test.skipIf(!canRun);
+const patient = {timeout: 400_000};
+
+/** `skip` moves the clock of the drivers. */
+async function pair(settings = '') {
+  const world = await World.of(2);
+  for (const node of world.nodes) await node.configure(settings);
+  await world.begin();
+  const now = performance.now.bind(performance);
+  let skippedMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+  onTestFinished(() => clock.mockRestore());
+  const [one, two] = world.nodes as [Node, Node];
+  return {world, one, two, skip: (ms: number) => void (skippedMs += ms)};
+}
+
+async function round(node: Node) {
+  const [instance, primary] = await Promise.all([node.probe('instance'), node.probe('primary')]);
+  return {instance, primary};
+}
+
+const isFailure = (seen: {broken?: true; unfit?: true; state: string}): boolean =>
+  seen.broken === true || seen.unfit === true || seen.state === 'down';
+
+const postmasterOf = ({data}: Node): number =>
+  Number.parseInt(readFileSync(`${data}/postmaster.pid`, 'utf8'), 10);
+
+function childOf(node: Node, title: string): number {
+  const words = ['-P', `${postmasterOf(node)}`, '-f', title];
+  return Number.parseInt(execFileSync('pgrep', words, {encoding: 'utf8'}), 10);
+}
+
+function suspend(pid: number): () => void {
+  expect(pid).toBeGreaterThan(1);
+  process.kill(pid, 'SIGSTOP');
+  let isOver = false;
+  const resume = (): void => {
+    if (!isOver) process.kill(pid, 'SIGCONT');
+    isOver = true;
+  };
+  onTestFinished(resume);
+  return resume;
+}
+
+function admit(node: Node, ...lines: readonly string[]): void {
+  writeFileSync(`${node.root}/pg_hba.conf`, `${lines.join('\n')}\n`);
+  process.kill(postmasterOf(node), 'SIGHUP');
+}
+const peer = 'local all all peer';
+const copies = 'host postgres,replication ha_replica 127.0.0.0/8 scram-sha-256';
+
+real('an idle pair starts no program, and takes no sender', patient, async () => {
+  const {world, one, two, skip} = await pair();
+  const rounds = async (count: number): Promise<void> => {
+    for (let at = 0; at < count; at += 1) {
+      skip(6_000);
+      const [first] = await Promise.all([round(one), round(two), two.ready()]);
+      expect(first.primary, first.primary.detail).toMatchObject({state: 'up'});
+    }
+  };
+  await rounds(3);
+  const position = (): Promise<string> => one.sql('select pg_current_wal_flush_lsn()');
+  const before = await position();
+  const programs: unknown[] = [];
+  const note = (): void => void programs.push('a child of Node');
+  subscribe('child_process', note);
+  await overseeRuns(
+    (options, run) => (programs.push(options.argv), run(options)),
+    () => rounds(25),
+  ).finally(() => unsubscribe('child_process', note));
+  expect(programs).toEqual([]);
+  expect(await position(), 'the trials commit').not.toBe(before);
+  expect(await one.sql('select application_name from pg_stat_replication')).toBe('node2');
+
+  await world.settle([two]);
+  skip(1_000);
+  const look = vi.spyOn(Server.prototype, 'look');
+  onTestFinished(() => look.mockRestore());
+  await round(one);
+  expect(look.mock.contexts.filter((server) => (server as Server).node === one.name)).toHaveLength(
+    1,
+  );
+});
+
+real('the probes add nothing to the archive of an idle database', patient, async () => {
+  const archive = "archive_mode = on\narchive_command = true\narchive_timeout = '1h'";
+  const {one, skip} = await pair(`${archive}\nautovacuum = off`);
+  const next = (): Promise<string> => one.sql('select pg_snapshot_xmax(pg_current_snapshot())');
+  await eventually(async () => {
+    const before = await next();
+    for (let at = 0; at < 6; at += 1) {
+      skip(16_000);
+      await round(one);
+    }
+    expect(await next()).toBe(before);
+  });
+});
+
+real('a refusal is an alarm, and commits go on without a lost standby', patient, async () => {
+  const {world, one, two, skip} = await pair();
+  await round(one);
+  for (const node of [one, two]) admit(node, 'local all all scram-sha-256', copies);
+  await eventually(async () => {
+    expect(await one.probe('instance')).toMatchObject({state: 'up', impaired: true});
+    await two.probe('instance');
+    const found = await two.ready();
+    expect([found.word, found.bars]).toEqual(['not-ready', undefined]);
+    expect(found.detail).toContain('local all postgres peer');
+  });
+  for (const node of [one, two]) admit(node, peer, copies);
+  await world.settle([two]);
+  await eventually(async () => expect((await one.probe('instance')).impaired).toBeUndefined());
+
+  // Now no connection is left, and none is admitted.
+  admit(one, 'local all all reject');
+  await asOwner('sh', '-c', `pgrep -P ${postmasterOf(one)} -f 'postgres .*idle' | xargs kill`);
+  for (let at = 0; at < 4; at += 1) {
+    skip(20_000);
+    const {instance, primary} = await round(one);
+    expect([instance, primary].filter(isFailure)).toEqual([]);
+  }
+  expect(await one.probe('instance')).toMatchObject({state: 'up', impaired: true});
+  expect(world.record?.copies).toEqual([two.name]);
+  await two.crash();
+  world.out = [two];
+  await eventually(async () => {
+    await one.probe('primary');
+    expect(readFileSync(`${one.root}/run/ha-postgresql/25432/postgresql.conf`, 'utf8')).toContain(
+      "synchronous_standby_names = ''",
+    );
+  });
+  expect(world.record?.acks).toBe(0);
+  admit(one, peer, copies);
+  await eventually(async () => expect(await one.sql('select 1')).toBe('1'));
+  await one.sql('insert into t values (1)');
+});
+
+real('a node that admits only TLS is asked with TLS', patient, async () => {
+  const {world, one, two} = await pair();
+  const [key, certificate] = ['key', 'crt'].map((ending) => `${one.data}/server.${ending}`);
+  const made = ['-x509', '-nodes', '-subj', '/CN=db', '-keyout', key!, '-out', certificate!];
+  await asOwner('openssl', 'req', ...made);
+  await one.configure('ssl = on');
+  admit(one, peer, copies.replace('host', 'hostssl'));
+  await two.crash();
+  await two.must('start', 'instance');
+  await world.settle([two]);
+  const asked = `select bool_and(ssl) from pg_stat_ssl join pg_stat_activity using (pid)
+    where application_name = 'ha check' and usename = 'ha_replica'`;
+  expect(await one.sql(asked)).toBe('t');
+});
+
+real('a frozen postmaster is found, although the kept connection answers', patient, async () => {
+  const {one, skip} = await pair();
+  await one.probe('instance');
+  const resume = suspend(postmasterOf(one));
+  skip(11_000);
+  const first = await one.probe('instance');
+  expect([first.state, first.broken]).toEqual(['unknown', undefined]);
+  skip(20_000);
+  expect(await one.probe('instance')).toMatchObject({broken: true});
+  resume();
+  expect(await one.probe('instance')).toMatchObject({state: 'up'});
+});
+
+real('a primary whose disk holds its writes leaves, unless commits pass', patient, async () => {
+  const {one, skip} = await pair('autovacuum = off');
+  const later = async (ms: number) => (skip(ms), (await round(one)).primary);
+  const resume = suspend(childOf(one, 'walwriter'));
+  for (let at = 0; at < 12; at += 1) expect(isFailure(await later(8_000))).toBe(false);
+  resume();
+
+  // To open it blocks, as on a frozen file system.
+  const file = `${one.data}/pgsql_tmp.ha`;
+  rmSync(file, {force: true});
+  await asOwner('mkfifo', file);
+  await eventually(async () => {
+    const {state, impaired} = await later(4_000);
+    expect([state, impaired]).toEqual(['up', true]);
+  });
+  for (let at = 0; at < 4; at += 1) {
+    await one.sql('insert into t values (1)');
+    expect(isFailure(await later(16_000))).toBe(false);
+  }
+  await eventually(async () => expect(await later(2_000)).toMatchObject({unfit: true}));
+  await asOwner('sh', '-c', `cat ${file} && rm ${file}`);
+  await eventually(async () => {
+    const {state, impaired} = await later(200);
+    expect([state, impaired]).toEqual(['up', undefined]);
+  });
+});
+
+real('a recovery from a crash leaves for the standby, or is begun again', patient, async () => {
+  const {one, skip} = await pair();
+  await one.sql('insert into t select generate_series(1, 100000)');
+  const pid = postmasterOf(one);
+  const script = `kill -9 ${childOf(one, 'background writer')}
+    until startup=$(pgrep -P ${pid} -f startup); do :; done; kill -STOP $startup; echo $startup`;
+  const resume = suspend(Number(await asOwner('sh', '-c', script)));
+  const {instance, primary} = await round(one);
+  expect([instance, primary].filter(isFailure)).toEqual([]);
+  skip(31_000);
+  const long = await round(one);
+  expect([long.instance.broken, long.primary.unfit]).toEqual([undefined, true]);
+  skip(61_000);
+  const stuck = await round(one);
+  expect([stuck.instance.broken, stuck.primary.unfit]).toEqual([true, undefined]);
+  resume();
+  await eventually(async () => expect((await round(one)).primary.state).toBe('up'));
+});
