@@ -155,9 +155,13 @@ async function steer(
 async function lead(server: Server, here: Postmaster, first: Look): Promise<string> {
   const {others, context} = server;
   const {run} = server.memory;
+  const told = run.told;
   const {awaited, wanted} = await steer(server, here, first);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
+  // Commits wait until the record has this report, so nothing else may delay it.
+  const isNews = told === undefined || !isSameQuorum(told, run.told!);
+  if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   let own = first;
   const isLoaded = (): boolean => own.names === namesOf(awaited);
   if (!isLoaded())
