@@ -60,6 +60,7 @@ export const wanted = {
   'pcs': 'one of its shells',
   'crmsh': 'the other one',
   'postgresql': 'a database under its agent, and in the recipes',
+  'pgbackrest': 'its backup, in a recipe',
   'mariadb-server': 'a database of the recipes',
   'drbd-utils': 'drbdadm, over an emulated kernel',
   'zfs-fuse': 'zpool, zfs: a ZFS of its own for each of two hosts',

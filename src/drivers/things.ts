@@ -181,7 +181,14 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
   'app.rc': {holds: ({service}) => [ofNode('rc.d service', service)], live: []},
   'app.postgresql': {
     holds: ({data, port}) => [dataFolder(data), ...ports([`${port}:${port}`])],
-    live: ['addresses', 'slotLimit', 'passwordFile', 'replicationUser', 'staysOnSite'],
+    live: [
+      'addresses',
+      'slotLimit',
+      'passwordFile',
+      'replicationUser',
+      'staysOnSite',
+      'fetchCommand',
+    ],
   },
   'task': nothing,
   'task.container': nothing,

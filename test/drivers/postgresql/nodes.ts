@@ -139,6 +139,8 @@ export class Node {
   readonly address;
   /** Outside of the data, as on Debian. */
   configFile: string | null;
+  /** More lines for its section. */
+  keys = '';
   readonly #world: World;
   #driver;
 
@@ -251,6 +253,7 @@ programs = ${programs}
 ${this.configFile === null ? '' : `config_file = ${this.configFile}`}
 port = ${port}
 slot_limit = 16m
+${this.keys}
 await_other_site = no
 password_file = ${base}/password
 ${nodes.map(({name, address}) => `address@${name} = ${address}\n`).join('')}`;

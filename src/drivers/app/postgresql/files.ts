@@ -118,8 +118,8 @@ export interface Control {
 }
 
 /** Programs run in the locale C, and these words are the same in all versions. */
-export async function readControl(server: Server): Promise<Control> {
-  const text = await server.program('pg_controldata', ['-D', server.resource.data]);
+export async function readControl(server: Server, data = server.resource.data): Promise<Control> {
+  const text = await server.program('pg_controldata', ['-D', data]);
   const field = (name: string): string => {
     const [, value] = new RegExp(`^${name}: +(.+)$`, 'm').exec(text) ?? [];
     if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);

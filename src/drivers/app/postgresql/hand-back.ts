@@ -17,6 +17,7 @@ import {
 } from './files.ts';
 import {findPostmaster} from './postmaster.ts';
 import {markFile, readMark} from './rules/mark.ts';
+import {archiveSlot} from './rules/archive.ts';
 import {slotOf} from './rules/settings.ts';
 import {nobody} from './rules/waiting.ts';
 import {Trouble, type Server} from './server.ts';
@@ -105,6 +106,6 @@ async function lastingConnection(server: Server, source: string): Promise<string
 async function dropSlots(server: Server): Promise<void> {
   const script = `cd "$1/pg_replslot" && shift && for slot; do
     [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;
-  const slots = server.context.service.nodes.map(slotOf);
+  const slots = [archiveSlot, ...server.context.service.nodes.map(slotOf)];
   await server.run(['sh', '-c', script, 'sh', server.resource.data, ...slots]);
 }

@@ -22,6 +22,8 @@ export class Memory {
   failure: string | null = null;
   /** What the next start has to do. */
   mending: Mending | null = null;
+  /** True from a try of `fetch_command` until this copy gets WAL from the primary. */
+  doubtsBackup = false;
   /** That of the settings which were written last. */
   course: Course | null = null;
   /** `wal_sender_timeout`, as the user's files have it. */

@@ -29,6 +29,9 @@ const endReaders = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid()
     and exists(select from pg_stat_activity where backend_type = 'startup'
       and (wait_event_type in ('Lock', 'BufferPin') or wait_event like 'RecoveryConflict%'))`;
+/** A promotion waits for it, and it may wait for a primary that has lost its power. */
+const endSlotSync = `select pg_terminate_backend(pid) from pg_stat_activity
+  where backend_type = 'slotsync worker'`;
 
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
@@ -108,7 +111,7 @@ async function promoted(server: Server, here: Postmaster): Promise<boolean> {
       throw new Trouble('exited', `PostgreSQL has ended in its promotion; see ${resource.logFile}`);
     if (!(await isRecovering())) return writes(server, here);
     if (performance.now() - sinceMs < usualMs) return false;
-    await server.sql(here, [endReaders]).catch(asTrouble);
+    await server.sql(here, [endReaders, endSlotSync]).catch(asTrouble);
     return (hangs = isStuck((await recoveryOf(here)).restorer));
   });
   if (!hasEnded) throw new Trouble('timed-out', 'the promotion does not end');

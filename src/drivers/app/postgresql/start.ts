@@ -7,6 +7,7 @@
 import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, askLeader} from './admit.ts';
+import {restoreBackup} from './backup.ts';
 import {dropFormerSettings} from './adopt.ts';
 import {storedCopy, type Stored} from './disk.ts';
 import {
@@ -189,7 +190,9 @@ async function fetchCopy(server: Server, leader: string, aside: string): Promise
   const mapping = await makeRoom(server, locations, major);
   await server.sql(leader, renewSlots([server.node]));
   const words = ['-D', fresh, '-d', connectionTo(server, leader), '-w', '-c', 'fast'];
-  await server.program('pg_basebackup', [...words, ...mapping, '--no-manifest'], logged);
+  // A restore would write into the tablespaces of the present data.
+  if (locations.length > 0 || !(await restoreBackup(server, fresh)))
+    await server.program('pg_basebackup', [...words, ...mapping, '--no-manifest'], logged);
   const hasOld = await hasFile(server, 'PG_VERSION');
   if (hasOld) {
     await noteWalPlace(server);

@@ -33,6 +33,10 @@ const keys = {
         : mustBe('slot_limit', 'at least 1m', `${Number(size) || size}`),
     scoped: true,
   }),
+  fetch_command: key.command('Restores a backup into the folder `%p`, for a new copy.', {
+    scoped: true,
+    pathOnly: true,
+  }),
   await_other_site: key.boolean(
     'No: commits do not wait for a standby at the other site (`nodes`, `drpnodes`).',
     {default: true},

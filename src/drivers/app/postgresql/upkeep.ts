@@ -46,6 +46,7 @@ export async function keepStandby(
   own: Look,
   primary: Look,
 ): Promise<void> {
+  if (own.receives) server.memory.doubtsBackup = false;
   await prepareSlots(server, here, own, primary);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
   const wanted = await failoverSlotsOn(server, server.leader!, primary);
