@@ -13,7 +13,8 @@ import {callsOf} from './story.ts';
 
 const section = (name: string) =>
   pageBlocks('docs/recipes/postgresql-backup.md').filter((one) => one.section.startsWith(name));
-const notes = (machine: Machine) => sql(machine, 'select string_agg(n, $$ $$ order by n) from notes');
+const notes = (machine: Machine) =>
+  sql(machine, 'select string_agg(n, $$ $$ order by n) from notes');
 
 clusterTest(
   'a backup gives a new copy, and takes the cluster back to a moment after a failover',

@@ -29,12 +29,12 @@ const segments = (count: number): string[] =>
   Array.from({length: count}, () => ['select pg_switch_wal()', 'checkpoint']).flat();
 
 describe.skipIf(!canRun)('around the server', () => {
-  test('the archive gets what a lost primary had not archived, and says while it fails', async () => {
+  test('the archive gets what a lost primary has left, and its failure is told', async () => {
     const {world, one, two, until, untilSql} = await pair(
       ({base}) => `archive_mode = on
-archive_command = 'cd ${base}/node1/lib && test ! -e away -a ! -e archive/%f && cp $OLDPWD/%p archive/%f'`,
+archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] && cp %p $a/%f'`,
     );
-    const [archive, away] = [`${one.root}/lib/archive`, `${one.root}/lib/away`];
+    const [archive, away] = [`${one.root}/lib/archive`, `${one.root}/lib/archive.away`];
     await asOwner('mkdir', archive);
     await world.begin();
     await untilSql(two, slotNames, 'ha__archive ha_node1');
@@ -102,7 +102,8 @@ archive_command = 'cd ${base}/node1/lib && test ! -e away -a ! -e archive/%f && 
     const make = `pg_create_logical_replication_slot('feed', 'test_decoding', false, false, true)`;
     await one.sql(`select ${make}`);
     const read = (node: Node) => node.sql(`select pg_logical_slot_get_changes('feed', null, null)`);
-    const isCopied = `select synced and not temporary from pg_replication_slots where slot_name = 'feed'`;
+    const isCopied = `select synced and not temporary from pg_replication_slots
+      where slot_name = 'feed'`;
     for (const [from, to, n] of [[one, two, 1] as const, [two, one, 2] as const]) {
       await untilSql(from, 'show synchronized_standby_slots', `ha_${to.name}`);
       await until(async () => {

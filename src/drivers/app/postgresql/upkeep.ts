@@ -72,7 +72,7 @@ function leftBehind({others, resource}: Server, own: Look, slots: readonly Slot[
     idle.find(({from}) => own.position - (from ?? Infinity) > resource.slotLimit) ?? {};
   if (name === undefined) return null;
   const drop = `select pg_drop_replication_slot('${name}')`;
-  return `the unused slot ${name} keeps more WAL than slot_limit; if nobody needs it there: ${drop}`;
+  return `the unused slot ${name} keeps more WAL than slot_limit; to drop it there: ${drop}`;
 }
 
 /** Learns whether the user has chosen a `wal_sender_timeout`. The next settings heed it. */
