@@ -107,6 +107,11 @@ export class Stage {
     this.#world.apply(action);
   }
 
+  /** How many writes the copy of that node has confirmed. */
+  confirmedBy(node: string): number {
+    return this.#world.replication!.copies.find((one) => one.node === node)!.confirmed;
+  }
+
   /** Rules of the simulator that were broken. */
   get broken(): readonly string[] {
     return this.#checks().violations.map(({rule, text}) => `${rule}: ${text}`);
