@@ -52,11 +52,12 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
   if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
   const last = service.config.nodes.includes(writer) ? peers.get(writer) : undefined;
   const isThere = last !== undefined && isAlive(last);
-  if (isThere && (copying.kind === 'mirror' || copying.kind === 'scheduled')) return null;
+  if (isThere && copying.kind === 'mirror') return null;
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
     return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
   }
+  if (isThere && copying.kind === 'scheduled') return null;
   const bids = [...(service.ready.election?.bids ?? [])].filter(([name]) => isLiving(engine, name));
   const told = bids.filter(([, bid]) => bid.isFinal && bid.score > 0 && copying.isWhole);
   if (isComplete(record, node, new Map(told.map(([name, {score}]) => [name, score])))) return null;
@@ -72,15 +73,23 @@ function lackOf(question: Question, record: CopyRecord): Refusal | null {
 }
 
 /** True if the node has lost its saved state, and so can not tell whether it has written. */
-export function hasForgotten({copies, replica, config}: ServiceRuntime, node: NodeName): boolean {
+export function hasForgotten(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
+  const {copies, replica, config} = service;
   const word = copies.heard.get(node);
-  const {kind} = replica.copyingOf(config)!;
-  // The other kinds compare their copy with that of a living node.
-  if (word === undefined || (kind !== 'awaited' && kind !== 'agent')) return false;
+  const copying = replica.copyingOf(config)!;
+  // The two halves of a mirror compare themselves, by what is on their disks.
+  if (word === undefined || copying.kind === 'mirror') return false;
+  if (!isSource({engine, service, copying}, node)) return false;
   // Only force can have promoted a copy that every record leaves out.
   const {writer = node, copies: named = []} = replica.record ?? {};
   if (writer !== node && !named.includes(node) && copies.open.length === 0) return false;
   return word.isUnsure || (word.record === null && replica.record !== null);
+}
+
+/** True if this copy would need the writes of that node. The other site has its own rule. */
+function isSource({engine, service, copying}: Question, name: NodeName): boolean {
+  if (copying.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
+  return copying.feeds.some((feed) => feed.reaches(name, engine.node));
 }
 
 function isLiving({node, peers}: Engine, name: NodeName): boolean {
@@ -91,11 +100,11 @@ function isLiving({node, peers}: Engine, name: NodeName): boolean {
 export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Refusal | null {
   const {engine, service, copying} = question;
   const {record, doubts} = service.replica;
-  const {nodes, drpnodes} = service.config;
+  const {nodes} = service.config;
   // Only force can have promoted another copy, and these kinds accept the loss of writes.
   const isAlone = record?.writer === engine.node && record.acks === 0;
   if (!copying.isWhole && isAlone && service.copies.open.length === 0) return null;
-  const lost = nodes.find((name) => doubts.has(name) && hasForgotten(service, name));
+  const lost = nodes.find((name) => doubts.has(name) && hasForgotten(engine, service, name));
   if (lost !== undefined) {
     const why = `${lost} has lost its saved state, and its replica might have newer data`;
     return unsafe('copy-unheard', `${why}: compare the two`);
@@ -103,9 +112,7 @@ export function unheardOf(question: Question, gone: readonly PeerRuntime[]): Ref
   const named = record === null ? [] : [record.writer, ...record.copies];
   const removed = named.filter((name) => !nodes.includes(name));
   for (const name of [...gone.map((peer) => peer.name), ...removed]) {
-    if (!copying.feeds.some((feed) => feed.reaches(name, engine.node))) continue;
-    // The other site has its own rule.
-    if (copying.kind === 'scheduled' && drpnodes.includes(name)) continue;
+    if (!isSource(question, name)) continue;
     const peer = gone.find((one) => one.name === name);
     const why =
       doubts.get(name) === 'unheard'

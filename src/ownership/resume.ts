@@ -90,7 +90,10 @@ function doubtAbout(question: Question, peer: PeerRuntime): Refusal | null {
   // Each takeover by a lease leaves a claim in etcd, and no new lease is granted beside one.
   const isUnclaimed = isHeld(engine) && engine.arbiter.markedUs === null;
   if (!isAlive(peer) && (isUnclaimed || wasAway(engine, peer, service))) return null;
-  if (service.replica.copyingOf(service.config) !== null && hasForgotten(service, peer.name)) {
+  if (
+    service.replica.copyingOf(service.config) !== null &&
+    hasForgotten(engine, service, peer.name)
+  ) {
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   }
   const passed = passPeer({...question, peer});

@@ -97,7 +97,7 @@ export function hearCopies(
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null) take(engine, service, record, {isLive, isDerived: word === undefined});
-  if (isCurrent && !hasForgotten(service, peer.name)) replica.hear(peer.name);
+  if (isCurrent && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name);
   const isNewest = isWriter && runs(claim.state) && !isNewer(replica.record!, record);
   const wasUnsure = replica.isUnsure;
   if (isNewest && !isRival(replica.record!, record)) replica.hearWriter();

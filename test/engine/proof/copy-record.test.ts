@@ -297,4 +297,19 @@ describe('a copy that gets its writes later', () => {
     lose(site);
     expect(two.state).toBe(state);
   });
+
+  it.each([
+    ['waits for an operator', {}, 'copy-unheard'],
+    ['starts if the nodes share their storage', {targets: ['drpnodes']}, 'STARTED'],
+  ])('by schedule %s, when a node that may have written has lost its state', (_, change, state) => {
+    const [site, one, two] = pair(folder(change));
+    one.desk!.give({type: 'copied', service: web, rid: copy.rid, to: node2});
+    site.run(1_000);
+    lose(site);
+    expect(two.state).toBe('STARTED');
+    two.facts = undefined;
+    for (const node of [node1, node2]) site.boot(node);
+    site.run(30_000);
+    expect(one.state).toBe(state);
+  });
 });
