@@ -140,6 +140,8 @@ export interface CopyState {
   /** While the service is down: the living nodes whose copy is newer, and those whose may be. */
   readonly newer: readonly NodeName[];
   readonly uncompared: readonly NodeName[];
+  /** Set if the saved state of its node was lost or restored. */
+  readonly stateLost?: true;
 }
 
 /** The numbers of a clone: those of its configuration, and its instances now. */

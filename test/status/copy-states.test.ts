@@ -2,6 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {allOf} from '../../src/base/common/copy-record.ts';
+import {newestNode} from '../../src/operator/status/copy-states.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
 import {status} from '../../src/operator/web/schema.ts';
 import {Place, serve} from '../cli/cli.ts';
@@ -103,12 +104,37 @@ describe('the copy of node2 beside that of node3', () => {
       {word: 'unknown', newer: [], uncompared: [n3]},
     ],
     [
+      'can not be compared by the record if the other node was reinstalled',
+      {quorum: allOf([n3]), unsure: [n3]},
+      {newer: [], uncompared: [n3]},
+    ],
+    [
       'can not be compared if only one tells how far it is',
       {quorum: alone, node2: [at(1, 100)]},
       {newer: [], uncompared: [n3]},
     ],
   ])('%s', (_title, scene, expected) => {
     expect(copiesOf(scene).get(n2)).toMatchObject(expected);
+  });
+});
+
+describe('the last writer has lost its saved state', () => {
+  const forced = (scene: Scene): string => {
+    const view = viewOf({kind: 'agent', unsure: [n1], node1: [], ...scene});
+    const nodes = view.nodes.map((one) => ({...one, state: 'alive' as const}));
+    return newestNode({nodes}, view.services[0]!, n1);
+  };
+
+  test('it calls no other copy complete', () => {
+    expect(words({quorum: allOf([n2]), unsure: [n1], node1: []})).toBe(
+      'unknown unknown incomplete',
+    );
+  });
+
+  test('--force takes a copy that has followed it, unless the positions say otherwise', () => {
+    expect(forced({quorum: allOf([n3])})).toBe(n3);
+    expect(forced({quorum: allOf([])})).toBe(n1);
+    expect(forced({quorum: allOf([n3]), node1: [at(1, 900)], node3: [at(1, 100)]})).toBe(n1);
   });
 });
 

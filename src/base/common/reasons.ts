@@ -47,8 +47,7 @@ export const reasons = {
   'peer-not-proven-dead': 'the other node is silent, but is not proven to be off',
   'peer-disk-alive': 'the other node still writes heartbeats to the shared disk',
   'copy-behind': "this node's copy of the data lacks the last writes of the failed node",
-  'copy-unheard':
-    'another node has been silent since this daemon started, and might have newer data',
+  'copy-unheard': 'another node may have written without this one, and might have newer data',
   'disk-wait': "the other node's disk lease has not expired yet",
   'disk-unreadable':
     'the shared disk has failed or can not be trusted, so it proves no expired lease',

@@ -84,8 +84,8 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
   const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
   const [better] = now.newer.filter((other) => !known.includes(other));
   if (better !== undefined) {
-    const text = `${better} has a newer copy by now. Nothing was done: type the command again`;
-    world.stderr.write(`ha: refused: ${text}\n`);
+    const text = `${better} has a newer copy by now. Nothing was done. To start on that`;
+    world.stderr.write(`ha: refused: ${text}: ha start ${service.name} --node ${better} --force\n`);
     return exitCodes.unsafe;
   }
   const accepted = [...lossSentences(view, service, node), ...listed].join(' ');

@@ -43,6 +43,7 @@ interface Measured {
 interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
   readonly node: NodeName;
   readonly isNamed: boolean;
+  readonly isUnsure: boolean;
   readonly score: number | undefined;
 }
 
@@ -55,7 +56,15 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
   const copies = nodes.map((node): Copy => {
     const isNamed = [record?.writer ?? owner, ...(record?.copies ?? [])].includes(node);
     const score = positions.get(node);
-    return {node, isNamed, score, ...measured.get(node)!, ...judge(facts, node, measured)};
+    const isUnsure = facts.unsure.includes(node);
+    return {
+      node,
+      isNamed,
+      isUnsure,
+      score,
+      ...measured.get(node)!,
+      ...judge(facts, node, measured),
+    };
   });
   const living = active === null ? copies.filter(({node}) => checks.has(node)) : [];
   const lead = facts.isDisputed ? () => null : leadOf;
@@ -72,6 +81,7 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
       lacks: bytes + ms === 0 ? null : {...(bytes > 0 && {bytes}), ...(ms > 0 && {ms})},
       newer: newer.map(({node}) => node),
       uncompared: others.filter((other) => lead(other, own) === null).map(({node}) => node),
+      ...(own.isUnsure && {stateLost: true}),
     };
   };
   return new Map(copies.map((own) => [own.node, viewOf(own)]));
@@ -117,6 +127,10 @@ function judge(
   if (unsure.includes(node)) {
     return {word: 'unknown', why: 'the saved state of its node was lost or restored'};
   }
+  // Each node must come to the same word, also the one that has forgotten what it wrote.
+  if (active === null && unsure.includes(writer)) {
+    return {word: 'unknown', why: `${writer} wrote last, and has lost its saved state`};
+  }
   if (node === writer) {
     const further = copies.find((other) => (byReach(measured.get(other)?.reach, reach) ?? 0) > 0);
     if (further === undefined) return {word: 'complete', why: 'it wrote last'};
@@ -154,6 +168,8 @@ function leadOf(one: Copy, other: Copy): number | null {
   if (one.ms > 0 && other.ms > 0 && (one.reach ?? other.reach) === undefined) {
     return Math.abs(other.ms - one.ms) <= sameAgeMs ? 0 : other.ms - one.ms;
   }
+  // A reinstalled node may have an empty copy, whatever the record and its agent say.
+  if (one.isUnsure || other.isUnsure) return null;
   const scored =
     one.score === undefined || other.score === undefined ? null : one.score - other.score;
   return by(({isNamed}) => isNamed) || scored;

@@ -151,6 +151,8 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   if (view.joining || !(isDown(service) || isOverdue(view, service))) return [];
   const own = service.instances.find((instance) => instance.local !== null);
   const waiting = own?.local?.waiting ?? null;
+  // What is left of it has the alarm NOT_CONFIGURED.
+  if (waiting?.reason === 'service-removed') return [];
   const common = {
     code: 'DOWN',
     variant: '',

@@ -48,7 +48,10 @@ export function lacksCompleteCopy(view: Nodes, {instances}: ServiceView): boolea
   return reached.length > 0 && reached.every(({copy}) => copy!.word !== 'complete');
 }
 
-/** `wished`, unless a node of its site has a newer copy, or one as new that may be complete. */
+/**
+ * `wished`, unless a node of its site has a newer copy, or one as new that may be complete. A copy
+ * that may have been reinstalled yields to one that the record names.
+ */
 export function newestNode(view: Nodes, service: ServiceView, wished: NodeName): NodeName {
   const isFar = (node: NodeName): boolean => service.drpnodes?.includes(node) === true;
   const isNear = (node: NodeName): boolean => isFar(node) === isFar(wished);
@@ -56,10 +59,15 @@ export function newestNode(view: Nodes, service: ServiceView, wished: NodeName):
     copyOn(service, node)?.newer.filter(isNear) ?? [];
   const isNewest = (node: NodeName): boolean => newerThan(node).length === 0;
   const newest = newerThan(wished).find(isNewest) ?? newerThan(wished)[0] ?? wished;
-  if (service.owner !== null || copyOn(service, newest)?.word !== 'incomplete') return newest;
-  const mayBeComplete = (node: NodeName): boolean =>
-    copyOn(service, node)?.word === 'unknown' && isReached(view, node);
-  return service.nodes.filter(isNear).filter(isNewest).find(mayBeComplete) ?? newest;
+  const rankOf = (node: NodeName): number => {
+    const {word, stateLost} = copyOn(service, node) ?? {};
+    if (word === undefined || word === 'incomplete') return 0;
+    return stateLost === true ? 1 : 2;
+  };
+  if (service.owner !== null || copyOn(service, newest) === undefined) return newest;
+  const reached = service.nodes.filter((node) => isNear(node) && isReached(view, node));
+  const better = (best: NodeName, node: NodeName) => (rankOf(node) > rankOf(best) ? node : best);
+  return reached.filter(isNewest).reduce(better, newest);
 }
 
 /** What a start on the node may lose. Empty if its copy is complete, or the service has none. */

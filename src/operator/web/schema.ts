@@ -256,6 +256,7 @@ const copyState = of<CopyState>()(
     lacks,
     newer: texts,
     uncompared: texts,
+    stateLost: z.literal(true).exactOptional(),
   }),
 ).meta({id: 'CopyState'});
 
