@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
-import {linesForCopies, rulesIn} from '../../../src/drivers/app/postgresql/rules/admission.ts';
-import {unmatchedRule} from '../../../src/drivers/app/postgresql/rules/admission.ts';
+import {linesForCopies, rulesIn} from '../../../src/drivers/app/postgresql/config/admission.ts';
+import {unmatchedRule} from '../../../src/drivers/app/postgresql/config/admission.ts';
 
 const rules = (text: string) =>
   rulesIn('pg_hba.conf', text.replaceAll('; ', '\n'))!.map((one, at) => ({...one, line: at + 1}));

@@ -5,10 +5,10 @@ import {open, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
-import {withStandIn} from './rules/loading.ts';
+import {withStandIn} from './config/loading.ts';
 import {positionOf} from './rules/look.ts';
 import {markFile, markText, type Mark} from './rules/mark.ts';
-import {passwordFault, prepared} from './rules/password.ts';
+import {passwordFault, prepared} from './config/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits, type Course} from './rules/settings.ts';
 import {answerMs, Trouble, type Server} from './server.ts';
 

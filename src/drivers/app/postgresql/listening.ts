@@ -3,16 +3,16 @@
  * comes to the node, so it hears clients there only if it listens on all addresses.
  */
 
+import {lookup} from 'node:dns/promises';
 import {hexOf, ownAddress, ownPort} from '../../../base/common/connection.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import {parseAddress, type IpAddress} from '../../../base/common/ip-address.ts';
 import {system} from '../../../base/os/system.ts';
-import {Names} from '../../ip/resolve.ts';
+import {onDisk} from './files.ts';
 import type {Postmaster} from './postmaster.ts';
-import {listIn} from './rules/loading.ts';
+import {listIn} from './config/loading.ts';
 import type {Server} from './server.ts';
 
-const names = new Names();
 const loopbacks = new Set(['127.0.0.1', '::1'].map((text) => hexOf(parseAddress(text)!.bytes)));
 
 /** As the service file has them: addresses or host names. */
@@ -22,6 +22,12 @@ export function serviceAddresses({context}: Server): readonly string[] {
     if (one.type === 'ip') return [one.address?.text ?? one.name];
     return one.type === 'ip.carp' ? [one.address.text] : [];
   });
+}
+
+/** Null if it is not known. The resource of the address reports that. */
+async function resolved(name: string): Promise<IpAddress | null> {
+  const found = await onDisk(`resolve ${name}`, () => lookup(name)).catch(() => null);
+  return parseAddress(found?.address ?? '');
 }
 
 /** Null if it listens where clients and copies come, or if the system does not tell. */
@@ -42,8 +48,8 @@ export async function listeningFault(
   const wanted = serviceAddresses(server);
   const deaf: string[] = [];
   for (const text of wanted) {
-    const address = parseAddress(text) ?? (await names.recall(text, server.context));
-    if (typeof address !== 'string' && !hears(address)) deaf.push(text);
+    const address = parseAddress(text) ?? (await resolved(text));
+    if (address !== null && !hears(address)) deaf.push(text);
   }
   // A pooler or an application of the service may be what clients reach there.
   const isAlone = server.context.service.resources.every(

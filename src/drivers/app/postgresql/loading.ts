@@ -7,14 +7,14 @@
 import {existsSync, rmSync} from 'node:fs';
 import {put, readSettings, settingsFile, standInFile} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
-import {badRow, isAltered, isBlocked, loadablePart, loadingFault} from './rules/loading.ts';
+import {badRow, isAltered, isBlocked, loadablePart, loadingFault} from './config/loading.ts';
 import {
   settingsCommands,
   trialWords,
   unheeded,
   withStandIn,
   type Settings,
-} from './rules/loading.ts';
+} from './config/loading.ts';
 import {comparedNames} from './rules/offer.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 

@@ -11,7 +11,7 @@ import {onDisk} from './files.ts';
 import {listeningFault, serviceAddresses} from './listening.ts';
 import {checkedSettings, tlsFiles} from './loading.ts';
 import type {Postmaster} from './postmaster.ts';
-import {isOn, listIn, valueIn, type Settings} from './rules/loading.ts';
+import {isOn, listIn, valueIn, type Settings} from './config/loading.ts';
 import {admissionFault, factsCommand, followerFault, offeredBy} from './rules/offer.ts';
 import {publishCommand, publishedCommand, settingsFault, sortingFault} from './rules/offer.ts';
 import type {Facts, Needing, Offer, Pair, Published} from './rules/offer.ts';

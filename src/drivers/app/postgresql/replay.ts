@@ -40,8 +40,10 @@ export async function slowReplay(server: Server, here: Postmaster): Promise<Read
   if (first.delayMs > replayMsMax) {
     // A standby at the other site may be delayed on purpose.
     if (isAcross(server.context.service, server.node, server.leader!)) return null;
-    const delay = `recovery_min_apply_delay keeps its replay ${formatDuration(first.delayMs)} behind`;
-    return notReady(`${delay}: remove the setting, or list the node in drpnodes`);
+    return notReady(
+      `recovery_min_apply_delay keeps its replay ${formatDuration(first.delayMs)} behind: ` +
+        'remove the setting, or list the node in drpnodes',
+    );
   }
   let last = first;
   const isSoon = ({received, replayed, awaits}: Replay): boolean =>

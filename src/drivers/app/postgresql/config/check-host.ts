@@ -3,8 +3,8 @@
 import type {ResourceBase} from '../../../../config/declare/base.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
-import {linesForCopies, rulesIn} from '../rules/admission.ts';
-import {isOn, listIn, type Entry} from '../rules/loading.ts';
+import {linesForCopies, rulesIn} from './admission.ts';
+import {isOn, listIn, type Entry} from './loading.ts';
 
 type Database = ResourceBase & {
   readonly data: string;
@@ -88,7 +88,7 @@ const unsafe: Judge = (value) =>
 const leftover: Judge = (value) =>
   value === ''
     ? null
-    : {message: 'is left from a recovery, and would stop a standby', hint: 'Remove the line.'};
+    : {message: 'is left from a recovery, and ha overrules it', hint: 'Remove the line.'};
 
 const judges: Readonly<Record<string, Judge>> = {
   port: (value, {port}) =>
@@ -143,7 +143,7 @@ function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fa
   const faults = fact.tablespaces.flatMap(({link, target, exists}) => {
     if (`${target}/`.startsWith(`${data}/`)) {
       const why = 'lies in the data directory, so no copy can be fetched';
-      const hint = `Stop PostgreSQL, move that folder out of ${data}, and correct the link ${link}.`;
+      const hint = `Stop PostgreSQL, move that folder out of it, and correct the link ${link}.`;
       return [unfit(`the tablespace ${target} ${why}`, hint)];
     }
     const message = `the tablespace ${target} is missing`;

@@ -4,8 +4,14 @@
  * right, and no secret leaves a node.
  */
 
-import {linesForCopies, unmatchedRule, wordsIn, type Insiders, type Rule} from './admission.ts';
-import {isOn, listIn, valueIn, type Settings} from './loading.ts';
+import {
+  linesForCopies,
+  unmatchedRule,
+  wordsIn,
+  type Insiders,
+  type Rule,
+} from '../config/admission.ts';
+import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
 
 export interface Offer {
   readonly rules: readonly Rule[];
@@ -66,7 +72,8 @@ export const factsCommand = `select jsonb_build_object(
     'file', coalesce(to_jsonb(rule) ->> 'file_name', current_setting('hba_file')),
     'databases', database, 'users', user_name, 'address', address, 'mask', netmask,
     'method', array_to_string(auth_method || array(select one from unnest(options) one where one ~
-      '^(map|clientcert|clientname|krb_realm|pamservice|ldap(basedn|prefix|suffix|search.*))='), ' '))
+      '^(map|clientcert|clientname|krb_realm|pamservice|ldap(basedn|prefix|suffix|search.*))='),
+      ' '))
     from pg_hba_file_rules rule),
   'ident', ${textOf(`current_setting('ident_file')`)},
   'certificate', case when current_setting('ssl')::boolean then
