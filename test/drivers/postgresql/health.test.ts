@@ -4,14 +4,30 @@ import {trialFor} from '../../../src/drivers/app/postgresql/rules/health.ts';
 import type {Look} from '../../../src/drivers/app/postgresql/rules/look.ts';
 
 test.each([
-  ['clients commit', 5_000, 5_000, false, 1_000, null],
-  ['it is idle', 5_000, 5_000, false, 15_000, 'commit'],
-  ['it is idle, and archives by time', 5_000, 5_000, true, 15_000, 'write'],
-  ['a new file of WAL has only its header', 2 ** 24, 2 ** 24 + 40, true, 15_000, 'write'],
-  ['WAL waits to be flushed', 5_000, 5_032, true, 2_000, 'commit'],
-])('the trial when %s', (_, position, inserted, archivesByTime, nowMs, wanted) => {
-  const own = {position, inserted, archivesByTime} as Look;
-  expect(trialFor(own, {position, sinceMs: 0, probes: 2}, nowMs)).toBe(wanted);
+  ['clients commit', {position: 5_000, inserted: 5_000, archivesByTime: false}, 1_000, null],
+  ['it is idle', {position: 5_000, inserted: 5_000, archivesByTime: false}, 15_000, 'commit'],
+  [
+    'it is idle, and archives by time',
+    {position: 5_000, inserted: 5_000, archivesByTime: true},
+    15_000,
+    'write',
+  ],
+  [
+    'a new file of WAL has only its header',
+    {position: 2 ** 24, inserted: 2 ** 24 + 40, archivesByTime: true},
+    15_000,
+    'write',
+  ],
+  [
+    'WAL waits to be flushed',
+    {position: 5_000, inserted: 5_032, archivesByTime: true},
+    2_000,
+    'commit',
+  ],
+])('the trial when %s', (_, own, nowMs, wanted) => {
+  expect(trialFor(own as Look, {position: own.position, sinceMs: 0, probes: 2}, nowMs)).toBe(
+    wanted,
+  );
 });
 
 test.each([

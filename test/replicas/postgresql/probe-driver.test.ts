@@ -111,7 +111,8 @@ real('a refusal is an alarm, and commits go on without a lost standby', patient,
   await round(one);
   for (const node of [one, two]) admit(node, 'local all all scram-sha-256', copies);
   await eventually(async () => {
-    expect(await one.probe('instance')).toMatchObject({state: 'up', impaired: true});
+    skip(5_000);
+    expect((await round(one)).instance).toMatchObject({state: 'up', impaired: true});
     await two.probe('instance');
     const found = await two.ready();
     expect([found.word, found.bars]).toEqual(['not-ready', undefined]);
@@ -174,7 +175,7 @@ real('a frozen postmaster is found, although the kept connection answers', patie
 });
 
 real('a primary whose disk holds its writes leaves, unless commits pass', patient, async () => {
-  const {one, skip} = await pair('autovacuum = off');
+  const {world, one, skip} = await pair('autovacuum = off');
   const later = async (ms: number) => (skip(ms), (await round(one)).primary);
   const resume = suspend(childOf(one, 'walwriter'));
   for (let at = 0; at < 12; at += 1) expect(isFailure(await later(8_000))).toBe(false);
@@ -198,23 +199,34 @@ real('a primary whose disk holds its writes leaves, unless commits pass', patien
     const {state, impaired} = await later(200);
     expect([state, impaired]).toEqual(['up', undefined]);
   });
+
+  await asOwner('sh', '-c', `rm -f ${file} && mkfifo ${file}`);
+  await eventually(async () => expect(await later(16_000)).toMatchObject({unfit: true}));
+  world.primary = null;
+  await round(one);
+  await one.must('stop', 'primary');
+  expect(world.lines.join().match(/SIG(?:INT|QUIT)/g)).toEqual(['SIGQUIT']);
 });
 
 real('a recovery from a crash leaves for the standby, or is begun again', patient, async () => {
   const {one, skip} = await pair();
-  await one.sql('insert into t select generate_series(1, 100000)');
-  const pid = postmasterOf(one);
-  const script = `kill -9 ${childOf(one, 'background writer')}
-    until startup=$(pgrep -P ${pid} -f startup); do :; done; kill -STOP $startup; echo $startup`;
-  const resume = suspend(Number(await asOwner('sh', '-c', script)));
+  await one.sql('checkpoint');
+  // The recovery reads this file, and waits for its content.
+  const file = `${one.data}/pg_logical/replorigin_checkpoint`;
+  await asOwner('sh', '-c', `mv ${file} ${one.data}.saved && mkfifo ${file}`);
+  process.kill(childOf(one, 'background writer'), 'SIGKILL');
+  await eventually(async () => childOf(one, 'startup'));
+  await eventually(async () => expect(await one.probe('instance')).toMatchObject({code: 'busy'}));
   const {instance, primary} = await round(one);
   expect([instance, primary].filter(isFailure)).toEqual([]);
   skip(31_000);
   const long = await round(one);
   expect([long.instance.broken, long.primary.unfit]).toEqual([undefined, true]);
-  skip(61_000);
-  const stuck = await round(one);
-  expect([stuck.instance.broken, stuck.primary.unfit]).toEqual([true, undefined]);
-  resume();
+  await eventually(async () => {
+    skip(61_000);
+    const stuck = await round(one);
+    expect([stuck.instance.broken, stuck.primary.unfit]).toEqual([true, undefined]);
+  });
+  await asOwner('sh', '-c', `cat ${one.data}.saved >${file}`);
   await eventually(async () => expect((await round(one)).primary.state).toBe('up'));
 });

@@ -126,9 +126,9 @@ async function change(server: Server, work: (server: Server) => Promise<string>)
     .catch(asTrouble)
     .finally(() => {
       memory.actions -= 1;
-      memory.isUseless = false;
       memory.interrupt();
     });
+  memory.isUseless &&= end instanceof Trouble;
   if (!(end instanceof Trouble)) return {kind: 'done', detail: end};
   const {code, message: detail} = end;
   if (!server.isTouched) return refused(detail, code);

@@ -39,7 +39,7 @@ export class Memory {
   refusal: string | null = null;
   /** When the postmaster is asked next, and under which rules a login was last tried. */
   entry: {readonly dueMs: number; readonly rules: Look['rules']} | null = null;
-  /** True if the last probe has found that the primary can not commit. A clean stop would hang. */
+  /** True from when the primary can not commit until it can, or has ended. A clean stop hangs. */
   isUseless = false;
   /** What holds only until the next start or stop. */
   run: Run = {};

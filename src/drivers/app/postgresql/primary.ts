@@ -47,7 +47,6 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const isMarked = await hasFile(server, markFile);
   if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
   const own = await ownLook(server, here).catch(asTrouble);
-  memory.isUseless = false;
   if (own instanceof Trouble || !own.writes) {
     if (await seemsStandby(server)) return standby;
     if (own instanceof Trouble) return unseen(leading, here, own);
@@ -69,6 +68,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   }
   run.hasAskedToMove = full !== null;
   if (stall?.hasFailed === true) return useless(server, stall.why);
+  memory.isUseless = false;
   const found = await alone(server, () => lead(leading, here, own));
   const word = {quorum: run.told ?? nobody};
   await tryFlush(leading, here, own);
