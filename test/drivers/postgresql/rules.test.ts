@@ -1,7 +1,8 @@
 import {describe, expect, test} from 'vitest';
 import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
-import {mendingFor} from '../../../src/drivers/app/postgresql/rules/following.ts';
+import type {Roles} from '../../../src/base/common/roles.ts';
+import {mayRest, mendingFor} from '../../../src/drivers/app/postgresql/rules/following.ts';
 import {readLook, type Look, type Standby} from '../../../src/drivers/app/postgresql/rules/look.ts';
 import {
   markText,
@@ -11,6 +12,7 @@ import {
 } from '../../../src/drivers/app/postgresql/rules/mark.ts';
 import {
   doubtAbout,
+  keepsTimeline,
   scoreOf,
   sourceFor,
   type Candidate,
@@ -180,6 +182,35 @@ test.each<[string, Partial<Candidate>, string | undefined]>([
   ['none if it has written', {...wrote, ...sees({b: further})}, undefined],
 ])('a copy fetches the rest from %s', (_, changes, source) => {
   expect(sourceFor(candidate({...oneOfTwo, ...changes}))).toBe(source);
+});
+
+describe('a primary that was shut down', () => {
+  const writer = written(a, allOf([b]));
+  test.each<[string, Partial<Roles>, Mark, boolean]>([
+    ['wrote last', writer, mark(4), true],
+    ['is new', {}, newcomer, true],
+    ['is being started', {...whole, promoting: a}, mark(4), true],
+    ['wrote earlier', whole, mark(4), false],
+    ['hands over', {...writer, heir: b}, mark(4), false],
+    ['sees a promotion', {...writer, promoting: b}, mark(4), false],
+    ['has no record', {}, mark(4), false],
+    ['is beside release 0.3', {...writer, isMixed: true}, mark(4), false],
+  ])('and %s rests or not', (_, changes, own, isSo) => {
+    const roles = {primary: null, promoting: null, demoting: null, living: [a, b], out: []};
+    const standing = {node: a, others: [b], context: {roles: {...roles, ...changes}}};
+    expect(mayRest(look({mark: own}), standing)).toBe(isSo);
+  });
+
+  test.each<[string, Partial<Candidate>, boolean]>([
+    ['a level standby', sees({b: {}}), true],
+    ['no other copy', {}, true],
+    ['a standby with half a record more', sees({b: {position: 101}}), false],
+    ['a later timeline', sees({b: {...later, mark: mark(5), position: 95}}), false],
+    ['a later history of its own', {own: look({mark: mark(4), history: later.history})}, false],
+    ['a record of another writer', written(b, allOf([])), false],
+  ])('and has %s keeps its timeline or not', (_, changes, isSo) => {
+    expect(keepsTimeline(candidate({...wrote, ...writer, ...changes}), false)).toBe(isSo);
+  });
 });
 
 test('what lies beyond a fork does not count for the score', () => {

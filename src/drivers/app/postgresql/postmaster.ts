@@ -69,13 +69,15 @@ export interface Recovery {
   readonly restorer: number | null;
 }
 
-/** What the titles of its processes say of a standby. They are never translated. */
+/** What its processes say of a standby. Their titles are never translated. */
 export async function recoveryOf({pid}: Postmaster): Promise<Recovery> {
   const titles = await titlesBelow(pid);
-  const [startup, title = ''] = titles.find(([, text]) => / startup\b/.test(text)) ?? [];
+  const [startup] = titles.find(([, text]) => / startup\b/.test(text)) ?? [];
   const [restorer = null] = startup === undefined ? [] : await system.processes.childrenOf(startup);
   const receives = titles.some(([, text]) => / walreceiver\b/.test(text));
-  const isWaiting = restorer === null && (receives || title.includes(' waiting for '));
+  // A replay computes, or waits for the disk.
+  const sleeps = startup !== undefined && (await system.processes.factsOf(startup))?.state === 'S';
+  const isWaiting = restorer === null && (receives || sleeps);
   return {isWaiting, receives, restorer};
 }
 

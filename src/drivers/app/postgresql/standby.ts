@@ -53,7 +53,7 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
-  await noteSenderTimeout(server, here);
+  if (isOpen(own)) await noteSenderTimeout(server, here);
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader});
   if (isNew || !own.receives) reload(here);
   await measure(
