@@ -91,8 +91,9 @@ export async function makeRoom(
 /** `DATA.wal` says where the WAL belongs, also while there is no data directory. */
 export async function noteWalPlace(server: Server): Promise<void> {
   const {data} = server.resource;
-  if ((await targetOf(`${data}/pg_wal`)) !== null)
-    await shell(server, 'ln -sfnT "$(readlink -f "$1/pg_wal")" "$1.wal"', data);
+  // It may be the name of that folder itself.
+  const link = '[ "$1.wal" -ef "$1/pg_wal" ] || ln -sfn "$(readlink -f "$1/pg_wal")" "$1.wal"';
+  if ((await targetOf(`${data}/pg_wal`)) !== null) await shell(server, link, data);
   else if ((await targetOf(`${data}.wal`)) !== null) await shell(server, 'rm "$1.wal"', data);
 }
 
@@ -104,9 +105,10 @@ export async function givePlaces(server: Server, major: number): Promise<void> {
     const script = 'ln -sfn "$3" "$1"; sync "${1%/*}"; mv "$2"/* "$3"; rmdir "$2"; sync "$3"';
     if (target.endsWith('/ha.new')) await shell(server, script, link, target, dirname(target));
   }
-  const place = await targetOf(`${data}.wal`);
-  if (place === null) return;
-  if ((await list(`${data}.wal`)).some((name) => name !== 'lost+found'))
+  const place = `${data}.wal`;
+  const found = await onDisk(`list ${place}`, () => readdir(place));
+  if (found === null) return;
+  if (found.some((name) => name !== 'lost+found'))
     return server.context.log(`${place} is not empty, so the WAL stays in ${data}/pg_wal`);
   const script = `cd "$1.new"; mv pg_wal pg_wal.own; ln -s "$(readlink -f "$1.wal")" pg_wal; sync .
     mv pg_wal.own/* pg_wal/; rmdir pg_wal.own; sync -f pg_wal/`;
@@ -129,7 +131,8 @@ async function vacate(server: Server, ending: string, major: number): Promise<vo
   if (links.every((one) => one === null)) return;
   const script = `cd "$1"
     if [ -L pg_wal ]; then
-      rm -rf pg_wal.own; mkdir pg_wal.own; find pg_wal/ ${contents} -exec cp -at pg_wal.own {} +
+      rm -rf pg_wal.own; mkdir pg_wal.own
+      for one in pg_wal/*; do [ "$one" = pg_wal/lost+found ] || cp -pR "$one" pg_wal.own; done
       sync -f .; mv pg_wal pg_wal.left
     fi
     [ -d pg_wal ] || mv pg_wal.own pg_wal
