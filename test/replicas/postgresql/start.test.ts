@@ -55,5 +55,7 @@ story('a daemon that dies in a promotion is followed by one that goes on', async
   await standby.type('kill -KILL $(cat /run/ha/daemon.pid)');
   await standby.type(`kill -CONT ${startup}; kill -QUIT $(head -n 1 ${dataFolder}/postmaster.pid)
     systemctl start ha`);
-  await clients.served();
+  await clients.served(primary.node);
+  // The start that was cut short counts as failed.
+  await standby.type('ha clear db');
 });
