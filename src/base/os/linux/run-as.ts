@@ -18,5 +18,6 @@ export const runningAs: RunningAs = {
     words.push(user === null ? '--clear-groups' : '--init-groups');
     return ok(words);
   },
+  scoreFile: '/proc/self/oom_score_adj',
   complaint: /^(?:\S*\/)?(?:env|prlimit|setpriv): /,
 };

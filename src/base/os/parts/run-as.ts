@@ -14,4 +14,6 @@ export interface RunningAs {
   wordsBefore(runAs: RunAs, askIds: AskIds): Promise<Result<readonly string[], string>>;
   /** Matches the last line of these programs when they fail. */
   readonly complaint: RegExp;
+  /** Where a process says how soon it is to be killed when memory runs out. */
+  readonly scoreFile?: string;
 }

@@ -6,6 +6,7 @@
 import * as fs from 'node:fs';
 import {chmod, chown, lstat, mkdir, open, readFile, readlink, stat} from 'node:fs/promises';
 import {basename, dirname, resolve} from 'node:path';
+import {system} from '../../../base/os/system.ts';
 import {adjustSettings, onDisk, settingsFile} from './files.ts';
 import {assignmentsIn, exportsOf, foldersOf} from './rules/packages.ts';
 import {asTrouble, type Server} from './server.ts';
@@ -23,15 +24,11 @@ export interface Surroundings {
   readonly how: Manner;
 }
 
+const {scoreFile = '/dev/null'} = system.runningAs;
 /** If the kernel killed the postmaster, all sessions would end, and nothing would restart them. */
-const spared = [
-  'sh',
-  '-c',
-  '{ echo -900 >/proc/self/oom_score_adj; } 2>/dev/null; exec "$@"',
-  'sh',
-];
+const spared = ['sh', '-c', `{ echo -900 >${scoreFile}; } 2>/dev/null; exec "$@"`, 'sh'];
 /** With these the postmaster gives each of its children the ordinary score back. */
-const unspared = {PG_OOM_ADJUST_FILE: '/proc/self/oom_score_adj', PG_OOM_ADJUST_VALUE: '0'};
+const unspared = {PG_OOM_ADJUST_FILE: scoreFile, PG_OOM_ADJUST_VALUE: '0'};
 
 /** The settings must be written. What can not be prepared is left to the server to complain of. */
 export async function surround(server: Server): Promise<Surroundings> {
@@ -132,9 +129,12 @@ async function prepareLog(server: Server): Promise<string> {
     }
     const [, adm = gid] = /^adm:[^:]*:(\d+)/m.exec(await readFile('/etc/group', 'utf8')) ?? [];
     const file = await open(logFile, 'wx');
-    await Promise.all([file.chown(uid, Number(adm)), file.chmod(0o640)]).finally(() =>
-      file.close(),
-    );
+    try {
+      await file.chown(uid, Number(adm));
+      await file.chmod(0o640);
+    } finally {
+      await file.close();
+    }
   }).catch(asTrouble);
   return logFile;
 }
