@@ -159,9 +159,6 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   const {awaited, wanted} = await steer(server, here, first);
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
-  // Commits wait until the record has this report, so nothing else may delay it.
-  const isNews = told === undefined || !isSameQuorum(told, run.told!);
-  if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   let own = first;
   const isLoaded = (): boolean => own.names === namesOf(awaited);
   if (!isLoaded())
@@ -172,6 +169,9 @@ async function lead(server: Server, here: Postmaster, first: Look): Promise<stri
   if ((isServed || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
     run.checkpoint ??= run.barrier ?? checkpoint(server, here);
   await keepRole(server, here, own);
+  // Commits wait until the record has this report, so the upkeep is left to the next probe.
+  const isNews = told === undefined || !isSameQuorum(told, run.told!);
+  if (isNews && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   await keepPrimary(server, here, own);
   const setting = overridden(own, awaited);
   const fault = reviewApart(server, here, setting !== null);
