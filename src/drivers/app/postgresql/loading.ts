@@ -31,7 +31,7 @@ const reloadMs = 2_000;
 
 async function ask(server: Server, here: Postmaster): Promise<Settings> {
   const [rows, inForce] = (await server.sql(here, commands)).split('\n');
-  return {rows: JSON.parse(rows!), inForce: JSON.parse(inForce!)} as Settings;
+  return JSON.parse(`{"rows": ${rows}, "inForce": ${inForce}}`) as Settings;
 }
 
 /** `fault` is null if the files load, and the settings of ha are in force. */
