@@ -13,6 +13,7 @@ import {
 import {leftoverKeys} from './declare/leftovers.ts';
 import {roleKeys} from './options/role-commands.ts';
 import {trackKeys} from './options/track.ts';
+import {repairKeys} from './section/repair-keys.ts';
 import {monitorActionWords, serviceClasses} from './types.ts';
 import {readyIntervalKeys, readyKeys} from './declare/ready-keys.ts';
 import {flexKeys} from './options/flex.ts';
@@ -179,10 +180,14 @@ export const defaultKeys = {
       '`lease` (I4). Then the [guard](safety.md#the-guard) ends the service by force.',
     {range: ['100ms', '1d'], otherwise: '`timeout`', agree: true},
   ),
-  check_timeout: key.duration('Timeout of a probe. Its result is then unknown.', {
-    range: ['100ms', '1h'],
-    default: '10s',
-  }),
+  check_timeout: key.duration(
+    'Timeout of a probe. Its result is then unknown, or see `timeout_fails`.',
+    {
+      range: ['100ms', '1h'],
+      default: '10s',
+    },
+  ),
+  ...repairKeys,
   settle_timeout: key.duration(
     'How long a resource may need to come up or go down after its command has exited.',
     {range: ['100ms', '1d'], default: settleMsDefault},
@@ -298,6 +303,7 @@ export const serviceOverrideKeys = {
   start_timeout: {...defaultKeys.timeout, doc: defaultKeys.start_timeout.doc},
   stop_timeout: {...defaultKeys.timeout, doc: defaultKeys.stop_timeout.doc},
   check_timeout: defaultKeys.check_timeout,
+  ...repairKeys,
   settle_timeout: defaultKeys.settle_timeout,
   restarts: defaultKeys.restarts,
   ...suspendKeys,

@@ -301,6 +301,8 @@ export interface ServiceConfig {
    * and fails to stop the service.
    */
   readonly monitorActions: readonly MonitorAction[];
+  /** For all of its resources. Absent if none of these keys is written. See `policyOf`. */
+  readonly repair?: ResourceConfig['repair'];
   /**
    * Where the service is defined: `openha` for OpenHA's `services` file, `service` for
    * SERVICE.conf. A service from OpenHA is initially frozen.

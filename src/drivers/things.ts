@@ -233,6 +233,7 @@ const handling: readonly string[] = [
   'stopMs',
   'digestStopMs',
   'probeMs',
+  'repair',
   'readyCommand',
   'leftovers',
   'promoteRw',

@@ -49,6 +49,8 @@ interface ProgramTraits<Config> {
   readonly isKnownByService?: true;
   /** Set if a probe may find it broken. It is then stopped before its start. */
   readonly mayBreak?: true;
+  /** Set if its check relies on our timeout, and has failed when it runs into that. */
+  readonly lateFails?: true;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
   /** The ports at which clients of a share are held back during a start or stop. */
@@ -206,6 +208,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   },
   'app.ocf': {
     hasStandbys: true,
+    lateFails: true,
     guardReach: 'cgroup',
     tracked: 'start',
     mayHide: true,

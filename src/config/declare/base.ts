@@ -5,6 +5,7 @@ import type {Part} from '../../base/common/roles.ts';
 import type {Place} from '../findings/place.ts';
 import type {Condition} from '../read/key-spec.ts';
 import {settleMsDefault} from './deadlines.ts';
+import type {WrittenRepair} from '../section/repair-keys.ts';
 import type {ConditionAction, TriggerAction} from '../section/action-keys.ts';
 
 export interface ResourceBase {
@@ -84,6 +85,8 @@ export interface ResourceBase {
   readonly restart: number | null;
   /** Shortest time between two restarts of the resource on its node, ms. */
   readonly restartDelayMs: number;
+  /** Absent if its section has none of these keys. Ask `policyOf` what holds. */
+  readonly repair?: WrittenRepair;
   /** Conditions that must hold right before the resource starts (`start_requires` in OpenSVC). */
   readonly requires: readonly Requirement[];
   /**

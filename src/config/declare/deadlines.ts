@@ -1,5 +1,7 @@
 /** The time limits of a service, and those defaults that are also needed without its file. */
 
+import type {CheckTimes} from '../section/repair-keys.ts';
+
 /**
  * How many ms a resource gets by default to come up after a successful start command, or to go down
  * after its stop command. If it takes longer, the action has failed. This is needed because many
@@ -26,6 +28,7 @@ export interface Deadlines {
   readonly stopMs: number;
   readonly probeMs: number;
   readonly settleMs: number;
+  readonly written?: CheckTimes;
 }
 
 /** The default of `suspend_timeout`, ms. A switch has rebooted by then. */

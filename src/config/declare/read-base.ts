@@ -16,6 +16,7 @@ import {
 } from '../section/action-keys.ts';
 import type {Values} from './values.ts';
 import type {commonKeys} from '../section/common-keys.ts';
+import {checkAgreement, checkInterval, checkTimesOf, readRepair} from '../section/repair-keys.ts';
 import {baseDefaults, type ResourceBase, type Trigger, type WorkRequirement} from './base.ts';
 
 /** Tags that change how OpenSVC handles a resource, but that this version does not support. */
@@ -57,6 +58,15 @@ export function readBase(
     const message = `this version does not support the tag ${quote(tag)}`;
     report('HA_CONF_NOT_SUPPORTED', values.placeOf('tags'), message);
   }
+  checkInterval(checkTimesOf(values), deadlines.written ?? {}, report);
+  const restart = values.get('restart');
+  const older = {
+    restarts: (restart ?? 0) > 0 ? `restart = ${restart}` : null,
+    stays: values.get('optional') ? 'optional = yes' : null,
+    acts: values.get('monitor') ? 'monitor = yes' : null,
+    unchecked: tags.includes('nostatus') ? 'the tag nostatus' : null,
+  };
+  checkAgreement(values, older, report);
   const standby = standbyOn(values, node);
   const shared = standby ? values.get('shared') : null;
   return {
@@ -73,13 +83,14 @@ export function readBase(
     subset: values.get('subset'),
     standby,
     ...(shared !== null && {isShared: shared}),
-    restart: values.get('restart'),
+    restart,
     restartDelayMs: values.get('restart_delay'),
     requires: conditions.filter(({action}) => action === 'start'),
     stopRequires: conditions.filter(({action}) => action === 'stop'),
     workRequires: conditions.filter(({action}) => action !== 'start' && action !== 'stop'),
     triggers: triggersOf(values, actions),
     place: values.place,
+    ...readRepair(values),
   };
 }
 

@@ -1,9 +1,10 @@
 /** Keys that every resource section accepts, besides those of its type. */
 
-import type {KeyTable} from '../read/key-spec.ts';
+import {ownOnly, type KeyTable} from '../read/key-spec.ts';
 import {actionKeysOf, plainActions} from './action-keys.ts';
 import {dayMs} from '../read/spans.ts';
 import {key} from '../read/key.ts';
+import {repairKeys} from './repair-keys.ts';
 
 const own = {scoped: true, ownOnly: true} as const;
 const time = {...own, range: ['100ms', '1d'], isRaised: true} as const;
@@ -15,11 +16,15 @@ const usedKeys = {
   timeout: key.duration('Default of `start_timeout` and `stop_timeout` of this resource.', time),
   start_timeout: key.duration('[Timeout](#timeouts) of its start.', actionTime),
   stop_timeout: key.duration('Timeout of its stop.', actionTime),
-  check_timeout: key.duration('Timeout of a probe. Its result is then unknown.', {
-    ...time,
-    range: ['100ms', '1h'],
-    otherwise: '`[DEFAULT]`',
-  }),
+  check_timeout: key.duration(
+    'Timeout of a probe. Its result is then unknown, or see `timeout_fails`.',
+    {
+      ...time,
+      range: ['100ms', '1h'],
+      otherwise: '`[DEFAULT]`',
+    },
+  ),
+  ...ownOnly(repairKeys),
   settle_timeout: key.duration(
     'How long it may need to come up or go down after its command has exited.',
     {...own, range: ['100ms', '1d'], otherwise: '`[DEFAULT]`'},

@@ -12,6 +12,7 @@ import {checkMembers} from '../read/members.ts';
 import type {ServiceLine} from '../read/openha-lines.ts';
 import {readSection, type Section} from '../section/section.ts';
 import type {IniSection} from '../read/ini.ts';
+import {checkInterval, checkTimesOf, readRepair} from '../section/repair-keys.ts';
 import {baseDefaults} from '../declare/base.ts';
 import {readLeftovers} from '../declare/leftovers.ts';
 import type {ScriptResource} from '../../drivers/script/type.ts';
@@ -46,6 +47,7 @@ export function openhaService(
     ...scriptResource(line, values),
     ...readyCommandOf(values.get('ready', options.ownNode), line.script),
   };
+  checkInterval(checkTimesOf(values), {}, report);
   const monitorMs = values.get('monitor');
   const orchestrate = values.get('orchestrate');
   const service: Omit<ServiceConfig, 'digest'> = {
@@ -58,6 +60,7 @@ export function openhaService(
     ...readyIntervalOf(values.get('ready_interval')),
     restarts: values.get('restarts'),
     monitorActions: [],
+    ...readRepair(values),
     ...readRetries(values, report),
     ...suspendTimeoutOf(values.written('suspend_timeout')),
     origin: 'openha',

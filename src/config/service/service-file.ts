@@ -30,7 +30,8 @@ import {passiveTrigger, readRoleCommands} from '../options/role-commands.ts';
 import {readSection, type Section} from '../section/section.ts';
 import {readServiceText, type ServiceText} from './service-language.ts';
 import {suspendTimeoutOf} from '../declare/deadlines.ts';
-import {readRetries} from './start-retries.ts';
+import {readRetries, readServiceRepair} from './start-retries.ts';
+import {checkTimesOf} from '../section/repair-keys.ts';
 import {sortSections, type KnownSection, type SortedSections} from './service-sections.ts';
 import {readTrackChecks} from '../options/track-checks.ts';
 import {readTrack, type TrackDefaults} from '../options/track.ts';
@@ -422,6 +423,7 @@ function readOptions(
       stopMs: defaults.get('stop_timeout') ?? timeoutMs,
       probeMs: defaults.get('check_timeout'),
       settleMs: defaults.get('settle_timeout'),
+      written: checkTimesOf(defaults),
     },
   };
 }
@@ -449,6 +451,7 @@ function identity(
     ...readyIntervalOf(defaults.get('ready_interval')),
     restarts: defaults.written('restarts') ?? defaults.get('restart') ?? defaults.get('restarts'),
     monitorActions: defaults.get('monitor_action') ?? [],
+    ...readServiceRepair(defaults, report),
     ...readRetries(defaults, report),
     ...suspendTimeoutOf(defaults.written('suspend_timeout')),
     origin: 'service',

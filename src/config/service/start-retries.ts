@@ -5,9 +5,21 @@
  */
 
 import type {Report} from '../findings/findings.ts';
-import type {retryKeys} from '../keys.ts';
+import type {defaultKeys, retryKeys} from '../keys.ts';
+import {checkAgreement, checkInterval, checkTimesOf, readRepair} from '../section/repair-keys.ts';
 import type {Section} from '../section/section.ts';
 import type {ServiceConfig} from '../types.ts';
+
+/** `restarts` of [DEFAULT] contradicts no `on_fail` there: a section may have its own. */
+export function readServiceRepair(
+  section: Pick<Section<typeof defaultKeys>, 'written' | 'placeOf'>,
+  report: Report,
+): Pick<ServiceConfig, 'repair'> {
+  checkInterval(checkTimesOf(section), {}, report);
+  const stays = section.written('monitor_action')?.[0] === 'none' ? 'monitor_action = none' : null;
+  checkAgreement(section, {restarts: null, stays, acts: null}, report);
+  return readRepair(section);
+}
 
 export function readRetries(
   section: Pick<Section<typeof retryKeys>, 'get' | 'has' | 'placeOf'>,

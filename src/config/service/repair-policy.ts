@@ -1,0 +1,86 @@
+/**
+ * The one policy by which a resource is checked and repaired. Every key that has a say in that is
+ * turned into it here, and nowhere else. A section's keys come before those of [DEFAULT].
+ */
+
+import {traitsOf} from '../../drivers/traits.ts';
+import {retryDefaults} from '../declare/deadlines.ts';
+import type {WrittenRepair} from '../section/repair-keys.ts';
+import type {MonitorAction, ResourceConfig, ServiceConfig} from '../types.ts';
+
+export interface RepairPolicy {
+  /** Between two checks while it runs. 0: none. */
+  readonly intervalMs: number;
+  /** Failed checks in a row that make a failure. */
+  readonly failures: number;
+  readonly timeoutFails: boolean;
+  /** Restarts in place, and the shortest time between two. */
+  readonly restarts: number;
+  readonly delayMs: number;
+  /** What follows when no restart is left. A second action is for a stop that fails. */
+  readonly actions: readonly [MonitorAction, ...MonitorAction[]];
+  /** The key because of which that action is `none`. */
+  readonly idleBy: string | null;
+  /** Restarts are forgotten after this time without a failure. 0: never. */
+  readonly forgetMs: number;
+  /** They are forgotten this long after the last one, even if it stays down. 0: never. */
+  readonly expireMs: number;
+  /** True if it restarts with each resource that starts before it. */
+  readonly follows: boolean;
+}
+
+type Service = Omit<ServiceConfig, 'digest'>;
+
+/** A standby resource gets at least so many restarts. Its first start counts as one. */
+const standbyRestartsMin = 2;
+const standbyForgetMs = 60_000;
+
+/** Without a resource, it is the policy of the service as a whole. */
+export function policyOf(service: Service, resource?: ResourceConfig): RepairPolicy {
+  const written = {...service.repair, ...resource?.repair};
+  const {standby = false, tags = []} = resource ?? {};
+  const usualMs = standby ? standbyForgetMs : (service.retry ?? retryDefaults).retryDelayMaxMs;
+  const memoryMs = service.retry === undefined && !standby ? service.failureMemoryMs : usualMs;
+  return {
+    intervalMs: tags.includes('nostatus') ? 0 : (written.checkIntervalMs ?? service.monitorMs),
+    failures: written.checkFailures ?? 1,
+    timeoutFails:
+      written.timeoutFails ?? (resource !== undefined && traitsOf(resource).lateFails === true),
+    ...answerOf(service, resource),
+    delayMs: resource?.restartDelayMs ?? 0,
+    forgetMs: written.failureTimeoutMs ?? memoryMs,
+    expireMs: written.failureTimeoutMs === undefined ? service.failureMemoryMs : 0,
+    follows: written.restartAfter ?? false,
+  };
+}
+
+function answerOf(
+  service: Service,
+  resource: ResourceConfig | undefined,
+): Pick<RepairPolicy, 'restarts' | 'actions' | 'idleBy'> {
+  const {optional = false, monitor = false, restart = null, standby = false} = resource ?? {};
+  const own = resource?.repair?.onFail;
+  const isSpared = own === undefined && !monitor && service.resources.some((one) => one.monitor);
+  const onFail = own ?? inherited(service.repair, {restart, monitor, stays: optional || isSpared});
+  if (onFail === 'ignore') return {restarts: 0, actions: ['none'], idleBy: 'on_fail = ignore'};
+  const [action = 'switch', ...fallback] = service.monitorActions;
+  if (onFail === 'move' && !optional) {
+    const actions = [action === 'none' ? 'switch' : action, ...fallback] as const;
+    return {restarts: 0, actions, idleBy: null};
+  }
+  const most = restart ?? (optional && own === undefined ? 0 : service.restarts);
+  const restarts = standby ? Math.max(standbyRestartsMin, most) : most;
+  if (optional) return {restarts, actions: ['none'], idleBy: 'optional = yes'};
+  if (isSpared) return {restarts, actions: ['none'], idleBy: 'only others have monitor = yes'};
+  const idleBy = action === 'none' ? 'monitor_action = none' : null;
+  return {restarts, actions: [action, ...fallback], idleBy};
+}
+
+/** `on_fail` of [DEFAULT] does not hold for a section whose older keys say otherwise. */
+function inherited(
+  {onFail = 'restart'}: WrittenRepair = {},
+  older: {readonly restart: number | null; readonly monitor: boolean; readonly stays: boolean},
+): NonNullable<WrittenRepair['onFail']> {
+  const differs = (older.restart ?? 0) > 0 || (onFail === 'move' ? older.stays : older.monitor);
+  return differs ? 'restart' : onFail;
+}
