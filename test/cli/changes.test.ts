@@ -3,9 +3,10 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {expect, test} from 'vitest';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {naming} from '../naming.ts';
-import {healthy, node, peerNode} from '../status/views.ts';
+import {healthy, node, other, own, peerNode, service} from '../status/views.ts';
 import {Place, serve, type Outcome} from './cli.ts';
 
 const cluster = `[cluster]
@@ -53,6 +54,7 @@ test.each<readonly [string, number, string]>([
   ['config rename db store', 78, 'db.d/run'],
   ['config remove web', 78, 'db.conf:3'],
   ['config remove web db', 2, '"db"'],
+  ['config rename web shop --hand-back', 2, '--hand-back'],
   ['node rename node2', 2, '"rename"'],
   ['node replace node2', 2, 'ha node replace OLD NEW'],
   ['node add a/b', 2, 'uname -n'],
@@ -83,3 +85,29 @@ test.each(['silent', 'left', 'dead'] as const)(
     expect(JSON.parse(stdout)).toMatchObject({exit, hint: naming('ha node remove node2')});
   },
 );
+
+const doubted = {word: 'unknown', why: 'a doubt', lacks: null, newer: [], uncompared: []} as const;
+
+test.each<readonly [string, readonly (string | null)[], string]>([
+  ['no living node wrote last', ['standby', 'standby'], 'ha start db'],
+  ['two nodes claim that', ['primary', 'primary'], 'node1 and node2'],
+  ['a newer copy may exist', ['standby', 'primary'], 'a doubt'],
+  ['a node refuses', ['primary', 'refused'], 'node2: its reason'],
+  ['a node is too old', ['primary', null], 'node2'],
+])('nothing is stopped or handed back if %s', async (_why, roles, named) => {
+  const place = new Place();
+  await place.ha(['init', '--nodes', 'node1,node2']);
+  for (const name of ['cluster.conf', 'web.conf', 'db.conf'] as const)
+    writeFileSync(`${place.env['HA_CONF']!}/${name}`, files[name]);
+  const instances = [own('STOPPED'), {...other('STOPPED'), copy: doubted}];
+  const view = healthy({services: [service('db', {instances})]});
+  const {requests} = await serve(place, view, (request, exchange) => {
+    const role = roles[request.node === 'node1' ? 0 : 1];
+    const data = [{role, text: 'its reason'}];
+    exchange.reply({kind: 'end', exit: role === null ? 2 : 0, text: '', data});
+  });
+  const outcome = await place.ha(['config', 'remove', 'db', '--hand-back', '--yes']);
+  expect(outcome).toMatchObject({exit: exitCodes.unsafe, stderr: naming(named)});
+  const asked = {op: 'hand-back', dryRun: true};
+  expect(requests.filter(({op}) => op !== 'view')).toMatchObject([asked, asked]);
+});
