@@ -1,4 +1,4 @@
-/** What a node answers when its copy of a service's data is handed back to the system's own start. */
+/** A node's answer when its copy of a service's data is handed back to the system's own start. */
 
 export interface HandedBack {
   /** `none`: there is no data that ha has used. */

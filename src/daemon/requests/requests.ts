@@ -189,8 +189,7 @@ export class Requests {
       case 'run-task':
         return this.#runTask(request, exchange, origin);
       case 'task-ran':
-        // Only peers get here (see `peerOnly`). If a local client could send `task-ran`, it could
-        // make the scheduler skip a task.
+        // Only peers get here (`peerOnly`): a local client could make the scheduler skip a task.
         this.#ports.tasks.note(`${request.service}/${request.rid}`, request.run);
         return done('', null);
       case 'sync':

@@ -1,7 +1,7 @@
 /** Servers come from their own start to ha, and go back. */
 
 import {existsSync} from 'node:fs';
-import {appendFile, chmod, mkdir, readFile, rm} from 'node:fs/promises';
+import {appendFile, chmod, mkdir, readdir, readFile, rm, stat, writeFile} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
 import {asOwner, canRun, eventually, port, programs} from '../../drivers/postgresql/nodes.ts';
 import {World, type Node} from '../../drivers/postgresql/nodes.ts';
@@ -60,6 +60,7 @@ const untilRows = (node: Node, wanted: string) =>
 describe.skipIf(!canRun)('a pair', {timeout: 300_000}, () => {
   test('is adopted without a new copy, also with a standby that lags', async () => {
     const [world, one, two] = await byHand();
+    const madeMs = (await stat(`${one.data}/PG_VERSION`)).ctimeMs;
     // As Patroni leaves a standby.
     await one.sql(`select pg_create_physical_replication_slot('node2', true)`);
     await asOwner('touch', `${one.data}/patroni.dynamic.json`);
@@ -82,7 +83,7 @@ describe.skipIf(!canRun)('a pair', {timeout: 300_000}, () => {
     await two.sql('insert into t values (1)', 'checkpoint');
     await world.settle([one]);
     await untilRows(one, '5');
-    expect(world.lines.filter((line) => /pg_(?:basebackup|rewind)/.test(line))).toEqual([]);
+    expect((await stat(`${one.data}/PG_VERSION`)).ctimeMs).toBe(madeMs);
     expect([await slotsOn(two), await slotsOn(one)]).toEqual(['{backup,ha_node1}', '{ha_node2}']);
     await two.must('stop', 'primary');
     await world.promote(one);
@@ -97,6 +98,30 @@ describe.skipIf(!canRun)('a pair', {timeout: 300_000}, () => {
     await control(one, 'stop');
     await rm(`${one.data}/standby.signal`);
     expect(await one.act('start', 'instance')).toMatchObject({code: 'no-proof', untouched: true});
+  });
+
+  test('replaces the standby of an older major version, and keeps it', async () => {
+    const [world, , two] = await pair();
+    await world.begin();
+    await two.must('stop', 'instance');
+    await writeFile(`${two.data}/PG_VERSION`, '12\n');
+    await two.must('start', 'instance');
+    await world.settle([two]);
+    const kept = (await readdir(`${two.root}/lib`)).find((name) => name.startsWith('data.kept-'));
+    expect(await readFile(`${two.root}/lib/${kept}/PG_VERSION`, 'utf8')).toBe('12\n');
+  });
+
+  test('does not keep a server that pg_upgrade has started from ending', async () => {
+    const [world, one] = await pair();
+    await one.must('start', 'instance');
+    await world.promote(one);
+    await one.must('stop', 'primary');
+    world.primary = null;
+    await rm(`${one.data}/standby.signal`, {force: true});
+    await one.configure(`port = ${port}\nhba_file = '${one.root}/pg_hba.conf'`);
+    await control(one, 'start');
+    expect(await one.probe('primary')).toMatchObject({state: 'up'});
+    await asOwner(`${programs}/pg_ctl`, 'stop', '-m', 'smart', '-D', one.data);
   });
 
   test('is handed back, runs by itself, and is adopted again', async () => {

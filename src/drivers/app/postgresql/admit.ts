@@ -11,7 +11,8 @@ import {asTrouble, Trouble, type Server} from './server.ts';
 const majorMin = 13;
 
 export interface Admitted {
-  readonly data: 'none' | 'newcomer' | 'copy';
+  /** `outgrown`: a standby of an older major version than the primary has now. */
+  readonly data: 'none' | 'outgrown' | 'newcomer' | 'copy';
   /** The primary, if it answers. */
   readonly leader: string | null;
 }
@@ -36,6 +37,8 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     );
   }
   if (stored !== major) {
+    const isUpgraded = stored < major && !(primary instanceof Trouble) && primary.major === major;
+    if (isUpgraded && !(await isNewcomer(server))) return {data: 'outgrown', leader};
     throw new Trouble(
       'mismatch',
       `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,

@@ -1,7 +1,7 @@
 /** Takes over copies that were set up without ha: by hand, by another manager, or by a script. */
 
 import {readOrNull} from '../../../base/common/fields.ts';
-import {dataFile, hasFile, settingsFile} from './files.ts';
+import {dataFile, hasFile, readControl, settingOf, settingsFile} from './files.ts';
 import {findPostmaster} from './postmaster.ts';
 import {markFile} from './rules/mark.ts';
 import {objectionTo, told, type Objection, type Stored, type Told} from './rules/original.ts';
@@ -25,32 +25,19 @@ export async function tellStored(server: Server): Promise<Told> {
 }
 
 async function storedHere(server: Server): Promise<Stored> {
-  const text = await server.program('pg_controldata', ['-D', server.resource.data]);
-  const field = (name: string): string => {
-    const [, value] = new RegExp(`^${name}: +(.+)$`, 'm').exec(text) ?? [];
-    if (value === undefined) throw new Trouble('unreadable', `pg_controldata shows no "${name}"`);
-    return value;
-  };
-  const place = (name: string): number =>
-    field(name)
-      .split('/')
-      .reduce((sum, part) => sum * 2 ** 32 + Number.parseInt(part, 16), 0);
-  const state = field('Database cluster state');
-  const checkpoint = place('Latest checkpoint location');
+  const control = await readControl(server);
+  const {system, state, checkpoint} = control;
   const unmarked = (await hasFile(server, 'standby.signal'))
     ? 'standby'
     : /in (?:archive )?recovery/.test(state)
       ? 'unsignalled'
       : 'primary';
   return {
-    system: field('Database system identifier'),
+    system,
     kind: (await hasFile(server, markFile)) ? 'marked' : unmarked,
-    timeline: Math.max(
-      Number(field("Latest checkpoint's TimeLineID")),
-      Number(field("Min recovery ending loc's timeline")),
-    ),
+    timeline: Math.max(control.timeline, control.consistentTimeline),
     checkpoint,
-    position: Math.max(checkpoint, place('Minimum recovery ending location')),
+    position: Math.max(checkpoint, control.consistentAt),
     isClean: state.startsWith('shut down'),
     isForeign: (await findPostmaster(server))?.isOurs === false,
   };
@@ -93,12 +80,6 @@ export async function isLeftAlone(server: Server): Promise<boolean> {
   return server.lastRun === null && (record === undefined || record.isBlank === true);
 }
 
-/** The value of a setting if the server were started with that file. */
-export async function settingIn(server: Server, file: string, name: string): Promise<string> {
-  const words = ['-C', name, '-D', server.resource.data, '-c', `config_file=${file}`];
-  return (await server.program('postgres', words)).replace(/\n$/, '');
-}
-
 /** Call it BEFORE each launch of data that was there already. */
 export async function dropFormerSettings(server: Server): Promise<void> {
   const {data, configFile} = server.resource;
@@ -112,7 +93,7 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   const wasOurs = (await dataFile(server, 'postmaster.opts'))?.includes(settingsFile(server));
   const isStandby = (await hasFile(server, 'standby.signal')) && !(await hasFile(server, markFile));
   if (isStandby && (follows || wasOurs !== true) && !(await isAdopted(server))) {
-    const slot = await settingIn(server, configFile, 'primary_slot_name');
+    const slot = await settingOf(server, 'primary_slot_name', configFile);
     const script = 'printf %s "$2" >"$1" && sync "$1"';
     if (follows || slot !== '')
       await server.run(['sh', '-c', script, 'sh', `${data}/${adoptedFile}`, slot]);

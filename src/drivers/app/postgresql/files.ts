@@ -109,6 +109,7 @@ export interface Control {
   readonly timeline: number;
   /** A standby is consistent when it has replayed the WAL up to here. */
   readonly consistentAt: number;
+  readonly consistentTimeline: number;
   /** True until the WAL was replayed that a fetch or a rewind has come with. */
   readonly isCopying: boolean;
   readonly pageBytes: number;
@@ -131,6 +132,7 @@ export async function readControl(server: Server, data = server.resource.data): 
     checkpoint: positionOf(field('Latest checkpoint location')),
     timeline: Number(field("Latest checkpoint's TimeLineID")),
     consistentAt: positionOf(field('Minimum recovery ending location')),
+    consistentTimeline: Number(field("Min recovery ending loc's timeline")),
     isCopying: positionOf(field('Backup start location')) > 0,
     pageBytes: Number(field('WAL block size')),
     segmentBytes: Number(field('Bytes per WAL segment')),
@@ -147,15 +149,12 @@ export const settingsFile = ({folder}: Server): string => `${folder}/postgresql.
 export const standInFile = ({folder}: Server): string => `${folder}/stand-in.conf`;
 
 /** The value with which the server would start. It fails if a file does not load. */
-export async function settingOf(server: Server, name: string): Promise<string> {
-  const words = [
-    '-C',
-    name,
-    '-D',
-    server.resource.data,
-    '-c',
-    `config_file=${settingsFile(server)}`,
-  ];
+export async function settingOf(
+  server: Server,
+  name: string,
+  file = settingsFile(server),
+): Promise<string> {
+  const words = ['-C', name, '-D', server.resource.data, '-c', `config_file=${file}`];
   return (await server.program('postgres', words)).replace(/\n$/, '');
 }
 

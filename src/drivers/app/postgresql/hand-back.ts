@@ -4,20 +4,20 @@
  */
 
 import type {HandedBack} from '../../../base/common/hand-back.ts';
-import {autoFile, settingIn} from './adopt.ts';
+import {autoFile} from './adopt.ts';
 import {
   dataFile,
   hasFile,
   isNewcomer,
   passPassword,
   readControl,
-  settingsFile,
+  settingOf,
   signalStandby,
   writeSettings,
 } from './files.ts';
 import {findPostmaster} from './postmaster.ts';
-import {markFile, readMark} from './rules/mark.ts';
 import {archiveSlot} from './rules/archive.ts';
+import {markFile, readMark} from './rules/mark.ts';
 import {slotOf} from './rules/settings.ts';
 import {nobody} from './rules/waiting.ts';
 import {Trouble, type Server} from './server.ts';
@@ -70,17 +70,16 @@ async function keepSettings(server: Server, source: string | null): Promise<read
   const {data, configFile} = server.resource;
   writeSettings(server, {awaited: nobody});
   const wanted = new Map([['synchronous_standby_names', '']]);
-  for (const name of inherited)
-    wanted.set(name, await settingIn(server, settingsFile(server), name));
+  for (const name of inherited) wanted.set(name, await settingOf(server, name));
   if (source !== null) {
     wanted.set('primary_slot_name', '');
     for (const [name, least] of (await readControl(server)).limits) {
-      const value = wanted.get(name) ?? (await settingIn(server, configFile, name));
+      const value = wanted.get(name) ?? (await settingOf(server, name, configFile));
       if (Number(value) < least) wanted.set(name, String(least));
     }
   }
   for (const [name, value] of wanted) {
-    if (value === (await settingIn(server, configFile, name))) wanted.delete(name);
+    if (value === (await settingOf(server, name, configFile))) wanted.delete(name);
   }
   if (source !== null) wanted.set('primary_conninfo', await lastingConnection(server, source));
   const lines = [...wanted].map(([name, value]) => `${name} = ${quoted(value, '$&$&')}\n`);

@@ -66,7 +66,12 @@ export class Memory {
 
   close(): void {
     this.interrupt();
+    this.hangUp();
+  }
+
+  hangUp(): void {
     for (const sessions of this.#sessions.values()) sessions.close();
+    this.#sessions.clear();
   }
 
   /** A question to a primary that has lost its power must not hold the takeover back. */

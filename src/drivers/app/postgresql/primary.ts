@@ -47,6 +47,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const isMarked = await hasFile(server, markFile);
   if (here.isOurs && !isMarked && (await seemsStandby(server))) return standby;
   const own = await ownLook(server, here).catch(asTrouble);
+  // pg_upgrade waits until all clients have left the server that it has started.
+  if (!here.isOurs) memory.hangUp();
   if (own instanceof Trouble || !own.writes) {
     if (await seemsStandby(server)) return standby;
     if (own instanceof Trouble) return unseen(leading, here, own);

@@ -31,6 +31,7 @@ import {newcomer} from './rules/mark.ts';
 import {connectionTo} from './rules/settings.ts';
 import {asTrouble, Trouble, type Server} from './server.ts';
 
+const outgrown: Mending = {way: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
 /** A promotion that is under way usually ends within this time. */
 const promotionMs = 1_000;
@@ -46,6 +47,7 @@ export async function startInstance(server: Server): Promise<string> {
   server.isTouched = true;
   await endStandIn(server);
   if (data === 'none') return fetchCopy(server, leader!, 'old');
+  if (data === 'outgrown') return mend(server, leader!, outgrown);
   await dropFormerSettings(server);
   if (data === 'newcomer') await writeMark(server, newcomer);
   await signalStandby(server);
