@@ -48,15 +48,15 @@ const impaired = (primary: Node, cause: string) =>
 describe.skipIf(!canRun)('a standby', {timeout: 400_000}, () => {
   test('is not ready while it would refuse clients of the primary', async () => {
     const [world, one, two] = await pair();
-    const ldap = 'ldap ldapserver=127.0.0.1 ldapbasedn=x ldapbinddn=y ldapbindpasswd=hush';
-    const line = `host app app 192.0.2.0/24 ${ldap}\nlocal app all peer map=staff`;
+    const method = 'radius radiusservers=127.0.0.1 radiussecrets=hush';
+    const line = `host app app 192.0.2.0/24 ${method}\nlocal app all peer map=staff`;
     await add(one, 'pg_hba.conf', line);
     await add(one, 'pg_ident.conf', 'staff  anne app');
     await warns(world, two, 'pg_hba.conf:3');
     const forMove = await two.ready({isForMove: true});
     expect([forMove.word, forMove.isMendedByMove]).toEqual(['not-ready', undefined]);
     const offer = (await readFile(`${one.data}/pg_stat_tmp/ha-offer`, 'utf8')).split(' ')[2]!;
-    expect(atob(offer)).toContain('ldapbasedn');
+    expect(atob(offer)).toContain('radius');
     expect(atob(offer)).not.toContain('hush');
     await add(two, 'pg_hba.conf', line);
     await warns(world, two, 'staff anne app');
