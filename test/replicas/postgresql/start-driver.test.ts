@@ -199,6 +199,27 @@ real('a copy that has parted from the primary', slow, () => {
     expect([callsOf(world, 'pg_rewind'), callsOf(world, 'pg_basebackup')]).toEqual([1, 1]);
   });
 
+  test('is rewound if it has replayed past the fork, and has the new timeline too', async () => {
+    const world = await World.of(3);
+    const [one, two, three] = world.nodes as [Node, Node, Node];
+    await world.begin();
+    await three.must('stop', 'instance');
+    await one.sql('set synchronous_commit = local', 'insert into t values (99)');
+    await shows(two, count, '1');
+    await two.must('stop', 'instance');
+    await one.crash();
+    world.out = [one, two];
+    world.record = {...world.record!, copies: [three.name], acks: 1};
+    await three.must('start', 'instance');
+    await world.promote(three);
+    await three.sql('insert into t select generate_series(1, 500)', 'checkpoint');
+    await asOwner('sh', '-c', 'cp "$0"/pg_wal/00000002* "$1"/pg_wal', three.data, two.data);
+    world.out = [one];
+    await two.must('start', 'instance');
+    await world.settle([two]);
+    await shows(two, count, '500');
+  });
+
   test('is kept whole, and the new one gets its link for the WAL', async () => {
     const [world, one, two] = await pair(async (_, {data, root}) => {
       await asOwner('mv', `${data}/pg_wal`, `${root}/lib/fast`);

@@ -104,8 +104,12 @@ async function timelinesOf(server: Server, control: Control, names: readonly str
   const own = history.findIndex(({timeline}) => timeline === control.timeline);
   // A timeline that has parted before the last checkpoint is not that of this copy.
   if (own >= 0 && history[own]!.end > control.checkpoint) {
-    for (let at = own; at < history.length; at += 1)
-      begins.set(history[at + 1]?.timeline ?? Number.parseInt(newest!, 16), history[at]!.end);
+    for (let at = own; at < history.length; at += 1) {
+      const {timeline, end} = history[at]!;
+      // Nor is one that has parted before what was replayed, although its files may have arrived.
+      if (timeline === control.consistentOn && end < control.consistentAt) break;
+      begins.set(history[at + 1]?.timeline ?? Number.parseInt(newest!, 16), end);
+    }
   }
   return {history, begins};
 }
