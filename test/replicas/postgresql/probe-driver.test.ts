@@ -2,7 +2,7 @@
 
 import {execFileSync} from 'node:child_process';
 import {subscribe, unsubscribe} from 'node:diagnostics_channel';
-import {readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {expect, onTestFinished, test, vi} from 'vitest';
 import {overseeRuns} from '../../../src/base/host/run.ts';
 import {Server} from '../../../src/drivers/app/postgresql/server.ts';
@@ -151,14 +151,32 @@ real('a node that admits only TLS is asked with TLS', patient, async () => {
   const [key, certificate] = ['key', 'crt'].map((ending) => `${one.data}/server.${ending}`);
   const made = ['-x509', '-nodes', '-subj', '/CN=db', '-keyout', key!, '-out', certificate!];
   await asOwner('openssl', 'req', ...made);
-  await one.configure('ssl = on');
-  admit(one, peer, copies.replace('host', 'hostssl'));
+  await asOwner('cp', '-p', key!, certificate!, two.data);
+  for (const node of [one, two]) {
+    await node.configure('ssl = on');
+    admit(node, peer, copies.replace('host', 'hostssl'));
+  }
   await two.crash();
   await two.must('start', 'instance');
   await world.settle([two]);
   const asked = `select bool_and(ssl) from pg_stat_ssl join pg_stat_activity using (pid)
     where application_name = 'ha check' and usename = 'ha_replica'`;
   expect(await one.sql(asked)).toBe('t');
+
+  // It also demands the certificate that the user of the database has in its home.
+  const strict = 'hostssl postgres ha_replica 127.0.0.0/8 scram-sha-256 clientcert=verify-ca';
+  for (const node of [one, two]) {
+    await node.configure(`ssl_ca_file = 'server.crt'`);
+    admit(node, peer, strict, copies.replace('host', 'hostssl'));
+  }
+  await two.crash();
+  await two.must('start', 'instance');
+  expect((await two.ready()).word).toBe('unknown');
+  const home = `${two.root}${await asOwner('sh', '-c', 'echo ~postgres')}/.postgresql`;
+  mkdirSync(home, {recursive: true});
+  copyFileSync(certificate!, `${home}/postgresql.crt`);
+  writeFileSync(`${home}/postgresql.key`, readFileSync(key!));
+  await world.settle([two]);
 });
 
 real('a frozen postmaster is found, although the kept connection answers', patient, async () => {

@@ -14,6 +14,8 @@ import {Sessions} from './sessions.ts';
 export class Memory {
   /** The words before a command that make it run as the user of the database. */
   wrapper: readonly string[] | null = null;
+  /** The certificate of that user with its key, once another node has refused a login. */
+  identity = '';
   /** While a start or a stop runs, probes change nothing. */
   actions = 0;
   /** True from the order to promote until its success, or the end of the server. */

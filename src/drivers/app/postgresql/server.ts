@@ -174,6 +174,8 @@ export class Server implements Site {
     const asked = this.#sessionsTo(target).ask(question).catch(troubleOf);
     const answer = await deadline.race(asked, null, this.context.signal);
     if (typeof answer === 'string') return answer;
+    const isBarred = typeof target === 'string' && answer?.state === states.notAdmitted;
+    if (isBarred && (await this.#findsIdentity())) return this.sql(target, commands, how);
     if (answer !== null) throw answer;
     end.abort();
     this.heedCancel();
@@ -207,6 +209,16 @@ export class Server implements Site {
     return look;
   }
 
+  /** True if the user has a new certificate where the programs of PostgreSQL look for one. */
+  async #findsIdentity(): Promise<boolean> {
+    const {memory, host, resource} = this;
+    const script = `home=~${resource.user}
+      cd "$1$home/.postgresql" && cat postgresql.crt postgresql.key`;
+    const before = memory.identity;
+    memory.identity = await this.run(['sh', '-c', script, 'sh', host.root ?? '']).catch(() => '');
+    return memory.identity !== '' && memory.identity !== before;
+  }
+
   #sessionsTo(target: Target): Sessions {
     const {user, replicationUser, addresses, port} = this.resource;
     const place: Place =
@@ -216,6 +228,7 @@ export class Server implements Site {
             host: addresses.get(target) ?? target,
             port,
             password: () => passedPassword(this.folder),
+            identity: () => this.memory.identity,
           }
         : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
     if (typeof target === 'string' || (target.database ?? 'postgres') === 'postgres')

@@ -11,7 +11,14 @@ import {states} from './rules/states.ts';
 /** The socket of this node takes no password. */
 export type Place =
   | {readonly user: string; readonly path: string; readonly database?: string}
-  | {readonly user: string; readonly host: string; readonly port: number; password(): string};
+  | {
+      readonly user: string;
+      readonly host: string;
+      readonly port: number;
+      password(): string;
+      /** The certificate of the client with its key, or nothing. */
+      identity(): string;
+    };
 
 /** A replication connection takes SQL too. It counts for `max_wal_senders`, and not as a client. */
 export type Kind = 'ordinary' | 'replication';
@@ -68,6 +75,7 @@ export class Session {
       process.nextTick(() => socket.emit('connect'));
       return socket;
     };
+    const identity = 'host' in place ? place.identity() : '';
     // All that is left out here would come from the variables of the daemon.
     const config = {
       stream: () => socket,
@@ -76,7 +84,10 @@ export class Session {
       password: 'host' in place ? () => place.password() : noPassword,
       database: ('path' in place && place.database) || 'postgres',
       replication: how.kind === 'replication' ? 'database' : 'false',
-      ssl: how.hasTls && {rejectUnauthorized: false},
+      ssl: how.hasTls && {
+        rejectUnauthorized: false,
+        ...(identity && {cert: identity, key: identity}),
+      },
       sslnegotiation: 'postgres' as const,
       application_name: 'ha check',
       options: options.join(' '),

@@ -113,7 +113,9 @@ export async function readiness(server: Server): Promise<Readiness> {
   const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
   const measured = {...score, ...(own.isSettled && {reach})};
   if (doubt !== null) return {...notReady(doubt.detail), bars: true, ...measured};
-  const found = grows ? unknown('its copy may still get WAL') : ready('its copy has all commits');
+  const found = grows
+    ? unknown('its copy may still get WAL')
+    : ready('no copy that counts is further');
   // Nobody is asked now, but another standby may serve more clients.
   const warning = own.mark === null && !grows ? server.memory.warning : null;
   return {...((await unfitness(server, own)) ?? warning ?? found), ...measured};
