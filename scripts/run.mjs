@@ -19,6 +19,7 @@ import {
 import {prepare} from './lib/prepare.mjs';
 import {run, root, say} from './lib/process.mjs';
 import {test, testFolder, testRecipes, testUpgrade} from './lib/test.mjs';
+import {testVersions} from './lib/versions.mjs';
 
 const prettier = ['prettier', '--write', '--log-level=warn', '.'];
 const anyTests = (args) => (args[0] === '--clean-root' ? testCleanRoot(args.slice(1)) : test(args));
@@ -46,6 +47,7 @@ const verbs = {
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args),
   'test:replicas': (args) => testFolder('replicas', args),
+  'test:versions': testVersions,
   'test:search': (args) => testFolder('search', args),
   'test:vm': (args) => testFolder('vm', args, machinePackages),
   'test:load': (args) => program('load', args),

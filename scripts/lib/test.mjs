@@ -148,7 +148,7 @@ export function testUpgrade(args) {
   return testFolder('upgrade', names ? rest : args);
 }
 
-async function runTests(args, {part = 'all', lintFailed = false} = {}) {
+export async function runTests(args, {part = 'all', lintFailed = false} = {}) {
   // The product refuses files that a group can write, also those that a test has made.
   process.umask(0o022);
   const directory = mkdtempSync(join(tmpdir(), 'ha-test-'));

@@ -50,6 +50,7 @@ export const suites: readonly Suite[] = [
   {name: 'fuzz', command: 'nightly', minutesMax: 90, steps: ['fuzz']},
   {name: 'upgrade', command: 'nightly', minutesMax: 60, steps: ['test:upgrade']},
   {name: 'replicas', command: 'nightly', minutesMax: 60, steps: ['test:replicas']},
+  {name: 'versions', command: 'nightly', minutesMax: 90, steps: ['test:versions']},
   {name: 'documents', command: 'nightly', minutesMax: 90, steps: ['test:documents']},
   {name: 'recipes', command: 'nightly', minutesMax: 120, steps: ['test:recipes']},
   {

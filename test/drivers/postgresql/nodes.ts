@@ -1,6 +1,6 @@
 /** Real servers on loopback addresses, each with its own driver. The test plays the engine. */
 
-import {execFile} from 'node:child_process';
+import {execFile, execFileSync} from 'node:child_process';
 import {randomInt} from 'node:crypto';
 import {existsSync} from 'node:fs';
 import {appendFile, chmod, mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises';
@@ -20,6 +20,8 @@ import {asking, contextFor} from '../scripts.ts';
 /** `HA_TEST_POSTGRESQL` names the programs of another version. */
 export const programs = process.env['HA_TEST_POSTGRESQL'] ?? '/usr/lib/postgresql/15/bin';
 export const canRun = process.getuid?.() === 0 && existsSync(`${programs}/postgres`);
+const version = canRun ? String(execFileSync(`${programs}/pg_ctl`, ['--version'])) : '';
+export const major = Number(/\) (\d+)/.exec(version)?.[1]);
 export const password = String.raw`it's a: \secret`;
 export const port = '25432';
 const exec = promisify(execFile);

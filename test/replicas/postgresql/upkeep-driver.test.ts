@@ -1,15 +1,21 @@
 /** The WAL archive, and the slots and timeouts of other people. */
 
 import {existsSync} from 'node:fs';
-import {readdir, readFile, rm, writeFile} from 'node:fs/promises';
+import {readdir, rm, writeFile} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
-import {asOwner, canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
+import {
+  asOwner,
+  canRun,
+  eventually,
+  major,
+  World,
+  type Node,
+} from '../../drivers/postgresql/nodes.ts';
 
 async function pair(settings: (world: World) => string) {
   const world = await World.of(2);
   for (const node of world.nodes) await node.configure(settings(world));
   const [one, two] = world.nodes as [Node, Node];
-  const major = Number(await readFile(`${one.data}/PG_VERSION`, 'utf8'));
   /** Probes all that run, as their daemons would, until the check passes. */
   const until = (check: () => Promise<unknown>) =>
     eventually(async () => {
@@ -19,7 +25,7 @@ async function pair(settings: (world: World) => string) {
     });
   const untilSql = (node: Node, query: string, wanted: string) =>
     until(async () => expect(await node.sql(query)).toBe(wanted));
-  return {world, one, two, major, until, untilSql};
+  return {world, one, two, until, untilSql};
 }
 
 const warningOf = async (node: Node) => (await node.probe('instance')).replica?.warning;
@@ -93,10 +99,12 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     await untilSql(one, slotNames, 'ha_backup');
     expect(existsSync(`${one.data}/ha-slots`)).toBe(true);
   });
+});
 
-  test('a logical slot survives a move there and back', async ({skip}) => {
-    const {world, one, two, major, until, untilSql} = await pair(() => 'wal_level = logical');
-    if (major < 17) skip('PostgreSQL can do that from version 17 on');
+// Older servers can not copy a slot to a standby.
+if (canRun && major >= 17) {
+  test('a logical slot survives a move there and back', async () => {
+    const {world, one, two, until, untilSql} = await pair(() => 'wal_level = logical');
     await world.begin();
     expect(await two.sql('show hot_standby_feedback')).toBe('off');
     const make = `pg_create_logical_replication_slot('feed', 'test_decoding', false, false, true)`;
@@ -127,4 +135,4 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     await one.sql(`select pg_drop_replication_slot('feed')`);
     await untilSql(one, 'show sync_replication_slots', 'off');
   });
-});
+}
