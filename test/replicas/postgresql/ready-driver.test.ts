@@ -69,7 +69,6 @@ describe.skipIf(!canRun)('a standby', {timeout: 400_000}, () => {
       ['postgresql.conf', "work_mem = 'much'", 'work_mem'],
       ['postgresql.conf', "shared_preload_libraries = 'gone'", 'gone'],
       ['postgresql.conf', 'ssl = on', 'server.crt'],
-      ['postgresql.conf', "recovery_min_apply_delay = '1h'", 'recovery_min_apply_delay'],
       ['lib/data/postgresql.auto.conf', "synchronous_standby_names = ''", 'synchronous_standby'],
     ] as const) {
       const undo = await add(two, file, lines);
@@ -127,6 +126,21 @@ describe.skipIf(!canRun)('a standby', {timeout: 400_000}, () => {
     await two.sql(`select pg_terminate_backend(pid) ${sleeps}`);
     await reader;
     await world.settle([two]);
+  });
+
+  test('that delays its replay is behind only when that holds much WAL', async () => {
+    const [world, one, two] = await pair();
+    await add(two, 'postgresql.conf', "recovery_min_apply_delay = '1h'");
+    await one.sql('insert into t values (1)');
+    await world.settle([two]);
+    const message = "select pg_logical_emit_message(true, 'x', repeat('x', 1000000)) is null";
+    await one.sql(...Array.from({length: 280}, () => message));
+    await eventually(async () =>
+      expect(await two.ready()).toMatchObject({
+        word: 'behind',
+        detail: expect.stringContaining('recovery_min_apply_delay'),
+      }),
+    );
   });
 
   test('takes over and commits although a typo blocks each reload', async () => {
