@@ -43,6 +43,8 @@ real('the data of a node', slow, () => {
       expect(await list()).toBe(before);
     };
     await two.initdb();
+    world.host = {dataOn: () => one.stored()};
+    await two.crash();
     await isRefused('no-proof');
     await one.must('start', 'instance');
     await world.promote(one);

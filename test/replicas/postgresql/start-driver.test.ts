@@ -118,7 +118,12 @@ real('a standby', slow, () => {
     await two.sql('checkpoint');
     await two.crash();
     await two.must('start', 'instance');
-    await world.settle([two]);
+    await eventually(async () => {
+      await two.probe('instance');
+      expect((await one.probe('primary')).quorum?.copies).toEqual([two.name]);
+      // It has all commits, but can not be asked whom it would serve.
+      expect(await two.ready()).toMatchObject({word: 'unknown', copy: {lacks: {bytes: 0}}});
+    });
     await one.sql('insert into t select generate_series(1, 20000)');
     for (const node of [one, two]) await node.crash();
     for (const node of [one, two]) await node.must('start', 'instance');

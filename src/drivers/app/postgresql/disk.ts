@@ -107,7 +107,7 @@ async function timelinesOf(server: Server, control: Control, names: readonly str
     for (let at = own; at < history.length; at += 1) {
       const {timeline, end} = history[at]!;
       // Nor is one that has parted before what was replayed, although its files may have arrived.
-      if (timeline === control.consistentOn && end < control.consistentAt) break;
+      if (timeline === control.consistentTimeline && end < control.consistentAt) break;
       begins.set(history[at + 1]?.timeline ?? Number.parseInt(newest!, 16), end);
     }
   }

@@ -109,7 +109,6 @@ export interface Control {
   readonly timeline: number;
   /** A standby is consistent when it has replayed the WAL up to here, on that timeline. */
   readonly consistentAt: number;
-  readonly consistentOn: number;
   readonly consistentTimeline: number;
   /** True until the WAL was replayed that a fetch or a rewind has come with. */
   readonly isCopying: boolean;
@@ -134,7 +133,6 @@ export async function readControl(server: Server, data = server.resource.data): 
     timeline: Number(field("Latest checkpoint's TimeLineID")),
     consistentAt: positionOf(field('Minimum recovery ending location')),
     consistentTimeline: Number(field("Min recovery ending loc's timeline")),
-    consistentOn: Number(field("Min recovery ending loc's timeline")),
     isCopying: positionOf(field('Backup start location')) > 0,
     pageBytes: Number(field('WAL block size')),
     segmentBytes: Number(field('Bytes per WAL segment')),

@@ -4,6 +4,7 @@
  */
 
 import {system} from '../../../base/os/system.ts';
+import {seemsStandby} from './files.ts';
 import {recoveryOf, type Postmaster} from './postmaster.ts';
 import type {Look} from './rules/look.ts';
 import {closedFor, hasNewRules, type Closure} from './rules/health.ts';
@@ -34,7 +35,7 @@ async function lookNow(server: Server, here: Postmaster): Promise<Look> {
     return seen;
   }
   if (seen.state === states.notNow) {
-    const [work, nowMs] = [await workOf(here), performance.now()];
+    const [work, nowMs] = [await workOf(server, here), performance.now()];
     const {sinceMs = nowMs, workedMs = nowMs} = run.closed ?? {};
     const hasWorked = work === null || work !== run.closed?.work;
     run.closed = {sinceMs, work, workedMs: hasWorked ? nowMs : workedMs};
@@ -43,10 +44,11 @@ async function lookNow(server: Server, here: Postmaster): Promise<Look> {
 }
 
 /** Changes while a recovery goes on. Null if none runs, or if it waits for a disk or for WAL. */
-async function workOf(here: Postmaster): Promise<string | null> {
+async function workOf(server: Server, here: Postmaster): Promise<string | null> {
   const {processes} = system;
   const {isWaiting, restorer} = await recoveryOf(here);
-  if (isWaiting || restorer !== null) return null;
+  // A primary that recovers from a crash has all its WAL.
+  if (restorer !== null || (isWaiting && (await seemsStandby(server)))) return null;
   const found = (await processes.childrenOf(here.pid)).map(async (child) => {
     const title = (await processes.wordsOf(child))?.join(' ') ?? '';
     const [, kind] = /^postgres: (?:.*: )?(startup|checkpointer)\b/.exec(title) ?? [];
