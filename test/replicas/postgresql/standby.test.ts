@@ -116,9 +116,9 @@ const initdb = `runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb -N ${da
 const strangers = [
   {what: 'another cluster', make: initdb, sign: /\(\d{19}\)/},
   {
-    what: 'another major version',
-    make: `cp -a ${dataFolder}.own ${dataFolder}; echo 14 >${dataFolder}/PG_VERSION`,
-    sign: /PostgreSQL 14/,
+    what: 'a newer major version',
+    make: `cp -a ${dataFolder}.own ${dataFolder}; echo 16 >${dataFolder}/PG_VERSION`,
+    sign: /PostgreSQL 16/,
   },
 ];
 
