@@ -1,5 +1,6 @@
 /** Loads the drivers of the types that are in use. A driver stays until the process ends. */
 
+import type {UrlCheck} from '../base/common/check-url.ts';
 import {lazy} from '../base/common/lazy.ts';
 import type {Driver} from '../failover/types.ts';
 import type {DriverHost} from './kit/call.ts';
@@ -75,6 +76,8 @@ const factories = new Map(
 
 export const storageCode = lazy('the code for storage', () => import('./storage/layers.ts'));
 
+export const urlCode = lazy('the code for check_url', () => import('./url/layers.ts'));
+
 export const needsStorageCode = ({type}: {readonly type: string}): boolean =>
   /^(?:disk|fs|sync)\b/.test(type);
 
@@ -85,11 +88,14 @@ function factoryIn(file: object): (host: DriverHost) => Driver {
 }
 
 /** Skips a type that this version does not have: another version may have stored the resource. */
-export async function loadDrivers(resources: readonly {readonly type: string}[]): Promise<void> {
+export async function loadDrivers(
+  resources: readonly (UrlCheck & {readonly type: string})[],
+): Promise<void> {
   const types = new Set(resources.map(({type}) => type));
   // One by one, so that the heartbeats get their turn during a reload.
   for (const type of types) await factories.get(type)?.load();
   if (resources.some(needsStorageCode)) await storageCode.load();
+  if (resources.some(({checkUrl}) => checkUrl !== undefined)) await urlCode.load();
 }
 
 /** Throws unless the driver is loaded. */

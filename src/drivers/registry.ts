@@ -23,7 +23,8 @@ import {withBlockingTriggers} from './kit/ready/blocking-triggers.ts';
 import type {CopyRun} from './array/hp3par/driver.ts';
 import type {ReplicaFencing} from './disk/drbd/driver.ts';
 import type {TaskDriver} from './task/driver.ts';
-import {factoryOf, needsStorageCode, storageCode, type DriverOf} from './load.ts';
+import {factoryOf, needsStorageCode, storageCode, urlCode, type DriverOf} from './load.ts';
+import type {UrlLayers} from './url/layers.ts';
 import type {HandedBack} from '../base/common/hand-back.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
@@ -111,14 +112,22 @@ function wrapped(
       return failing(one.type, error);
     }
   };
+  let urls: UrlLayers | undefined;
+  /** A primary is judged through its instance. */
+  const urlsOf = ({checkUrl, part}: ResourceConfig): UrlLayers | undefined => {
+    const code = checkUrl === undefined || part === 'primary' ? undefined : urlCode.ifLoaded();
+    return code && (urls ??= new code.UrlLayers(host));
+  };
   return (resource: ResourceConfig): Driver => {
     const own = needsStorageCode(resource) ? onStorage(resource) : ownDriver(resource);
-    const asking = withReadyAction(host, own, resource);
+    const url = urlsOf(resource);
+    const asking = withReadyAction(host, url?.inner(own) ?? own, resource);
     const driver = withTriggers(host, asking, resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);
     const held = tracked?.track(whole, resource) ?? whole;
-    return guardedDriver(withTags(evidence?.demand(held, resource) ?? held, resource), resource);
+    const proved = evidence?.demand(held, resource) ?? held;
+    return guardedDriver(withTags(url?.outer(proved) ?? proved, resource), resource);
   };
 }
 

@@ -20,6 +20,7 @@ import type {GuardOrder, GuardReport} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
+import type {UrlCheck} from '../base/common/check-url.ts';
 import type {RunAs} from '../base/common/run-as.ts';
 import type {Selection} from '../base/common/selection.ts';
 import type {Cause} from '../base/common/words.ts';
@@ -313,6 +314,8 @@ export interface RunCommand {
   readonly kind: 'check' | 'role';
   readonly name: string;
   readonly argv: readonly string[];
+  /** In place of `argv`. */
+  readonly url?: UrlCheck;
   readonly runAs: RunAs;
   readonly timeoutMs: number;
 }

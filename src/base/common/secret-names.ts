@@ -17,9 +17,9 @@ export function isSecretName(name: string): boolean {
 /**
  * Additional setting names whose values are masked in output. `uuid` is included because a storage
  * array's proxy uses it as a password, and `webhook` because anyone who knows the URL can post to
- * the channel.
+ * the channel. `check_send` may log in.
  */
-const alsoHidden = /pwd|credential|uuid|webhook/;
+const alsoHidden = /pwd|credential|uuid|webhook|check_?send/;
 /** Names that contain the word `key`, but whose values are public. */
 const isPublic = /^(?:host_?key|pr_?key|key_?id)$/;
 

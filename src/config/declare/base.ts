@@ -2,13 +2,14 @@
 
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Part} from '../../base/common/roles.ts';
+import type {UrlCheck} from '../../base/common/check-url.ts';
 import type {Place} from '../findings/place.ts';
 import type {Condition} from '../read/key-spec.ts';
 import {settleMsDefault} from './deadlines.ts';
 import type {WrittenRepair} from '../section/repair-keys.ts';
 import type {ConditionAction, TriggerAction} from '../section/action-keys.ts';
 
-export interface ResourceBase {
+export interface ResourceBase extends UrlCheck {
   readonly rid: ResourceId;
   /**
    * The time limit for one start, ms. When it expires, all processes that the start has launched

@@ -2,7 +2,7 @@
 
 import type {Launch} from './run-as.ts';
 import {resourceId} from '../../base/common/ids.ts';
-import type {ResourceTypeName} from '../../base/common/families.ts';
+import {familyOf, type ResourceTypeName} from '../../base/common/families.ts';
 import type {Deadlines} from './deadlines.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
@@ -250,7 +250,8 @@ export function defineType<Config extends AnyResource, Keys extends KeyTable>(
         const here = valuesOn<typeof all>(section.name, read, options.node);
         const place = encapsulation(here);
         const values = place.encap ? here.on(options.encapNode ?? options.node) : here;
-        const base = readBase(resourceId(section.name), values, {...options, actions});
+        const family = familyOf(type);
+        const base = readBase(resourceId(section.name), values, {...options, actions, family});
         const refuse: Reading<Keys>['refuse'] = (key, {message, hint}) => {
           options.report('HA_CONF_BAD_VALUE', values.placeOf(key), message, hint);
           return null;

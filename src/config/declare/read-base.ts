@@ -1,5 +1,6 @@
 /** Reads the keys that all types of resources have. */
 
+import type {ResourceFamily} from '../../base/common/families.ts';
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
 import type {Deadlines} from './deadlines.ts';
 import {quote, type Report} from '../findings/findings.ts';
@@ -17,10 +18,14 @@ import {
 import type {Values} from './values.ts';
 import type {commonKeys} from '../section/common-keys.ts';
 import {checkAgreement, checkInterval, checkTimesOf, readRepair} from '../section/repair-keys.ts';
+import {readUrlCheck} from '../section/url-keys.ts';
 import {baseDefaults, type ResourceBase, type Trigger, type WorkRequirement} from './base.ts';
 
 /** Tags that change how OpenSVC handles a resource, but that this version does not support. */
 const refusedTags = ['zone'];
+
+/** The start of any other resource would wait in vain for a server that starts after it. */
+const serving: readonly ResourceFamily[] = ['share', 'container', 'app'];
 
 /**
  * Applies the tags `noaction` and `nostatus`. With either tag, the resource's state does not affect
@@ -42,12 +47,13 @@ interface BaseOptions {
   readonly report: Report;
   /** The actions that the resource supports. */
   readonly actions?: readonly ActionName[];
+  readonly family?: ResourceFamily;
 }
 
 export function readBase(
   rid: ResourceId,
   values: Values<typeof commonKeys & ActionKeys>,
-  {deadlines, node, report, actions = plainActions}: BaseOptions,
+  {deadlines, node, report, actions = plainActions, family = 'app'}: BaseOptions,
 ): ResourceBase {
   const timeoutMs = values.get('timeout');
   const tags = values.get('tags') ?? [];
@@ -91,6 +97,7 @@ export function readBase(
     triggers: triggersOf(values, actions),
     place: values.place,
     ...readRepair(values),
+    ...readUrlCheck(values, report, serving.includes(family) ? undefined : 'this is no server'),
   };
 }
 

@@ -48,7 +48,8 @@ function iniEntries(
     section.entries.map(({key, scope, raw}) => {
       const name = `[${section.name}] ${key}${scope === null ? '' : `@${scope}`}`;
       const value = unquote(raw);
-      return [name, isSecretName(key) ? `${hiddenMark}${hide(value)}` : value] as const;
+      const isLogin = key === 'check_send' || (key === 'check_url' && /[@?]/.test(value));
+      return [name, isSecretName(key) || isLogin ? `${hiddenMark}${hide(value)}` : value] as const;
     }),
   );
 }

@@ -3,22 +3,27 @@
  * the service. Each node acts on its own results, so the section is in no checksum.
  */
 
+import type {UrlCheck} from '../../base/common/check-url.ts';
 import {asDaemon, type RunAs} from '../../base/common/run-as.ts';
 import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
 import {runAsKeys} from '../declare/run-as.ts';
 import {readSection, type SectionContext} from '../section/section.ts';
+import {readUrlCheck, urlKeys} from '../section/url-keys.ts';
 import {settingsOf, type Settings} from '../read/settings.ts';
 
-export interface TrackCheck extends Omit<Settings<typeof trackCheckKeys>, 'user' | 'group'> {
+export interface TrackCheck
+  extends UrlCheck, Omit<Settings<typeof trackCheckKeys>, 'user' | 'group' | keyof UrlCheck> {
   /** The name of the section. */
   readonly id: string;
+  /** Empty if it has a `checkUrl`. */
   readonly check: readonly string[];
   readonly runAs: RunAs;
 }
 
 export const trackCheckKeys = {
   check: key.command('The command. It runs without a shell.', {scoped: true}),
+  ...urlKeys,
   required: key.boolean(
     'Yes: where the check fails, the service stops at once and does not start, even if it then ' +
       'runs nowhere. A freeze keeps it running.',
@@ -62,13 +67,25 @@ export function readTrackChecks(
   }
   const trackChecks = sections.slice(0, trackChecksMax).flatMap((section): TrackCheck[] => {
     const values = readSection(section, trackCheckKeys, context);
-    if (!section.entries.some((entry) => entry.key === 'check')) {
+    if (!section.entries.some((entry) => entry.key === 'check' || entry.key === 'check_url')) {
       const message = `[${section.name}] lacks the key "check"`;
       context.report('HA_CONF_MISSING_KEY', section, message, 'Write check = COMMAND.');
     }
-    const {check, required, user, group, ...rest} = settingsOf(trackCheckKeys, values, node);
-    if (check === null) return [];
-    return [{id: section.name, check, ...rest, required, runAs: {...asDaemon, user, group}}];
+    const settings = settingsOf(trackCheckKeys, values, node);
+    const {check, intervalMs, timeoutMs, failures, successes, required, user, group} = settings;
+    const url = readUrlCheck(
+      {get: (name) => values.get(name, node), placeOf: (name) => values.placeOf(name, node)},
+      context.report,
+    );
+    if (check !== null && url.checkUrl !== undefined) {
+      const message = `[${section.name}] has both "check" and "check_url"`;
+      const hint = 'Give each of them its own [track#N].';
+      context.report('HA_CONF_BAD_VALUE', values.placeOf('check_url', node), message, hint);
+    }
+    if (check === null && url.checkUrl === undefined) return [];
+    const rules = {intervalMs, timeoutMs, failures, successes, required};
+    const runAs = {...asDaemon, user, group};
+    return [{id: section.name, check: check ?? [], ...url, ...rules, runAs}];
   });
   return trackChecks.length === 0 ? {} : {trackChecks};
 }

@@ -5,6 +5,7 @@ import {actionKeysOf, plainActions} from './action-keys.ts';
 import {dayMs} from '../read/spans.ts';
 import {key} from '../read/key.ts';
 import {repairKeys} from './repair-keys.ts';
+import {urlKeys} from './url-keys.ts';
 
 const own = {scoped: true, ownOnly: true} as const;
 const time = {...own, range: ['100ms', '1d'], isRaised: true} as const;
@@ -24,6 +25,7 @@ const usedKeys = {
       otherwise: '`[DEFAULT]`',
     },
   ),
+  ...urlKeys,
   ...ownOnly(repairKeys),
   settle_timeout: key.duration(
     'How long it may need to come up or go down after its command has exited.',

@@ -20,7 +20,7 @@ export const repairKeys = {
     default: 1,
   }),
   timeout_fails: key.boolean('Yes: a check that runs into `check_timeout` has failed.', {
-    otherwise: 'yes for `[ocf#N]`, else no',
+    otherwise: 'yes for `[ocf#N]` and with `check_url`, else no',
   }),
   on_fail: key.choice(
     '`restart`: in place, `restart` times, and then the service moves. `move`: it moves at ' +

@@ -44,14 +44,17 @@ export function policyOf(service: Service, resource?: ResourceConfig): RepairPol
   return {
     intervalMs: tags.includes('nostatus') ? 0 : (written.checkIntervalMs ?? service.monitorMs),
     failures: written.checkFailures ?? 1,
-    timeoutFails:
-      written.timeoutFails ?? (resource !== undefined && traitsOf(resource).lateFails === true),
+    timeoutFails: written.timeoutFails ?? (resource !== undefined && failsLate(resource)),
     ...answerOf(service, resource),
     delayMs: resource?.restartDelayMs ?? 0,
     forgetMs: written.failureTimeoutMs ?? memoryMs,
     expireMs: written.failureTimeoutMs === undefined ? service.failureMemoryMs : 0,
     follows: written.restartAfter ?? false,
   };
+}
+
+function failsLate(resource: ResourceConfig): boolean {
+  return resource.checkUrl !== undefined || traitsOf(resource).lateFails === true;
 }
 
 function answerOf(

@@ -137,6 +137,7 @@ function ofChecks(service: ServiceConfig): Measures {
 }
 
 function hasCheck(resource: ResourceConfig): boolean {
+  if (resource.checkUrl !== undefined) return true;
   if ('check' in resource) return resource.check !== null;
   return !('probe' in resource) || resource.probe !== 'none';
 }

@@ -7,7 +7,7 @@
 
 import {fromText} from '../../config/as-text.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {loadDrivers} from '../../drivers/load.ts';
+import {loadDrivers, urlCode} from '../../drivers/load.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {diskCode, etcdCode, fenceCode} from '../process/optional-code.ts';
@@ -35,6 +35,8 @@ async function loadParts(config: ClusterConfig): Promise<void> {
   if (config.disks.length > 0) await diskCode.load();
   if (config.fences.length > 0) await fenceCode.load();
   await loadDrivers(config.services.flatMap(({resources}) => resources));
+  const checks = config.services.flatMap(({trackChecks = []}) => trackChecks);
+  if (checks.some(({checkUrl}) => checkUrl !== undefined)) await urlCode.load();
   await loadCopies(config);
 }
 

@@ -1,11 +1,13 @@
 /** Runs a command of a service that belongs to no resource: a `[track#N]` check or `on_passive`. */
 
 import type {DriverContext} from '../../failover/types.ts';
+import type {UrlCheck} from '../../base/common/check-url.ts';
 import type {RunAs} from '../../base/common/run-as.ts';
 import {call, type DriverHost} from '../kit/call.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {outcomeOf} from '../kit/outcome.ts';
 import {serviceRid} from './triggers.ts';
+import {urlCode} from '../load.ts';
 import {begun} from '../kit/context.ts';
 
 export interface ServiceCommand {
@@ -14,16 +16,22 @@ export interface ServiceCommand {
   /** The value of HA_ACTION. */
   readonly name: string;
   readonly argv: readonly string[];
+  /** In place of `argv`. */
+  readonly url?: UrlCheck;
   readonly runAs: RunAs;
 }
 
 /** Returns null if the command has exited with 0 in time, and otherwise what became of it. */
 export async function runServiceCommand(
   host: DriverHost,
-  {kind, name, argv, runAs}: ServiceCommand,
+  {kind, name, argv, url, runAs}: ServiceCommand,
   given: DriverContext,
 ): Promise<string | null> {
   const context = begun(given);
+  if (url !== undefined) {
+    const reply = await urlCode.get().askUrl(url, context);
+    return reply.kind === 'good' ? null : reply.detail;
+  }
   const before = await wordsBefore(runAs, context);
   if (!before.ok) return before.error;
   const result = await call({

@@ -24,7 +24,7 @@ const resultMsMax = 10_000;
 export function runCommand(
   engine: Engine,
   service: ServiceRuntime,
-  command: Pick<RunCommand, 'kind' | 'name' | 'argv' | 'runAs' | 'timeoutMs'>,
+  command: Pick<RunCommand, 'kind' | 'name' | 'argv' | 'url' | 'runAs' | 'timeoutMs'>,
 ): Run {
   const {config, epoch, tracking} = service;
   tracking.runs += 1;
@@ -44,14 +44,16 @@ export function tendChecks(engine: Engine, service: ServiceRuntime): void {
     checks.delete(id);
     announceService(engine, service);
   }
-  for (const {id, check: argv, runAs, timeoutMs, intervalMs} of wanted) {
+  for (const one of wanted) {
+    const {id, check: argv, runAs, timeoutMs, intervalMs} = one;
     const fresh = {fault: undefined, against: 0, sinceMs: nowMs, nextMs: nowMs, run: null};
     const known = checks.get(id) ?? fresh;
     checks.set(id, known);
     known.nextMs = Math.min(known.nextMs, nowMs + intervalMs);
     if (nowMs < dueMsOf(known)) continue;
     known.nextMs = nowMs + intervalMs;
-    known.run = runCommand(engine, service, {kind: 'check', name: id, argv, runAs, timeoutMs});
+    const what = {argv, ...(one.checkUrl !== undefined && {url: one})};
+    known.run = runCommand(engine, service, {kind: 'check', name: id, ...what, runAs, timeoutMs});
   }
 }
 

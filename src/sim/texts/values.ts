@@ -3,6 +3,7 @@
 import {defaultKeys} from '../../config/keys.ts';
 import type {KeySpec, KeyTable} from '../../config/read/key-spec.ts';
 import {commonKeys} from '../../config/section/common-keys.ts';
+import {urlKeys} from '../../config/section/url-keys.ts';
 import {actionKeysOf, plainActions} from '../../config/section/action-keys.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 
@@ -13,8 +14,12 @@ export function ownKeysOf(resource: Pick<ResourceConfig, 'type'>): KeyTable {
   return inUse(kindOf(resource).keys);
 }
 
-/** The keys that all types have. */
-export const sharedKeys = inUse({...commonKeys, ...actionKeysOf(plainActions)});
+/** The keys that all types have. No simulated server answers a URL. */
+export const sharedKeys: KeyTable = Object.fromEntries(
+  Object.entries(inUse({...commonKeys, ...actionKeysOf(plainActions)})).filter(
+    ([key]) => !Object.hasOwn(urlKeys, key),
+  ),
+);
 
 const serviceKeyNames = (
   'orchestrate monitor start_timeout stop_timeout restarts suspend_timeout disable priority ' +

@@ -368,7 +368,7 @@ function noteUnchecked(resource: AppResource, options: ReadOptions): void {
     resource.launchers === null
       ? resource.check !== null
       : names === null || names.some((name) => name.startsWith('C'));
-  if (checked) return;
+  if (checked || resource.checkUrl !== undefined) return;
   const message = `${resource.rid} has no "check", so ha can not tell whether it runs`;
   options.report('HA_CONF_NO_CHECK', resource.place, message);
 }

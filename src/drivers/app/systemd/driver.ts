@@ -8,7 +8,7 @@
 import type {SystemdResource} from './type.ts';
 import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import {noKillTarget, type KillTarget} from '../../../base/common/kill-target.ts';
+import {noKillTarget, type KillTarget, type Leader} from '../../../base/common/kill-target.ts';
 import {call, type DriverHost} from '../../kit/call.ts';
 import {findClient} from '../../kit/find-client.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
@@ -21,6 +21,9 @@ import {notReady, ready, unknown} from '../../kit/ready/answers.ts';
 import {withTools} from '../../kit/ready/programs.ts';
 import {unlessProvided} from '../../kit/ready/provided.ts';
 import {defineDriver, type Act, type DefinedDriver} from '../../kit/act.ts';
+import {leaderOf} from '../../../base/host/find-processes.ts';
+import {isSame} from '../../../base/host/process-facts.ts';
+import {Deadline} from '../../../base/os/deadline.ts';
 import {byFreezing} from '../../../base/host/freezer.ts';
 import {groupAround, pidsAt} from '../../../base/os/linux/foreign-group.ts';
 import {readEach} from '../../../base/os/read-each.ts';
@@ -32,8 +35,18 @@ interface UnitAct extends Act<SystemdResource> {
   /**
    * For each unit, what systemd has last said of it, and the kill target that follows from that.
    */
-  readonly known: Map<string, {readonly unit: Unit; killTarget?: Promise<KillTarget>}>;
+  readonly known: Map<string, Known>;
 }
+
+interface Known {
+  readonly unit: Unit;
+  killTarget?: Promise<KillTarget>;
+  /** While this process runs, systemd need not be asked again before the deadline. */
+  main?: {readonly leader: Leader; readonly deadline: Deadline};
+}
+
+/** A reload of systemd can change what the guard must know of a unit. It shows within this time. */
+const trustedMs = 300_000;
 
 type Verb = 'start' | 'stop' | 'reset-failed';
 /** The name of this daemon's own unit. The unit file sets this variable. */
@@ -55,12 +68,29 @@ export function createSystemdDriver(host: DriverHost): DefinedDriver<SystemdReso
 }
 
 async function probe(act: UnitAct, loops: RestartLoops): Promise<ProbeOutcome> {
-  const shown = await show(act);
+  const shown = await showUnlessKnown(act);
   if (shown.unit === null) return answer('unknown', shown.fault, shown.code);
   const frozen = frozenVerdict(await killTarget(act));
   if (frozen !== null) return frozen;
   const {name, restarts} = shown.unit;
   return loops.judge(name, restarts, unitVerdict(shown.unit), performance.now());
+}
+
+/** A `check_url` says whether the unit works. That it is here, its main process shows. */
+async function showUnlessKnown(act: UnitAct): ReturnType<typeof show> {
+  const {unit: name, checkUrl, encap} = act.resource;
+  if (checkUrl === undefined || encap) return show(act);
+  const {unit, main} = act.known.get(name) ?? {};
+  if (unit !== undefined && main?.deadline.isOver === false) {
+    const now = await leaderOf(main.leader.pid);
+    if (now !== null && isSame(now, main.leader)) return {unit};
+  }
+  const shown = await show(act);
+  const last = act.known.get(name);
+  if (last?.unit !== shown.unit || last.unit.active !== 'active' || last.unit.hasJob) return shown;
+  const leader = last.unit.mainPid === 0 ? null : await leaderOf(last.unit.mainPid);
+  if (leader !== null) last.main = {leader, deadline: Deadline.in(trustedMs)};
+  return shown;
 }
 
 function unitReady(act: UnitAct): Promise<Readiness> {

@@ -1,0 +1,79 @@
+/**
+ * `check_url` judges a resource that its type finds up. An answer does not show that the resource
+ * runs here, and a refusal does not show that it has ended. So the URL can only turn "up" into
+ * "failed": the state is then `unknown`, and never `down`.
+ */
+
+import {BootFolder} from '../../base/host/boot-folder.ts';
+import {Deadline} from '../../base/os/deadline.ts';
+import type {Driver, ProbeOutcome} from '../../failover/types.ts';
+import type {DriverHost} from '../kit/call.ts';
+import {keyOf} from '../kit/resource-groups.ts';
+import {askUrl, type Reply} from './ask.ts';
+import {Presence} from './presence.ts';
+
+export {askUrl};
+
+export class UrlLayers {
+  readonly #presence: Presence | undefined;
+  readonly #started = new Set<string>();
+  /** During a stop only the end of the resource matters. */
+  readonly #stops = new Map<string, Deadline>();
+  /**
+   * The resources that were found down, and that we have not started since. One that comes up by
+   * hand must be reported as up, even if it does not answer: else another node could start it too.
+   */
+  readonly #byHand = new Map<string, Deadline | null>();
+
+  constructor({groups, environment}: DriverHost) {
+    this.#presence =
+      groups && new Presence(groups, new BootFolder(environment?.['HA_STATE'], 'trees'));
+  }
+
+  /** Goes directly around the driver of the type. */
+  inner(driver: Driver): Driver {
+    return this.#presence?.wrap(driver) ?? driver;
+  }
+
+  /** Goes around the layers that collect evidence, so that the URL is none for them. */
+  outer(driver: Driver): Driver {
+    return {
+      ...driver,
+      start: (resource, context) => {
+        const key = keyOf({resource, context});
+        this.#stops.delete(key);
+        this.#byHand.delete(key);
+        this.#started.add(key);
+        return driver.start(resource, context);
+      },
+      stop: (resource, context) => {
+        const key = keyOf({resource, context});
+        this.#started.delete(key);
+        this.#stops.set(key, Deadline.in(context.deadlineMs));
+        return driver.stop(resource, context);
+      },
+      probe: async (resource, context) => {
+        const key = keyOf({resource, context});
+        const deadline = Deadline.in(context.deadlineMs);
+        const seen = await driver.probe(resource, context);
+        if (seen.state === 'down' && !this.#started.has(key)) {
+          this.#stops.delete(key);
+          this.#byHand.set(key, null);
+        }
+        if (seen.state !== 'up' || this.#stops.get(key)?.isOver === false) return seen;
+        if (this.#byHand.get(key) === null) this.#byHand.set(key, Deadline.in(resource.settleMs));
+        const reply = await askUrl(resource, {deadline, signal: context.signal});
+        if (reply.kind === 'good') this.#byHand.delete(key);
+        return judged(seen, reply, this.#byHand.get(key)?.isOver === false);
+      },
+    };
+  }
+}
+
+function judged(seen: ProbeOutcome, {kind, detail: said}: Reply, isNew: boolean): ProbeOutcome {
+  if (kind === 'good') return {...seen, detail: `${seen.detail}; ${said}`};
+  const detail = `${seen.detail}, but ${said}`;
+  if (kind === 'unasked' || isNew) return {...seen, detail, impaired: true};
+  const why = kind === 'bad' ? ({code: 'degraded', broken: true} as const) : {code: kind};
+  return {...seen, state: 'unknown', detail, ...why};
+}
