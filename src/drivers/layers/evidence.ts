@@ -178,6 +178,8 @@ export class Evidence {
     if (order.resource.encap) return outOfSight;
     const isHeld = (await wasHeld) || (await this.#tracked.holdsAll(order));
     const last = await this.#sightings.read(keyOf(order));
+    // The search may take longer than a stop waits for it.
+    if (!isHeld && last === null) this.#sightings.keep(keyOf(order), outOfSight);
     const roots = isHeld ? [] : await this.#rootsOf(order, last);
     const pids = [...this.#groups.pidsOf(order), ...roots.map(({pid}) => pid)];
     const live = await findClient(pids);
