@@ -228,9 +228,14 @@ export const defaultKeys = {
     agree: true,
   }),
   parents: key.instances(
-    'Services that this one [needs](order.md): it starts after them, and stops before them. ' +
+    'Services that this one [needs](order.md): it starts after them. ' +
       '`db` on any node, `db@node1` on that node, `db@{nodename}` on its own.',
     {agree: true},
+  ),
+  parents_down: key.choice(
+    'What the running service does when a parent fails or moves. `stop`: it stops first, and ' +
+      'comes back after the parent. `keep`: it keeps running.',
+    {choices: ['stop', 'keep'], otherwise: '`keep`, but `stop` if release 0.3 has run the service'},
   ),
   soft_parents: key.names(
     'Services that start first and stop last, if both start or stop anyway.',

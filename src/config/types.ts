@@ -9,7 +9,7 @@ import type {ArrayConfig} from '../drivers/array/config/array.ts';
 import type {Place} from './findings/place.ts';
 import type {Trigger} from './declare/base.ts';
 import type {FailbackConfig} from './options/failback.ts';
-import type {Placement} from './options/placement.ts';
+import type {ParentsDown, Placement} from './options/placement.ts';
 import type {Aliases} from '../drivers/things.ts';
 import type {ResourceConfig} from '../drivers/types.ts';
 import type {RoleCommands} from './options/role-commands.ts';
@@ -314,6 +314,8 @@ export interface ServiceConfig {
   readonly suspendMs?: number;
   /** Absent unless the running service returns to a node that it prefers. */
   readonly failback?: FailbackConfig;
+  /** `parents_down`, if it is written. It is in no digest, because release 0.3 ignores it. */
+  readonly parentsDown?: ParentsDown;
   /**
    * If several services can start at the same time, the lowest number starts first. Absent means
    * 50.

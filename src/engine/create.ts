@@ -392,6 +392,7 @@ export function addService(
     told: new Announcement(),
     ordered: new StartOrder(),
     freezeAfterStart: null,
+    isOf03: facts.of03 === true,
     takenOverAtMs: null,
     dirty: false,
     persisted: '',

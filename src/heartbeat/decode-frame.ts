@@ -217,6 +217,7 @@ function readHeard(
 interface Extensions {
   readonly unableAt: number | null;
   readonly unguardedAt: number | null;
+  readonly keepsAt: number | null;
   readonly reachAt: number | null;
   readonly readyAt: number | null;
   readonly bidsAt: number | null;
@@ -230,7 +231,7 @@ const noLooks: readonly LookNumber[] = [];
 function readClaims(
   view: DataView,
   {start, count}: {start: number; count: number},
-  {unableAt, unguardedAt, reachAt, readyAt, looksAt}: Extensions,
+  {unableAt, unguardedAt, keepsAt, reachAt, readyAt, looksAt}: Extensions,
 ): ServiceClaim[] | null {
   const claims: ServiceClaim[] = [];
   const checks = (view.getUint16(layout.at.flags) & layout.flagBit.checks) !== 0;
@@ -251,6 +252,7 @@ function readClaims(
       looks: looksAt.length === 0 ? noLooks : readLooks(view, looksAt, index),
       reach: reachAt === null ? 'unknown' : readReach(view, reachAt, index),
       ...(unguardedAt !== null && hasBit(view, unguardedAt, index) && {unguarded: true}),
+      ...(keepsAt !== null && hasBit(view, keepsAt, index) && {keeps: true}),
       ...(checks && {ready: readyClaimOf(readyAt === null ? 0 : view.getUint8(readyAt + index))}),
     });
     position += layout.claimBytes;
@@ -301,6 +303,7 @@ function readExtensions(
   let position = start;
   let unableAt: number | null = null;
   let unguardedAt: number | null = null;
+  let keepsAt: number | null = null;
   let reachAt: number | null = null;
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
@@ -319,6 +322,7 @@ function readExtensions(
     // This data is ignored.
     if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
     else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
+    else if (type === layout.extensionKeeps && bytes * 8 >= claimsCount) keepsAt = valueAt;
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
@@ -338,7 +342,7 @@ function readExtensions(
     } else if ((type & layout.extensionOptionalBit) === 0) mandatory = true;
   }
   if (mandatory) return 'unknown-mandatory-field';
-  return {unableAt, unguardedAt, reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode};
+  return {unableAt, unguardedAt, keepsAt, reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode};
 }
 
 /**

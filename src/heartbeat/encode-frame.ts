@@ -250,6 +250,7 @@ function writeLooks(
 const bitmaps = [
   {type: layout.extensionUnable, isSet: ({unable}: ServiceClaim) => unable},
   {type: layout.extensionUnguarded, isSet: ({unguarded}: ServiceClaim) => unguarded === true},
+  {type: layout.extensionKeeps, isSet: ({keeps}: ServiceClaim) => keeps === true},
 ] as const;
 
 /** Writes one of them, and returns the position after it. */

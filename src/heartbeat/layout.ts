@@ -116,6 +116,9 @@ export const extensionCopies = 0x800d;
 export const copyWordBytes = 16;
 export const copyBit = {record: 1, unsure: 2, follows: 4, blank: 8} as const;
 
+/** Extension `keeps`: one bit per service, as in `unable`. */
+export const extensionKeeps = 0x800e;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

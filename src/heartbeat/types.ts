@@ -95,6 +95,8 @@ export interface ServiceClaim {
   readonly reach: Reach;
   /** Set if the service may outlive the sender's lease, because its guard could not end it. */
   readonly unguarded?: true;
+  /** Set if the service has `parents`, and the sender knows of no daemon of 0.3 that has had it. */
+  readonly keeps?: true;
   /** Whether the sender could take the service. Absent if it does not check, as release 0.2. */
   readonly ready?: ReadyClaim;
   /** Only for a service with a promotable resource. */

@@ -73,6 +73,7 @@ function formatService(service: ServiceShape): string {
     failback: [service.failbackMs === undefined ? '' : formatDuration(service.failbackMs), ''],
     placement: [service.placement?.replace(' ', '-') ?? '', ''],
     parents: [service.parents?.join('+') ?? '', ''],
+    down: [service.parentsDown ?? 'stop', 'stop'],
     soft: [service.softParents?.join('+') ?? '', ''],
     affinity: [service.affinity?.join('+') ?? '', ''],
     anti: [service.antiAffinity?.join('+') ?? '', ''],
@@ -137,7 +138,7 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
 
 const serviceFields = (
   'class orchestrate origin nodes drp has resources optional parallel requires weak ' +
-  'addresses loose unkillable triggers probe start stop failback flex promotable soft suspend ' +
+  'addresses loose unkillable triggers probe start stop failback flex promotable soft down suspend ' +
   'startlimit stoplimit monitor restarts memory retry track placement parents affinity anti copies'
 ).split(' ');
 
@@ -208,6 +209,7 @@ function relations(given: Fields): Partial<ServiceShape> {
   return {
     ...(policy === undefined ? {} : {placement: policy}),
     ...(given['parents'] === undefined ? {} : {parents: list('parents')}),
+    ...(given['down'] === 'keep' && {parentsDown: 'keep' as const}),
     ...(given['soft'] === undefined ? {} : {softParents: list('soft')}),
     ...(given['affinity'] === undefined ? {} : {affinity: list('affinity')}),
     ...(given['anti'] === undefined ? {} : {antiAffinity: list('anti')}),

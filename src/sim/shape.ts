@@ -8,7 +8,12 @@ import {diskConfig} from '../config/cluster/disk-lease.ts';
 import type {Place} from '../config/findings/place.ts';
 import {baseDefaults} from '../config/declare/base.ts';
 import type {ScriptResource} from '../drivers/script/type.ts';
-import {plainPlacement, type Placement, type PlacementPolicy} from '../config/options/placement.ts';
+import {
+  plainPlacement,
+  type Placement,
+  type ParentsDown,
+  type PlacementPolicy,
+} from '../config/options/placement.ts';
 import {quorumOf} from '../config/cluster/quorum.ts';
 import type {
   ArbiterConfig,
@@ -90,6 +95,8 @@ export interface ServiceShape extends ResourcesShape {
   readonly softParents?: readonly string[];
   readonly affinity?: readonly string[];
   readonly antiAffinity?: readonly string[];
+  /** `parents_down`. If absent, it is `stop`. */
+  readonly parentsDown?: ParentsDown;
 }
 
 export interface ClusterShape {
@@ -391,6 +398,7 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     monitorActions: [],
     origin,
     placement: placementOf(shape),
+    parentsDown: shape.parentsDown ?? 'stop',
     flex: shape.flex,
     suspendMs: shape.suspendMs ?? undefined,
     track:

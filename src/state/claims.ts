@@ -51,8 +51,10 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
   const ready = service.ready.told;
   const bid = service.ready.election?.bids.get(engine.node);
   const copy = service.copies.told?.word;
+  const keeps = !service.isOf03 && service.config.placement.parents.length > 0;
   const isSame =
     said?.unable === unable &&
+    (said.keeps ?? false) === keeps &&
     said.looks === looks &&
     said.reach === reach &&
     said.ready === ready &&
@@ -73,6 +75,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): OwnClaim {
     reach,
     ready,
     ...(unguarded && {unguarded}),
+    ...(keeps && {keeps}),
     ...(bid && {bid}),
     ...(copy && {copy}),
     part,

@@ -168,6 +168,8 @@ export interface ServiceRuntime {
   freezeAfterStart: FreezeInfo | null;
   /** True if it was stopped for a parent or for lack of a lease, and is to come back. */
   resumes?: boolean;
+  /** True if a daemon of release 0.3 has had the service, on any node: see `parents_down`. */
+  isOf03: boolean;
   /** When to look again at the parents or the children. */
   relativesDueMs?: number;
   takenOverAtMs: number | null;

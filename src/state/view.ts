@@ -254,6 +254,8 @@ export interface ServiceView {
    * if all of these have their defaults.
    */
   readonly placement?: string;
+  /** The meaning of `parents_down` that holds. Absent if the service has no parents. */
+  readonly parentsDown?: 'stop' | 'keep';
   /** Absent unless the service has `failback = auto`, and runs, but prefers another node. */
   readonly failback?: {
     readonly to: NodeName;

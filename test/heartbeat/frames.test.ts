@@ -130,6 +130,15 @@ describe('a frame', () => {
     expect(Buffer.from(extension).toString('hex')).toBe('800100020080');
   });
 
+  test('says in an extension which children release 0.3 has never had', () => {
+    const plain = given.claimsOf(9);
+    const claims = plain.with(8, {...plain[8]!, keeps: true});
+    const bytes = given.bytesOf({claims});
+    expect((decoded(bytes) as Frame).claims).toEqual(claims);
+    const extension = bytes.slice(given.bytesOf({claims: plain}).length - 16, -16);
+    expect(Buffer.from(extension).toString('hex')).toBe('800e00020080');
+  });
+
   test('says in an extension on which services clients reach its sender', () => {
     const claims = given
       .claimsOf(5)

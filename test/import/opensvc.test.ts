@@ -7,6 +7,7 @@ import {afterAll, describe, expect, it} from 'vitest';
 import {importLines} from '../../src/cli/output/import-lines.ts';
 import {readOpensvc} from '../../src/operator/import/io/read-opensvc.ts';
 import {writeImported} from '../../src/cli/first-steps/write-imported.ts';
+import {textOfBundle} from '../../src/operator/import/plan.ts';
 import type {Imported} from '../../src/operator/import/types.ts';
 import {naming} from '../naming.ts';
 
@@ -292,4 +293,16 @@ describe('values of the store', () => {
       'om sec/top decode --key c > secrets/top/c',
     ]);
   });
+});
+
+it('writes for each child that it keeps running without its parent', async () => {
+  const withKey = (line: string): string => web.replace('\n', `\n${line}\n`);
+  const files = {
+    'app.conf': web,
+    'db.conf': withKey('children = app'),
+    'web.conf': withKey('parents = db'),
+  };
+  const {services} = await read(folderOf(files));
+  const keeping = services.filter((one) => /^parents_down = keep$/m.test(textOfBundle(one)));
+  expect(keeping.map(({service}) => service)).toEqual(['app', 'web']);
 });

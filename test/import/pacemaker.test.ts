@@ -93,7 +93,9 @@ describe('constraints', () => {
     const texts = textsOf(result);
     expect(texts['a.conf']).toContain('nodes = node2 node1\n');
     expect(texts['b.conf']).toContain('nodes = node2\nhard_anti_affinity = a\n');
-    expect(texts['c.conf']).toContain('parents = a\nsoft_parents = b\nsoft_affinity = a\n');
+    expect(texts['c.conf']).toContain(
+      'parents = a\nparents_down = stop\nsoft_parents = b\nsoft_affinity = a\n',
+    );
     expect(notesOf(result, 'missing')).toEqual(
       naming('cib.xml:13: <rsc_ticket id="7">: ', '"drpnodes"'),
     );

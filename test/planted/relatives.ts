@@ -34,7 +34,7 @@ export const relatives: readonly Defect[] = [
   {
     name: 'a child takes each parent for a soft one (L18)',
     file: 'engine/service/follow-parents.ts',
-    find: "tie.kind === 'soft'",
+    find: '!stopsChild(engine, tie)',
     replace: "tie.kind !== 'beside'",
     by: {scenario: 'children-first'},
   },

@@ -26,7 +26,7 @@ const options = {
   nodes,
   sections: ['[web]', 'listen = 127.0.0.1:7780'],
   extra: {'cache.sh': script, 'cache.conf': clone},
-  defaults: ['parents = cache'],
+  defaults: ['parents = cache', 'parents_down = stop'],
 };
 
 pairTest('a clone that loses a node goes on as its drill forecasts', options, async (pair) => {

@@ -29,7 +29,7 @@ describe('a child on the other node', () => {
     const files = {
       ...pair.files(),
       'db.conf': serviceFile('db', shared, 'nodes = node1 node2'),
-      'shop.conf': serviceFile('shop', shared, 'nodes = node2\nparents = db'),
+      'shop.conf': serviceFile('shop', shared, 'nodes = node2\nparents = db\nparents_down = stop'),
     };
     for (const node of nodes) node.configure(files);
     const done = async (): Promise<readonly string[]> => {

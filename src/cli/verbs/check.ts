@@ -28,6 +28,7 @@ import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
+import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {printJson, printLines} from '../terminal/print.ts';
 
@@ -47,7 +48,8 @@ export async function check(invocation: Invocation): Promise<number> {
     config === null
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
-  const findings = [...loaded.findings.map(withImport), ...ofGuard];
+  const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
+  const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);

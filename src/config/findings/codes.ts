@@ -294,6 +294,10 @@ const serviceCodes = {
     'A resource has neither a start nor a stop command.',
     'Write script = PATH and start = true, or start = COMMAND.',
   ),
+  HA_CONF_PARENTS_DOWN: note(
+    'A service has a parent, and its file does not say what it does when that one fails or moves.',
+    'Write parents_down = stop or parents_down = keep in [DEFAULT].',
+  ),
   HA_CONF_NO_CHECK: note(
     'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',

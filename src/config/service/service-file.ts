@@ -125,6 +125,7 @@ export function readServiceFile(
     ...topologyOf(defaults, {nodes, hasData: sections.hasData}, report),
     resources: withSourcesFirst(own, (one) => one),
     ...priorityOf(defaults),
+    ...parentsDownOf(defaults),
     ...serviceTriggers(defaults, options.ownNode),
     ...trackOf(defaults, own, options),
     ...readTrackChecks(sections.tracks, options.ownNode, context),
@@ -217,6 +218,11 @@ function classOf(
 function priorityOf(defaults: Defaults): Pick<ServiceConfig, 'priority'> {
   const priority = defaults.written('priority');
   return priority === null ? {} : {priority};
+}
+
+function parentsDownOf(defaults: Defaults): Pick<ServiceConfig, 'parentsDown'> {
+  const parentsDown = defaults.written('parents_down');
+  return parentsDown === null ? {} : {parentsDown};
 }
 
 function trackOf(

@@ -12,7 +12,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {areGenerations, filesOf, headOf, noHistory, type History} from './history.ts';
 import {digestOf, sumOf, sumsIn} from './marks.ts';
 
-const historyFileName = 'generations.json';
+export const historyFileName = 'generations.json';
 const format = 'understudy-generations';
 const version = 1;
 /** Room for the contents in base64, and for the lists of changes. */

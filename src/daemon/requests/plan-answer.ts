@@ -127,7 +127,8 @@ function firstElsewhere(question: PlanQuestion): readonly string[] {
     return tiesToChildren(configs, service).flatMap(({kind, child, node: tied}) => {
       const isLost = tied === node || (tied === null && (flex?.up ?? 1) === 1);
       const view = kind === 'hard' && isLost ? viewOf(child.name) : undefined;
-      const others = view === undefined ? [] : runningNodes(view).filter((one) => one !== node);
+      if (view === undefined || view.parentsDown === 'keep') return [];
+      const others = runningNodes(view).filter((one) => one !== node);
       return others.map(
         (one) => `first: ${child.name} would stop on ${one} until ${service} is back`,
       );

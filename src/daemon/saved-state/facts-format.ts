@@ -82,6 +82,7 @@ export function formatFacts(
     ([name, one]) => `${JSON.stringify(name)}:${JSON.stringify(one)}`,
   );
   const head = JSON.stringify({
+    since: '0.4',
     cluster: facts.cluster,
     node: facts.node,
     incarnation: facts.incarnation,
@@ -92,6 +93,11 @@ export function formatFacts(
   const checksum = sha256Text(body);
   const first = `{"format":"${format}","version":${version},"checksum":"${checksum}",`;
   return {text: `${first}\n${bodyKey}${body}}\n`, checksum};
+}
+
+/** True for a snapshot of release 0.3 or older. These write the file anew, and without `since`. */
+export function isBefore04(text: string): boolean {
+  return !text.includes(`\n${bodyKey}{"since":`);
 }
 
 /** Parses the text of `facts.json`. Returns an error message if it is invalid. */
@@ -157,6 +163,7 @@ const serviceFacts = object({
   spared: isSet,
   suspended: isSet,
   marked: isSet,
+  of03: isSet,
   tries: ifFits(object({count: count(), pauses: count(), latched: isSet})),
   failback: ifFits(object({tries: count(), isChosen: or(flag, false)})),
   inventory: ifFits(anyText),

@@ -24,6 +24,7 @@ import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-life.ts';
 import {finishStage, stageOf} from '../files/stage.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
+import {markedOf03} from '../saved-state/of-release-03.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
 import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts';
 import {lockState, pidFilePath, type InstanceLock} from './instance-lock.ts';
@@ -166,7 +167,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
   let facts: StoredFacts;
   const error = lossOf(reading, journal, options.state);
   if (error === null) {
-    facts = {...(stored ?? noFacts(life)), incarnation, services: pruned(stored, config)};
+    const services = await markedOf03(options.state, pruned(stored, config));
+    facts = {...(stored ?? noFacts(life)), incarnation, services};
   } else {
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};

@@ -12,6 +12,7 @@ import {
   parentOf,
   plainPlacement,
   standbySuffix,
+  unwrittenText,
   type PlacementPolicy,
 } from '../../config/options/placement.ts';
 import type {ServiceConfig} from '../../config/types.ts';
@@ -256,7 +257,9 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
     const words = key.endsWith('_standby') ? services.map((one) => one + standbySuffix) : services;
     return words.length === 0 ? [] : [`${key.replace('standby', 'affinity')} ${words.join(' ')}`];
   });
-  return [placementText(engine, placement, placedNodes(engine, service)), ...wishes].join('; ');
+  const isOpen = placement.parents.length > 0 && service.config.parentsDown === undefined;
+  const order = placementText(engine, placement, placedNodes(engine, service));
+  return [order, ...wishes, ...(isOpen ? [unwrittenText(service.isOf03)] : [])].join('; ');
 }
 
 /**

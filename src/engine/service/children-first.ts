@@ -18,6 +18,7 @@ import {
 import type {Reading} from '../../ownership/evidence.ts';
 import {findRival} from '../../ownership/rival.ts';
 import {parentState} from '../placement/parent-state.ts';
+import {stopsChild} from '../placement/parents-down.ts';
 import {isUpState, presentState} from '../placement/relations.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -151,7 +152,7 @@ function awaitedChildren(
       if (state === 'STOPPING') return [{name, node, state}];
       const follows =
         (state === 'STARTED' || state === 'STARTING' || state === 'START_READY') &&
-        tie.kind !== 'soft' &&
+        stopsChild(engine, tie) &&
         keepsOrder(engine, node) &&
         parentState(engine, tie, {on: node, reading}) === 'down';
       return follows ? [{name, node, state}] : [];

@@ -6,6 +6,7 @@ import type {Reading} from '../../ownership/evidence.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {parentState} from '../placement/parent-state.ts';
+import {stopsChild} from '../placement/parents-down.ts';
 import {unmetHere, upNode} from '../placement/relations.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -20,7 +21,7 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
   if ((state !== 'STARTED' && state !== 'STARTING') || plan?.aborted === true) return;
   service.resumes = false;
   for (const tie of tiesToParents(engine.config.services, config.name)) {
-    if (tie.kind === 'soft') continue;
+    if (!stopsChild(engine, tie)) continue;
     const parent = parentState(engine, tie, {on: engine.node, reading});
     if (parent === 'up') continue;
     const isFree =

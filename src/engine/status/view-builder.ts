@@ -44,6 +44,7 @@ import {roleView} from './role-view.ts';
 import type {ArbiterRow} from '../../arbitration/arbiter.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
 import type {ArbiterView} from '../../state/view.ts';
+import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
 import {olderViews} from './inventory-view.ts';
 
@@ -234,6 +235,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
+    ...(service.config.placement.parents.length > 0 && {parentsDown: parentsDownOf(service)}),
     ...failbackView(engine, service, running?.node),
     ...(orders.length > 0 && {orders}),
     serviceClass: service.config.serviceClass,

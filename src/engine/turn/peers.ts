@@ -21,6 +21,7 @@ import {wakeRelated} from '../placement/relations.ts';
 import {digestOf, type PeerRuntime} from '../../state/peer.ts';
 import {countInstances} from '../../state/instances.ts';
 import {unguardedOn} from '../../state/guard.ts';
+import {hearKeeps} from '../placement/parents-down.ts';
 import {heardAgeMs, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
@@ -290,6 +291,7 @@ function applyClaims(engine: Engine, peer: PeerRuntime, word: Word): void {
     const isNewHolder = holders.hearHolder(report);
     hearLooks(engine, service, {peer, claim, heard});
     hearCopies(engine, service, {peer, claim, isCurrent});
+    if (isCurrent) hearKeeps(engine, service, {peer, claim});
     hearReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
     if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);

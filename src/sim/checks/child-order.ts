@@ -2,7 +2,7 @@
  * Checks the order between services, while all nodes hear each other well.
  * - S21: a child starts only after its parent. A parent stops only after its children, unless
  *   safety demands the stop, or they have had their time.
- * - L18: no child runs on without its parent.
+ * - L18: no child with `parents_down = stop` runs on without its parent.
  */
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -117,7 +117,7 @@ export class ChildOrder implements Observer {
       )
     )
       return false;
-    return known.state === 'STOPPING' || (known.state === 'STARTED' && tie.kind !== 'soft');
+    return known.state === 'STOPPING' || (known.state === 'STARTED' && stopsChild(tie));
   }
 
   #wasUp(node: NodeName, {parent}: Tie, atMs: number): boolean {
@@ -128,9 +128,7 @@ export class ChildOrder implements Observer {
   duties(): readonly Duty[] {
     const ledger = this.#ledger;
     const {services} = ledger.world.config;
-    const ties = services
-      .flatMap(({name}) => tiesToParents(services, name))
-      .filter(({kind}) => kind !== 'soft');
+    const ties = services.flatMap(({name}) => tiesToParents(services, name)).filter(stopsChild);
     if (ties.length === 0 || !this.#isCalm()) return [];
     return ties.flatMap((tie) => {
       const {child, parent} = tie;
@@ -147,6 +145,10 @@ export class ChildOrder implements Observer {
   #isCalm(): boolean {
     return areInStep(this.#ledger, this.#contact, this.#ledger.world.nodes);
   }
+}
+
+function stopsChild({kind, child}: Tie): boolean {
+  return kind === 'beside' || (kind === 'hard' && child.parentsDown === 'stop');
 }
 
 /** The nodes on which the parent is of use to a child on the node `on`. */

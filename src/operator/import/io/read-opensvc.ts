@@ -53,6 +53,7 @@ export async function readOpensvc(
   const users: StoreUser[] = [];
   const hadDaemon = cluster.sections.length > 0;
   const prkey = node!.get('node', 'prkey');
+  const bundles = [];
   for (const one of found) {
     const read = await readBundle(one.directory, one.service);
     const bundle = read.ok && read.value !== null ? withOneFile(read.value, notes) : null;
@@ -63,14 +64,18 @@ export async function readOpensvc(
     const own = await withOwnLaunchers(one.directory, bundle);
     notes.push(...own.unread.map((text) => missing(`${one.name}: ${text}`)));
     const named = renamed(own.bundle, one.name);
-    const text = textOf(named);
+    bundles.push({one, named, text: textOf(named)});
+  }
+  const children = new Set(bundles.flatMap(({text}) => wordsIn(text, 'children')));
+  for (const {one, named, text} of bundles) {
+    const isChild = children.has(one.name);
     const past = {hadDaemon, isManaged, frozenBy: await frozenFlag(directory, one)};
-    const converted = convertService({bundle: named, text, ownNode, prkey, ...past});
+    const converted = convertService({bundle: named, text, ownNode, prkey, isChild, ...past});
     services.push(converted.bundle);
     notes.push(...converted.notes);
     const {namespace} = one;
     if (namespace !== null) notes.push(...namespaceNotes(text, {...one, namespace}));
-    members.push(...membersOf(text));
+    members.push(...wordsIn(text, 'nodes', 'drpnode', 'drpnodes'));
     users.push({...one, text});
   }
   notes.push(...storedNotes(users));
@@ -179,9 +184,9 @@ function textOf(bundle: Bundle): string {
   return own === null ? '' : decodeText(Buffer.from(own.content, 'base64')).text;
 }
 
-function membersOf(text: string): readonly string[] {
+function wordsIn(text: string, ...keys: readonly string[]): readonly string[] {
   const file = new IniView(text);
-  return ['nodes', 'drpnode', 'drpnodes'].flatMap((key) => file.words(headOf(file), key));
+  return keys.flatMap((key) => file.words(headOf(file), key));
 }
 
 /**

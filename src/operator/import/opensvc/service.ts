@@ -27,6 +27,8 @@ export interface ServiceSource {
   readonly frozenBy: string | null;
   /** True if a cluster manager such as OpenHA has moved the service. */
   readonly isManaged?: boolean;
+  /** True if another service names it in `children`. */
+  readonly isChild?: boolean;
   /** The key of this node for SCSI reservations, from node.conf. Null if there is none. */
   readonly prkey: string | null;
 }
@@ -58,6 +60,11 @@ export function convertService(source: ServiceSource): {
   }
   const manner = source.isManaged === true ? null : orchestrationOf(source, file);
   if (manner !== null) add('orchestrate', null, manner.value, manner.why);
+  const isChild = source.isChild === true || file.words(head, 'parents').length > 0;
+  if (isChild && file.get(head, 'parents_down') === null) {
+    const why = 'parents_down = keep was added, so it keeps running without its parents, as before';
+    add('parents_down', null, 'keep', why);
+  }
   const isReserved = /^\s*(?:scsireserv\s*=|type\s*=\s*scsireserv)/m.test(source.text);
   if (isReserved && source.prkey !== null && file.get(head, 'prkey') === null) {
     const why =

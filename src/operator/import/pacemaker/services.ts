@@ -147,7 +147,9 @@ function relationLines({relations}: Layout, unit: Unit): readonly Key[] {
   return relationKeys.flatMap((key): readonly Key[] => {
     const stronger = key === 'soft_parents' ? namesIn('parents') : [];
     const names = [...new Set(namesIn(key))].filter((name) => !stronger.includes(name));
-    return names.length === 0 ? [] : [[key, names.toSorted(compareNames).join(' ')]];
+    if (names.length === 0) return [];
+    const line = [key, names.toSorted(compareNames).join(' ')] as const;
+    return key === 'parents' ? [line, ['parents_down', 'stop']] : [line];
   });
 }
 
