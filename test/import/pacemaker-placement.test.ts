@@ -35,6 +35,7 @@ it.each<[Partial<Difference>, readonly string[], number]>([
   [{effect: 'fewer'}, [], 0],
   [{effect: 'fewer'}, ['one', 'two'], 1],
   [{effect: 'fewer', nodes: ['two']}, [], 1],
+  [{effect: 'failure'}, ['two'], 1],
   [{resources: ['b']}, ['two'], 1],
   [{through: ['b']}, ['two'], 1],
 ])('a line with %j, for a move from one to %j, leaves %i faults', (line, nodes, count) => {

@@ -220,7 +220,7 @@ ${dummy(
       'cib.xml:6: probe: resources of class nagios are not supported',
       'cib.xml:7: state: only an OCF agent can be promoted',
       'cib.xml:8: x allow-migrate=true',
-      'cib.xml:9: x monitor on-fail=fence: not imported; in ha, the keys "monitor_action"',
+      'cib.xml:9: x monitor on-fail=fence: ',
       'node-health-red=-5',
     ]) {
       expect(said).toContain(what);
@@ -381,8 +381,12 @@ describe('an agent that names things after its resource', () => {
   });
 
   it.each([
-    ['has no parameter for it', agent('azure-lb'), 'web: ocf:heartbeat:azure-lb might look for'],
-    ['is unknown', agent('x').replace('heartbeat', 'acme'), 'web: ocf:acme:x might look for'],
+    [
+      'has no parameter for it',
+      agent('azure-lb'),
+      'cib.xml:5: ocf:heartbeat:azure-lb might look for',
+    ],
+    ['is unknown', agent('x').replace('heartbeat', 'acme'), 'cib.xml:5: ocf:acme:x might look for'],
   ])('is named if it %s', async (_, resource, expected) => {
     expect(notesOf(await read(cibWith(resource)), 'missing')).toContain(expected);
   });

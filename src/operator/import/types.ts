@@ -5,8 +5,13 @@ import type {Bundle} from '../../config/edit/bundle.ts';
 /** How the place of some resources of the old cluster may change. */
 export interface Difference {
   readonly resources: readonly string[];
-  /** `elsewhere`: on as many nodes, but on others. `fewer`: not where or when they ran before. */
-  readonly effect: 'elsewhere' | 'fewer' | 'any';
+  /**
+   * `elsewhere`: on as many nodes, but on others. `fewer`: not where or when they ran before.
+   * `failure`: in the same place, but the failure of a resource of `through` has another effect.
+   */
+  readonly effect: 'elsewhere' | 'fewer' | 'any' | 'failure';
+  /** Set for a rule of the whole cluster. Its text names no resources. */
+  readonly isGeneral?: true;
   /** Only these nodes are concerned. */
   readonly nodes?: readonly string[];
   /** Only if the place of one of these resources changes. */

@@ -1,9 +1,21 @@
 /** Decides whether the report of an import names each difference between two placements. */
 
-import type {Difference} from '../../../src/operator/import/types.ts';
+import type {Difference, Imported} from '../../../src/operator/import/types.ts';
 
 /** The nodes of each primitive that runs. `ID:primary` has the node where it is promoted. */
 export type Places = ReadonlyMap<string, readonly string[]>;
+
+export interface Failure {
+  readonly id: string;
+  readonly node: string;
+  readonly kind: 'exit code' | 'timeout';
+}
+
+export interface Aftermath {
+  readonly places: Places;
+  /** The primitives that were stopped or demoted on the way. */
+  readonly stopped: ReadonlySet<string>;
+}
 
 export const resourceOf = (key: string): string => key.split(':')[0]!;
 
@@ -11,6 +23,17 @@ export function placesOf(found: readonly (readonly [key: string, node: string])[
   const places = new Map<string, readonly string[]>();
   for (const [key, node] of found) places.set(key, [...(places.get(key) ?? []), node].sort());
   return places;
+}
+
+/** Only what an operator can read in a line counts. A general rule names only its nodes. */
+export function toldIn({notes}: Imported): readonly Difference[] {
+  return notes.flatMap(({text, difference}) => {
+    if (difference === undefined) return [];
+    const {resources, nodes = [], through = [], isGeneral = false} = difference;
+    const words = text.split(/\W+/);
+    const named = isGeneral ? nodes : [...resources, ...nodes, ...through];
+    return named.every((one) => words.includes(one)) ? [difference] : [];
+  });
 }
 
 export interface Comparison {
@@ -25,8 +48,9 @@ export function compare(theirs: Places, ours: Places, told: readonly Difference[
   const changed = keys.filter((key) => theirs.get(key)?.join() !== ours.get(key)?.join());
   const named = new Set<string>();
   const covers = (key: string, {resources, effect, nodes, through}: Difference): boolean => {
-    if (!resources.includes(resourceOf(key))) return false;
-    if (through !== undefined) return [...named].some((one) => through.includes(resourceOf(one)));
+    if (!resources.includes(resourceOf(key)) || effect === 'failure') return false;
+    if (through !== undefined && ![...named].some((one) => through.includes(resourceOf(one))))
+      return false;
     const [before, after] = [theirs.get(key) ?? [], ours.get(key) ?? []];
     const left = before.filter((node) => !after.includes(node));
     const come = after.filter((node) => !before.includes(node));

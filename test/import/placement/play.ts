@@ -5,7 +5,7 @@ import {join} from 'node:path';
 import {readPacemaker} from '../../../src/operator/import/io/read-pacemaker.ts';
 import {placeByPacemaker} from './by-pacemaker.ts';
 import {placeBySimulator} from './by-simulator.ts';
-import {compare, type Comparison} from './compare.ts';
+import {compare, toldIn, type Comparison} from './compare.ts';
 import {generateCib} from './generate.ts';
 
 /** A situation in which Pacemaker moves resources for ever has no entry. */
@@ -15,15 +15,7 @@ export async function play(seed: number, folder: string): Promise<ReadonlyMap<st
   writeFileSync(path, cib);
   const read = await readPacemaker({path, ownNode: 'node1', nodes: null});
   if (!read.ok) throw new Error(read.error);
-  // Only what an operator can read in the line counts.
-  const told = read.value.notes.flatMap(({text, difference}) => {
-    if (difference === undefined) return [];
-    const {resources, nodes = [], through = []} = difference;
-    const words = text.split(/\W+/);
-    return [...resources, ...nodes, ...through].every((one) => words.includes(one))
-      ? [difference]
-      : [];
-  });
+  const told = toldIn(read.value);
   const results = new Map<string, Comparison>();
   const healthy = await placeByPacemaker(path, started);
   if (healthy === null) return results;

@@ -7,6 +7,7 @@ const isAgent = ({standard, type}: Primitive, names: RegExp): boolean =>
 
 export const isDrbd = (one: Primitive): boolean =>
   isAgent(one, /^drbd$/) && /^(?:linbit|heartbeat)$/.test(one.provider);
+export const isAddress = (one: Primitive): boolean => isAgent(one, /^(?:IPaddr2?|IPv6addr)$/);
 export const isPing = (one: Primitive): boolean => isAgent(one, /^pingd?$/);
 export const isEthmonitor = (one: Primitive): boolean => isAgent(one, /^ethmonitor$/);
 export const isDevice = ({standard}: Primitive): boolean => standard === 'stonith';
@@ -67,7 +68,7 @@ const sharedFileSystems =
 function whyExclusive(one: Primitive): string | null {
   const {all, on} = one.parameters;
   const differs = (name: string): boolean => on.some(({values}) => values.has(name));
-  if (isAgent(one, /^(?:IPaddr2?|IPv6addr)$/) && !differs('ip') && !differs('ipv6addr')) {
+  if (isAddress(one) && !differs('ip') && !differs('ipv6addr')) {
     return all.get('nic') === 'lo' ? null : 'ha can not share one address between nodes';
   }
   if (!isAgent(one, /^Filesystem$/) || isTrue(all.get('force_clones') ?? '')) return null;

@@ -34,7 +34,7 @@ const elements: Readonly<Record<string, readonly [read: string, idle?: string]>>
   'clone': [''],
   'master': [''],
   'operations': [''],
-  'op': ['name interval timeout on-fail', 'interval-origin record-pending requires'],
+  'op': ['name interval timeout on-fail enabled', 'interval-origin record-pending requires'],
   'meta_attributes': ['score'],
   'instance_attributes': ['score'],
   'nvpair': ['name value'],
@@ -124,11 +124,6 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
   'op start-delay': [
     'ha does not delay operations; if the resource needs time to come up, set settle_timeout',
     /^0\w*$/,
-  ],
-  'op enabled': [
-    'monitoring can not be disabled for a single resource; to keep the service from moving after ' +
-      'a failure, set monitor_action = none',
-    /^(?:true|yes|on|1)$/i,
   ],
   'op role': [
     'ha has no separate monitor operation for stopped resources',

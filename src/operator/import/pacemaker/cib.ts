@@ -27,6 +27,8 @@ export interface Primitive extends Place {
   readonly operations: readonly Operation[];
   /** The default timeout, for operations that do not set their own. */
   readonly timeout: string | undefined;
+  /** The same for `on-fail`. */
+  readonly onFail: string | undefined;
   /** True if it has a `utilization`. */
   readonly hasLoad: boolean;
 }
@@ -47,6 +49,7 @@ export const effectiveMeta = [
   'is-managed',
   'maintenance',
   'migration-threshold',
+  'failure-timeout',
   'resource-stickiness',
 ];
 
@@ -81,6 +84,10 @@ function rankOf(set: Element): number {
   if (attribute(set, 'id') === 'cib-bootstrap-options') return infinity + 1;
   return scoreOf(attribute(set, 'score') || '0');
 }
+
+/** What a group is anyway. */
+const isImplied = (element: Element, [name, value]: readonly [string, string]): boolean =>
+  element.name === 'group' && /^(?:ordered|collocated)$/.test(name) && isTrue(value);
 
 const inside = ['primitive', 'group', 'clone', 'master'];
 
@@ -232,10 +239,13 @@ export class Cib {
       },
       meta: new Map([
         ...[...this.defaults].filter(([name]) => effectiveMeta.includes(name)),
-        ...sources.flatMap((one) => [...this.setsOf(one, 'meta_attributes').all]),
+        ...sources.flatMap((one) =>
+          [...this.setsOf(one, 'meta_attributes').all].filter((pair) => !isImplied(one, pair)),
+        ),
       ]),
       operations: own.flatMap((one) => below(one, 'op')).map((one) => this.#operation(one)),
       timeout: this.#operationDefaults.get('timeout'),
+      onFail: this.#operationDefaults.get('on-fail'),
       hasLoad: sources.some((one) => below(one, 'utilization').length > 0),
     };
   }
@@ -255,7 +265,8 @@ export class Cib {
   /** Warns about each setting of an operation, or of `op_defaults`, that is not imported. */
   #nameOthers(element: Element, title: string): void {
     const isDefault = element.name === 'op_defaults';
-    const read = isDefault ? ['timeout'] : ['timeout', 'interval', 'on-fail', 'OCF_CHECK_LEVEL'];
+    const own = isDefault ? [] : ['interval', 'enabled', 'OCF_CHECK_LEVEL'];
+    const read = ['timeout', 'on-fail', ...own];
     for (const pair of below(element, 'nvpair')) {
       const name = attribute(pair, 'name');
       const text = `${title} ${name}=${attribute(pair, 'value')}`;

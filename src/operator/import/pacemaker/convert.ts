@@ -107,9 +107,9 @@ function nameUnfenced(
     const nodes = [...unit.scores.keys()].filter((node) => !fenced.includes(`fence#${node}`));
     if (!unit.runs || nodes.length === 0 || unit.scores.size <= (unit.instances ?? 1)) continue;
     const text =
-      `not taken over from a silent ${nodes.join(' or ')} without another proof, because no ` +
-      'fence device was imported for it.';
-    differences.add(unit.enabled, {effect: 'fewer'}, text);
+      `A service is not taken over from a silent ${nodes.join(' or ')} without another proof, ` +
+      'because no fence device was imported for it.';
+    differences.add(unit.enabled, {effect: 'fewer', isGeneral: true}, text);
   }
 }
 
@@ -266,12 +266,12 @@ const ways: Readonly<Record<string, string>> = {
   'placement-strategy':
     'ha ignores the capacity of nodes; spread the services with "nodes" or "placement"',
   'start-failure-is-fatal':
-    'ha retries a failed start once on the same node, and then tries the others; set ' +
-    '"start_retries" in each service',
+    '"start_retries" repeats a failed start of a service on its node. But if the restart of one ' +
+    'resource fails, its service moves at once',
 };
 
 const isDefault = (name: string, value: string): boolean =>
-  (/^(?:stonith-enabled|startup-fencing)$/.test(name) && isTrue(value)) ||
+  (/^(?:stonith-enabled|startup-fencing|start-failure-is-fatal)$/.test(name) && isTrue(value)) ||
   (name === 'maintenance-mode' && isFalse(value)) ||
   ['node-health-strategy=none', 'placement-strategy=default'].includes(`${name}=${value}`);
 

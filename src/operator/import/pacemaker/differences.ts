@@ -7,14 +7,21 @@ type Kind = Omit<Difference, 'resources'>;
 
 export class Differences {
   readonly #byText = new Map<string, {readonly kind: Kind; readonly ids: Set<string>}>();
-  readonly #effects = new Map<Primitive, Set<Kind['effect']>>();
+  readonly #effects = new Map<Primitive, Set<Kind['effect'] | 'choice'>>();
 
   /** `text` must name the nodes and resources of `kind`: equal texts share one line. */
   add(primitives: readonly Primitive[], kind: Kind, text: string): void {
+    const {effect, isGeneral = false} = kind;
+    const placing = isGeneral && effect === 'elsewhere' ? 'choice' : effect;
     for (const one of primitives) {
-      const ids = this.#byText.get(text)?.ids ?? new Set();
-      this.#byText.set(text, {kind, ids: ids.add(one.id)});
-      this.#effects.set(one, (this.#effects.get(one) ?? new Set()).add(kind.effect));
+      const known = this.#byText.get(text);
+      const through = kind.through && [
+        ...new Set([...(known?.kind.through ?? []), ...kind.through]),
+      ];
+      const ids = (known?.ids ?? new Set<string>()).add(one.id);
+      this.#byText.set(text, {kind: {...kind, ...(through && {through})}, ids});
+      if (placing === 'failure' || (isGeneral && placing !== 'choice')) continue;
+      this.#effects.set(one, (this.#effects.get(one) ?? new Set()).add(placing));
     }
   }
 
@@ -24,17 +31,19 @@ export class Differences {
     this.add(primitives, {effect: 'any'}, text);
   }
 
-  effectsOn(primitives: readonly Primitive[]): readonly Kind['effect'][] {
+  /** How their place may change. `choice`: only among nodes that were equal for Pacemaker. */
+  effectsOn(primitives: readonly Primitive[]): readonly (Kind['effect'] | 'choice')[] {
     return primitives.flatMap((one) => [...(this.#effects.get(one) ?? [])]);
   }
 
   /** What does not run comes first, a mere choice of nodes last. */
   list(): readonly ImportNote[] {
-    const rank = ({effect}: Kind): number => ['fewer', 'any', 'elsewhere'].indexOf(effect);
+    const rank = ({effect}: Kind): number =>
+      ['fewer', 'any', 'failure', 'elsewhere'].indexOf(effect);
     const lines = [...this.#byText].sort(([, one], [, other]) => rank(one.kind) - rank(other.kind));
     return lines.map(([text, {kind, ids}]) => ({
       kind: 'changed',
-      text: `${[...ids].join(', ')}: ${text}`,
+      text: kind.isGeneral === true ? text : `${[...ids].join(', ')}: ${text}`,
       difference: {...kind, resources: [...ids]},
     }));
   }

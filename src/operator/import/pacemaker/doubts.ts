@@ -4,7 +4,7 @@
  */
 
 import {isDrbd} from './agents.ts';
-import {isFalse, isTrue, isUnmanaged, type Primitive} from './cib.ts';
+import {infinity, isFalse, isTrue, isUnmanaged, type Primitive} from './cib.ts';
 import type {Relation} from './relations.ts';
 import type {Unit, UnitSource} from './units.ts';
 
@@ -25,8 +25,9 @@ export function nameDoubts(
   for (const relation of active) {
     nameRelation(source, relation);
     nameInstanceRules(source, relation);
+    nameEarlyStart(source, relation, active);
   }
-  for (const relation of relations) nameInfluence(source, relation);
+  for (const relation of relations) nameInfluence(source, relation, relations);
   nameReserved(source, relations);
   nameFollowers(source, active);
 }
@@ -39,9 +40,9 @@ function nameEqualNodes({differences}: UnitSource, unit: Unit): void {
     const nodes = [...unit.scores.keys()].filter((node) => unit.scores.get(node) === score);
     if (nodes.length < 2) continue;
     const text =
-      `${nodes.join(', ')} have the same score. Pacemaker took the one with the fewest ` +
+      `Where ${nodes.join(', ')} have the same score, Pacemaker took the one with the fewest ` +
       'resources. ha takes the first one in "nodes".';
-    differences.add(unit.enabled, {effect: 'elsewhere', nodes}, text);
+    differences.add(unit.enabled, {effect: 'elsewhere', nodes, isGeneral: true}, text);
   }
 }
 
@@ -110,7 +111,10 @@ function nameRelation({differences}: UnitSource, {key, from, to, tie}: Relation)
   if (key === 'soft_parents') return;
   const least = Number(to.resources[0]!.meta.get('clone-min') ?? '1');
   if (key === 'parents' && least > 1) differences.lost(from.enabled, `clone-min of ${to.name}`);
-  if (!key.startsWith('soft_')) {
+  if (key === 'hard_affinity' && tie.kind === 'colocation' && tie.score < infinity) {
+    const text = `runs only beside the primary of ${to.name}. Pacemaker also ran it without one.`;
+    differences.add(from.enabled, {effect: 'fewer'}, text);
+  } else if (!key.startsWith('soft_')) {
     const others = from.enabled.filter((one) => !tie.second.members.includes(one));
     const text = `${key} = ${to.name} came from ${tie.second.id}, and binds all of ${from.name}.`;
     // Where Pacemaker stopped the one member, ha may find another node for all of them.
@@ -124,9 +128,34 @@ function nameRelation({differences}: UnitSource, {key, from, to, tie}: Relation)
   }
 }
 
+function nameEarlyStart(
+  {notes}: UnitSource,
+  {key, from, to}: Relation,
+  relations: readonly Relation[],
+): void {
+  if (key !== 'parents' || (to.instances ?? 1) === 1) return;
+  const isBeside = (one: Relation): boolean => one.key === 'hard_affinity' && one.to === to;
+  if (relations.some((one) => one.from === from && isBeside(one))) return;
+  notes.changed(
+    `${from.enabled.map(({id}) => id).join(', ')}: starts when the first instance of ${to.name} ` +
+      'is up, also if its own node has none yet. Pacemaker waited for all of them.',
+  );
+}
+
 /** Even a stopped resource pulls at the one that its colocation names. */
-function nameInfluence({differences}: UnitSource, {from, to, tie}: Relation): void {
+function nameInfluence(
+  {differences}: UnitSource,
+  {key, from, to, tie}: Relation,
+  relations: readonly Relation[],
+): void {
   if (tie.kind !== 'colocation' || !to.runs || !hasChoice(to)) return;
+  const isIndifferent =
+    new Set([...to.scores.keys()].map((node) => from.scores.get(node))).size === 1 &&
+    !relations.some(
+      (one) =>
+        one.tie.kind === 'colocation' && (one.to === from || (one.from === from && one.to !== to)),
+    );
+  if (key === 'hard_affinity' && isIndifferent) return;
   const text = `Pacemaker also weighed which nodes suit ${from.name}. ha does not.`;
   differences.add(to.enabled, {effect: 'elsewhere'}, text);
 }
@@ -146,15 +175,28 @@ function nameReserved({differences}: UnitSource, relations: readonly Relation[])
 
 /** A service that is bound to another one inherits its differences. */
 function nameFollowers({differences}: UnitSource, relations: readonly Relation[]): void {
-  const open = new Set(relations.filter(({key}) => !key.startsWith('soft_')));
-  for (let before = Infinity; open.size < before;) {
-    before = open.size;
+  const hard = relations.filter(({key}) => !key.startsWith('soft_'));
+  const [open, quiet] = [new Set(hard), new Set<Relation>()];
+  // It has a node whichever of them the other one takes.
+  const goesAlong = ({from, to}: Relation): boolean =>
+    [...to.scores.keys()].every((node) => from.scores.has(node)) &&
+    hard.every((one) => one.from !== from || one.key === 'parents' || one.to === to);
+  for (let before = Infinity; open.size - quiet.size < before;) {
+    before = open.size - quiet.size;
     for (const relation of open) {
       const {key, from, to} = relation;
       const effects = differences.effectsOn(to.enabled);
-      if (!effects.some((effect) => key !== 'parents' || effect !== 'elsewhere')) continue;
-      open.delete(relation);
+      const isMoved = (effect: string): boolean => effect === 'elsewhere' || effect === 'choice';
+      if (effects.every((effect) => key === 'parents' && isMoved(effect))) continue;
       const through = to.enabled.map(({id}) => id);
+      if (effects.every((effect) => effect === 'choice') && goesAlong(relation)) {
+        quiet.add(relation);
+        const text =
+          'A service with an affinity follows the choice among nodes with the same score.';
+        differences.add(from.enabled, {effect: 'elsewhere', through, isGeneral: true}, text);
+        continue;
+      }
+      open.delete(relation);
       const text = `may move or stop if the place of ${through.join(', ')} changes.`;
       differences.add(from.enabled, {effect: 'any', through}, text);
     }

@@ -3,10 +3,10 @@
  * within one service, it becomes keys, or the report names it.
  */
 
-import {isDevice, isDrbd, isWorkload} from './agents.ts';
+import {isAddress, isDevice, isDrbd, isWorkload} from './agents.ts';
 import {infinity} from './cib.ts';
 import {isInterleaved, type Tie} from './ties.ts';
-import {unitWith, type Unit, type UnitSource} from './units.ts';
+import {stickinessOf, unitWith, type Unit, type UnitSource} from './units.ts';
 
 export const relationKeys = [
   'parents',
@@ -83,7 +83,7 @@ function outcomeOf(source: UnitSource, tie: Tie, {units, found}: Known): Outcome
   }
   if (strange !== null) return lost(`ha has no ${kind} with ${strange}`);
   if (to === from) return inside(tie, from);
-  const relations = keysOf(source, tie, to).map((key) => ({key, from, to, tie}));
+  const relations = keysOf(source, {tie, from, to}).map((key) => ({key, from, to, tie}));
   if (relations.some(isWait) && waitsFor(to, from, found)) {
     return lost(`${to.name} already waits for ${from.name}, so ${from.name} now starts first`);
   }
@@ -109,18 +109,35 @@ function inside({kind, first, second, score}: Tie, {name, members}: Unit): Outco
   return isKept ? holds : lost(`this contradicts another order in the service ${name}`);
 }
 
-function keysOf({cib}: UnitSource, tie: Tie, to: Unit): readonly RelationKey[] {
+function keysOf(source: UnitSource, pair: Omit<Relation, 'key'>): readonly RelationKey[] {
+  const {tie, from, to} = pair;
   const {kind, first, score} = tie;
   if (kind === 'order') {
     // As a parent, the primary would stop its children at each failover.
     if (score === 0 || first.isInstance) return ['soft_parents'];
-    const isLocal = to.instances !== null && isInterleaved(cib, tie);
+    // Pacemaker waited for every instance, and so for the one beside the child.
+    const isEverywhere =
+      to.instances === to.scores.size && [...from.scores.keys()].every((one) => to.scores.has(one));
+    const isBeside = from.instances === null && isEverywhere;
+    const isLocal = to.instances !== null && (isBeside || isInterleaved(source.cib, tie));
     return isLocal ? ['parents', 'hard_affinity'] : ['parents'];
   }
   if (score < 0) return [score === -infinity ? 'hard_anti_affinity' : 'soft_anti_affinity'];
   // Its `nodes` are already limited to those that have an instance.
   if (first.isInstance) return [];
-  return [score === infinity ? 'hard_affinity' : 'soft_affinity'];
+  return [score === infinity || followsPrimary(source, pair) ? 'hard_affinity' : 'soft_affinity'];
+}
+
+/**
+ * True if a finite score kept a resource at the primary wherever that went. `soft_affinity` would
+ * leave it behind, and an address is of no use there.
+ */
+function followsPrimary({cib}: UnitSource, {tie, from}: Omit<Relation, 'key'>): boolean {
+  const isPrimary = tie.first.members.some((one) => cib.resourceOf(one).clone === 'promotable');
+  if (!isPrimary || from.resources.some(({clone}) => clone !== 'no')) return false;
+  const scores = [...from.scores.values()];
+  const against = Math.max(0, stickinessOf(cib, from)) + Math.max(...scores) - Math.min(...scores);
+  return tie.score > against || tie.second.members.some(isAddress);
 }
 
 const isWait = ({key}: Relation): boolean => key.endsWith('parents') || key === 'hard_affinity';

@@ -29,7 +29,6 @@ const metaWays: ReadonlyMap<string, string> = new Map([
     'allow-migrate',
     'ha does not support live migration: it stops a service, then starts it on the peer',
   ],
-  ['failure-timeout', 'use the key "failure_memory" instead'],
   [
     'multiple-active',
     'ha raises an alarm if a service runs twice; "ha explain" then says what to do',
@@ -61,7 +60,8 @@ export function sectionOf(
 ): {readonly family: string; readonly keys: readonly Key[]} {
   const {id, standard, type, provider} = primitive;
   const agent = `${provider}:${type}`;
-  const common = [...timesOf(primitive, notes), ...metaOf(primitive, notes)];
+  const common = timesOf(primitive, notes);
+  nameMeta(primitive.meta, {...primitive, title: id}, notes);
   const with_ = (family: string, keys: readonly Key[]): ReturnType<typeof sectionOf> => ({
     family,
     keys: [...keys, ...common],
@@ -101,11 +101,10 @@ export function sectionOf(
  * from the monitor operation with the shortest interval.
  */
 function levelOf({id, operations}: Primitive, notes: Notes): readonly Key[] {
-  const everyMs = ({values}: Operation): number =>
-    durationOf(values.get('interval')) || Number.MAX_SAFE_INTEGER;
+  const rankOf = (one: Operation): number => everyMs(one) || Number.MAX_SAFE_INTEGER;
   const [first, ...others] = operations
     .filter(({name}) => name === 'monitor')
-    .toSorted((left, right) => everyMs(left) - everyMs(right));
+    .toSorted((left, right) => rankOf(left) - rankOf(right));
   const level = first?.values.get('OCF_CHECK_LEVEL');
   for (const other of others) {
     const own = other.values.get('OCF_CHECK_LEVEL');
@@ -184,51 +183,47 @@ const timeouts: Readonly<Record<string, string>> = {
 
 const limitOf = (key: string): number => (key === 'check_timeout' ? dayMs / 24 : dayMs);
 
-function timesOf({id, operations, timeout}: Primitive, notes: Notes): readonly Key[] {
-  const longest = new Map<string, number>();
-  for (const operation of operations) {
-    const {name, values} = operation;
-    const key = Object.hasOwn(timeouts, name) ? timeouts[name] : undefined;
-    const timeoutMs = durationOf(values.get('timeout'));
-    const reaction = values.get('on-fail') ?? 'restart';
-    if (key === undefined)
-      notes.needless(operation, name, 'ha has only the operations start, stop and check');
-    else nameTimes(id, operation, notes);
-    if (key !== undefined && timeoutMs !== null && timeoutMs >= 100) {
-      longest.set(key, Math.max(timeoutMs, longest.get(key) ?? 0));
-      if (timeoutMs > limitOf(key)) {
-        const most = formatDuration(limitOf(key));
-        const text = `${id} ${name} timeout=${values.get('timeout')}: ha allows at most ${most}`;
-        notes.missing(operation, text);
-      }
-    }
-    if (reaction !== 'restart') {
-      notes.missing(
-        operation,
-        `${id} ${name} on-fail=${reaction}: not imported; in ha, the keys "monitor_action" and ` +
-          '"optional" decide what happens when a resource fails',
-      );
-    }
+/** What Pacemaker allows an operation that names no timeout. */
+const usualTimeoutMs = 20_000;
+
+/** The longest timeout of the operations for this key, or else that of `op_defaults`. */
+function timeoutOf({operations, timeout}: Primitive, key: string): number | null {
+  const own = operations
+    .filter(({name}) => Object.hasOwn(timeouts, name) && timeouts[name] === key)
+    .map(({values}) => durationOf(values.get('timeout')) ?? 0)
+    .filter((timeoutMs) => timeoutMs >= 100);
+  const timeoutMs = own.length > 0 ? Math.max(...own) : (durationOf(timeout) ?? 0);
+  return timeoutMs < 100 ? null : Math.min(limitOf(key), timeoutMs);
+}
+
+/** A check that takes longer has failed, so ha's shorter default must not apply. */
+export const checkTimeoutOf = (one: Primitive): number =>
+  timeoutOf(one, 'check_timeout') ?? usualTimeoutMs;
+
+function timesOf(one: Primitive, notes: Notes): readonly Key[] {
+  for (const operation of one.operations) {
+    const {name} = operation;
+    if (Object.hasOwn(timeouts, name)) nameTimes(one.id, operation, notes);
+    else notes.needless(operation, name, 'ha has only the operations start, stop and check');
   }
   return [...new Set(Object.values(timeouts))].flatMap((key): readonly Key[] => {
-    const timeoutMs = longest.get(key) ?? durationOf(timeout) ?? 0;
-    return timeoutMs < 100 ? [] : [[key, formatDuration(Math.min(limitOf(key), timeoutMs))]];
+    const isChecked = key === 'check_timeout' && monitorsOf(one).length > 0;
+    const timeoutMs = isChecked ? checkTimeoutOf(one) : timeoutOf(one, key);
+    return timeoutMs === null ? [] : [[key, formatDuration(timeoutMs)]];
   });
 }
 
-/**
- * Warns if the interval or the timeout of an operation can not be parsed, or if the interval is
- * longer than a day.
- */
+/** Warns if the interval or the timeout of an operation can not be parsed, or is too long. */
 function nameTimes(id: string, operation: Operation, notes: Notes): void {
   for (const word of ['interval', 'timeout']) {
     const written = operation.values.get(word);
     const timeMs = durationOf(written);
     const text = `${id} ${operation.name} ${word}=${written}`;
+    const mostMs = word === 'interval' ? dayMs : limitOf(timeouts[operation.name]!);
     if (written !== undefined && timeMs === null) {
       notes.missing(operation, `${text}: expected a time such as 30s`);
-    } else if (word === 'interval' && (timeMs ?? 0) > dayMs) {
-      notes.missing(operation, `${text}: ha allows at most 1d`);
+    } else if ((timeMs ?? 0) > mostMs) {
+      notes.missing(operation, `${text}: ha allows at most ${formatDuration(mostMs)}`);
     }
   }
 }
@@ -246,21 +241,14 @@ export function nameMeta(
   }
 }
 
-function metaOf(primitive: Primitive, notes: Notes): readonly Key[] {
-  const {id, meta} = primitive;
-  nameMeta(meta, {...primitive, title: id}, notes);
-  const threshold = Number(meta.get('migration-threshold') ?? Number.NaN);
-  if (!Number.isInteger(threshold) || threshold < 1) return [];
-  return [['restart', String(Math.min(100, threshold - 1))]];
-}
+export const everyMs = ({values}: Operation): number => durationOf(values.get('interval')) ?? 0;
 
-/** Returns the shortest interval of a monitor operation, ms. Null if there is none. */
-export function intervalOf(primitives: readonly Primitive[]): number | null {
-  const found = primitives
-    .flatMap(({operations}) => operations.filter(({name}) => name === 'monitor'))
-    .flatMap(({values}) => durationOf(values.get('interval')) ?? [])
-    .filter((intervalMs) => intervalMs >= 1_000);
-  return found.length === 0 ? null : Math.min(dayMs, ...found);
+/** The monitors that repeat while the resource runs, the most frequent one first. */
+export function monitorsOf({operations}: Primitive): readonly Operation[] {
+  return operations
+    .filter(({name, values}) => name === 'monitor' && !isFalse(values.get('enabled') ?? ''))
+    .filter((one) => everyMs(one) > 0 && !/^stopped$/i.test(one.values.get('role') ?? ''))
+    .toSorted((left, right) => everyMs(left) - everyMs(right));
 }
 
 // Lets an OCF agent find a program that Pacemaker has started, instead of starting a second copy.
@@ -335,7 +323,7 @@ function withOldNames(
   const isFixed = provider === 'heartbeat' && fixed.includes(type);
   if (isFixed || !knownProviders.includes(provider)) {
     const text =
-      `${id}: ocf:${agent} might look for its process or file by the resource name. In ha, the ` +
+      `ocf:${agent} might look for its process or file by the resource name. In ha, the ` +
       'resource has a different name, so the agent might miss the running instance. Stop the ' +
       'resource in Pacemaker before you start the ha daemon.';
     notes.missing(place, text);

@@ -1,18 +1,18 @@
 /** Plans the service files for the resources and constraints of a CIB. */
 
-import {formatDuration} from '../../../base/common/duration.ts';
 import {compareNames} from '../../../base/common/ids.ts';
 import type {Key, PlannedSection, PlannedService} from '../plan.ts';
 import {isDrbd, mayHaveRoles} from './agents.ts';
-import {isTrue, isUnmanaged, scoreOf, sumOf, type Primitive, type Cib} from './cib.ts';
+import {isTrue, isUnmanaged, sumOf, type Primitive, type Cib} from './cib.ts';
 import type {Context} from './context.ts';
 import {nameDoubts} from './doubts.ts';
 import {fatesOf} from './fates.ts';
 import {Locations} from './locations.ts';
 import {relationKeys, relationsOf, type Relation} from './relations.ts';
-import {intervalOf, sectionOf} from './sections.ts';
+import {Repairs} from './repairs.ts';
+import {sectionOf} from './sections.ts';
 import {Tracking, type Watch} from './sensors.ts';
-import {unitsOf, unitWith, type Unit, type UnitSource} from './units.ts';
+import {stickinessOf, unitsOf, unitWith, type Unit, type UnitSource} from './units.ts';
 import {tiesOf} from './ties.ts';
 
 export interface UnitService extends PlannedService {
@@ -23,6 +23,7 @@ export interface UnitService extends PlannedService {
 interface Layout extends UnitSource {
   readonly relations: readonly Relation[];
   readonly tracking: Tracking;
+  readonly repairs: Repairs;
   readonly orders: ReadonlyMap<Unit, readonly string[]>;
 }
 
@@ -38,11 +39,13 @@ export function servicesOf(
   nameDoubts(source, units, relations);
   const watches = units.flatMap((unit) => watchesOf(source, unit));
   const tracking = new Tracking(context, watches);
-  const layout = {...source, relations, tracking, orders: nodeOrdersOf(context, units)};
+  const repairs = new Repairs(source);
+  repairs.nameDifferences(units, relations);
+  const layout = {...source, relations, tracking, repairs, orders: nodeOrdersOf(context, units)};
   const services = units.map((unit) => ({
     unit,
     name: unit.name,
-    sections: [headOf(layout, unit), ...sectionsOf(source, unit)],
+    sections: [headOf(layout, unit), ...sectionsOf(layout, unit)],
   }));
   return {services, ping: tracking.sections};
 }
@@ -104,15 +107,14 @@ function headOf(layout: Layout, unit: Unit): PlannedSection {
   const isByOrder = !unit.runs || isLeftAlone;
   const ranked = isByOrder || instances !== null ? [] : order;
   const back = returnOf(cib, unit, new Map(ranked.map((node) => [node, scores.get(node)!])));
-  const interval = intervalOf(enabled);
   const keys: readonly Key[] = [
     ['nodes', (order.length === 0 ? nodes : order).join(' ')],
     ...flexKeys(layout, unit),
     ...(isByOrder ? [['orchestrate', 'no'] as const] : []),
     ...back.keys,
-    ...(interval === null ? [] : [['monitor', formatDuration(interval)] as const]),
     ...trackKeys(layout, unit),
     ...relationLines(layout, unit),
+    ...layout.repairs.serviceKeys(unit),
   ];
   const remarks = [...back.remarks, ...(isLeftAlone ? [unmanagedRemark] : [])];
   return {name: 'DEFAULT', keys, remarks};
@@ -153,7 +155,7 @@ function relationLines({relations}: Layout, unit: Unit): readonly Key[] {
   });
 }
 
-function sectionsOf(source: UnitSource, unit: Unit): readonly PlannedSection[] {
+function sectionsOf(source: Layout, unit: Unit): readonly PlannedSection[] {
   const numbers = new Map<string, number>();
   return unit.members.map((one) => {
     const {family, keys} = sectionOf(one, source.notes);
@@ -165,11 +167,14 @@ function sectionsOf(source: UnitSource, unit: Unit): readonly PlannedSection[] {
     // The daemon starts standbys whatever `orchestrate` says.
     const isOff = !unit.enabled.includes(one) || (hasRoles && !unit.runs);
     const {word, why} = source.fates.get(one)!;
+    const repair = source.repairs.sectionOf(unit, one);
     return {
       name: `${family}#${numbers.get(family)}`,
       comment: `${one.id} of Pacemaker${word === 'runs' ? '' : `. Not started, because ${why}.`}`,
+      remarks: repair.remarks,
       keys: [
         ...keys,
+        ...repair.keys,
         ...(family === 'ocf' ? roleKeys(one, hasRoles) : []),
         ...(family === 'ocf' && unit.instances !== null ? [['tags', 'clone'] as const] : []),
         ...(isOff ? [['disable', 'yes'] as const] : []),
@@ -214,12 +219,4 @@ function returnOf(cib: Cib, unit: Unit, scores: ReadonlyMap<string, number>): Re
       ...(more.length === 0 ? [] : [`Unlike Pacemaker, ha also moves it ${more.join(', ')}.`]),
     ],
   };
-}
-
-/** The stickiness of all resources that move together adds up. */
-function stickinessOf(cib: Cib, {enabled}: Unit): number {
-  const common = cib.properties.get('default-resource-stickiness');
-  return enabled
-    .map(({meta}) => meta.get('resource-stickiness') || common || '0')
-    .reduce((sum, text) => sumOf(sum, scoreOf(text)), 0);
 }

@@ -5,7 +5,7 @@
 
 import {ServiceNames} from '../plan.ts';
 import {isWorkload} from './agents.ts';
-import {infinity, sumOf, type Primitive, type Resource} from './cib.ts';
+import {infinity, scoreOf, sumOf, type Cib, type Primitive, type Resource} from './cib.ts';
 import type {Fate, FateSource} from './fates.ts';
 import type {Tie} from './ties.ts';
 
@@ -98,4 +98,12 @@ function sorted({cib, ties}: UnitSource, {members}: Unit): readonly Primitive[] 
   return members.flatMap(() =>
     left.splice(left.indexOf(nextBy(orders) ?? nextBy(mandatory) ?? left[0]!), 1),
   );
+}
+
+/** The stickiness of all resources that move together adds up. */
+export function stickinessOf(cib: Cib, {enabled}: Unit): number {
+  const common = cib.properties.get('default-resource-stickiness');
+  return enabled
+    .map(({meta}) => meta.get('resource-stickiness') || common || '0')
+    .reduce((sum, text) => sumOf(sum, scoreOf(text)), 0);
 }
