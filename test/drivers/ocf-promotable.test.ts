@@ -1,8 +1,9 @@
 /** A promotable agent on two nodes whose drivers hear each other, and the tools that it calls. */
 
-import {mkdir} from 'node:fs/promises';
+import {mkdir, rm} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
+import type {Roles} from '../../src/base/common/roles.ts';
 import {Board} from '../../src/drivers/app/ocf/board.ts';
 import {createOcfDriver} from '../../src/drivers/app/ocf/driver.ts';
 import type {OcfResource} from '../../src/drivers/app/ocf/type.ts';
@@ -23,11 +24,11 @@ const context = {
   isElsewhere: true,
 };
 
-/** `NODE.ACTION` has further commands, and `NODE.code` what `monitor` answers. */
+/** `NODE.ACTION` and `monitor` have further commands, and `NODE.code` what `monitor` answers. */
 const agent = `cd "$OCF_ROOT"
 [ $1 != meta-data ] || exec echo '<action name="promote"/><action name="notify"/>'
 case $1 in
-monitor) exit $(cat $HA_NODE.code || echo 7) ;;
+monitor) [ ! -e monitor ] || . ./monitor; exit $(cat $HA_NODE.code || echo 7) ;;
 notify) echo $OCF_RESKEY_CRM_meta_notify_type-$OCF_RESKEY_CRM_meta_notify_operation \\
   $OCF_RESKEY_CRM_meta_notify_promote_uname $OCF_RESKEY_CRM_meta_notify_master_uname ;;
 *) echo $1 ;;
@@ -39,12 +40,12 @@ echo $code >$HA_NODE.code`;
 let folder: Folder;
 let living: readonly NodeName[];
 let isCut: boolean;
+let roles: Omit<Roles, 'living' | 'out'>;
 let drivers: Map<NodeName, ReturnType<typeof createOcfDriver>>;
 const on = (node: NodeName) => drivers.get(node)!;
 const diary = async (node: NodeName) => (await folder.read(`${node}.diary`)).trim().split('\n');
 
 function boot(node: NodeName): void {
-  const roles = {primary: null, promoting: null, demoting: null};
   const driver = createOcfDriver({
     node,
     ocfRoot: folder.path,
@@ -76,6 +77,7 @@ beforeEach(async () => {
   await mkdir(`${folder.path}/resource.d/own`, {recursive: true});
   await folder.script('resource.d/own/db', agent);
   [living, isCut, drivers] = [service.nodes, false, new Map()];
+  roles = {primary: null, promoting: null, demoting: null};
   for (const node of living) boot(node);
 });
 afterEach(async () => {
@@ -117,7 +119,7 @@ test('a standby that has missed a promotion is behind until it was notified', as
   expect((await on(node2).ready(instance, context)).word).toBe('behind');
   await on(node2).probe(instance, context);
   await untilFollows();
-  expect((await diary(node2)).slice(2)).toEqual(['post-promote node1']);
+  expect((await diary(node2)).slice(2)).toEqual(['pre-promote node1', 'post-promote node1']);
 });
 
 test.each([
@@ -150,6 +152,12 @@ test.each([
   ['crm_node -n; crm_node -p', 'node2\nnode1 node2'],
   [`crm_mon -1 --output-as=xml | grep -c '<resource id="web.ocf.1" .* role="Unpromoted"'`, '1'],
   ['crm_resource --resource web.ocf.1 --locate | grep -o node.', 'node1'],
+  ['crm_resource -W | grep -c "running on: node1$"', '1'],
+  ['crm_node -i; crm_node -l -p', '2\nnode1 node2'],
+  ['crm_resource --resource web.ocf.1 --meta --get-parameter notify', 'true'],
+  ['crm_resource -r web.ocf.1 -g promoted-node-max -m -Q', '1'],
+  ['OCF_RESKEY_a="b c" crm_resource --get-parameter=a; crm_resource -g a; echo $?', 'b c\n105'],
+  [`crm_resource -m -g 'a}$(b)'; echo $?`, '3'],
   ['crm_attribute -n none -d other -q', 'other'],
   ['crm_attribute -N node9 -n a -v 1; echo $?', '105'],
   ['crm_attribute -n a -v "1\n2"; echo $?', '64'],
@@ -160,11 +168,131 @@ test.each([
 });
 
 test.each(['crm_ticket -g', 'crm_mon -1', 'crm_attribute -z'])('%s fails by name', async (call) => {
-  await folder.file('node1.start', `${call} || exit 1`);
+  await folder.file('node1.start', `${call} 2>/dev/null || exit 1`);
   expect(await on(node1).start(instance, context)).toMatchObject({
     kind: 'failed',
     detail: expect.stringContaining(call),
   });
+});
+
+test('a call that is not supported is named even if the agent goes on', async () => {
+  await calls(node1, 'crm_ticket -g 2>/dev/null; crm_master -v 5');
+  expect(await on(node1).ready(instance, context)).toMatchObject({
+    word: 'ready',
+    detail: expect.stringContaining('crm_ticket -g'),
+  });
+});
+
+test('the primary is located under both names of its role', async () => {
+  await on(node1).start(instance, context);
+  await on(node1).start(primary, context);
+  expect(await calls(node2, 'crm_resource -W')).toMatch(/ node1 Master Promoted$/);
+});
+
+test.each(['-N node2 -l forever', '-N node1 -l forever', '-t crm_config'])(
+  'a value with %s is saved on the other node when the call returns',
+  async (where) => {
+    await on(node2).start(instance, context);
+    const set = `crm_attribute ${where} -n state -v lost`;
+    expect(await calls(node1, `${set}; grep -c 'state =lost' node2/agents/web.ocf.1`)).toBe('1');
+  },
+);
+
+test('a value of a living node that does not answer is not set, unless a primary ends', async () => {
+  const state = 'crm_attribute -N node2 -n state';
+  const commands = `${state} -v lost; echo $?; ${state} -q -d unset`;
+  const hurried = {...context, deadlineMs: 6_000};
+  isCut = true;
+  for (const action of ['start', 'demote']) await folder.file(`node1.${action}`, commands);
+  await on(node1).start(instance, hurried);
+  expect(await folder.read('output')).toBe('124\nunset\n');
+  await on(node1).stop(primary, hurried);
+  expect(await folder.read('output')).toBe('0\nlost\n');
+  living = [node1];
+  expect(await calls(node1, `${state} -v gone; echo $?`)).toBe('0');
+});
+
+/** Gives node1 a score while it runs, else the own node, and only if no node has one. */
+const election = `[ ! -e $HA_NODE.unfit ] && ! crm_master -G -N node1 && ! crm_master -G -N node2 &&
+  crm_master -v 100 -N $(crm_node -p | cut -d' ' -f1)`;
+
+test('a standby that only an election would give a score is ready, and can be promoted', async () => {
+  const ready = (node: NodeName) => on(node).ready(instance, context);
+  await folder.file('monitor', election);
+  for (const node of living) await on(node).start(instance, context);
+  await on(node2).probe(instance, context);
+  // Before the first promotion only the agent knows which copy is good.
+  expect(await ready(node2)).toMatchObject({bars: true});
+  expect(await ready(node1)).toMatchObject({score: 100});
+  await on(node1).start(primary, context);
+  await untilFollows();
+  await folder.file('node2.unfit', '');
+  expect(await ready(node2)).toMatchObject({word: 'not-ready', bars: true});
+  await rm(`${folder.path}/node2.unfit`);
+  await on(node1).stop(primary, context);
+  expect(await ready(node2)).toMatchObject({word: 'ready', score: 0});
+  await on(node2).start(primary, context);
+  // The lists show a switch as one change, so that the agent can compare the two copies.
+  expect(await diary(node2)).toContain('pre-promote node2 node1');
+  await expect.poll(() => ready(node1), {timeout: 20_000}).toMatchObject({score: 0});
+});
+
+test('a standby hears of a demotion before its promotion, also if the primary was stopped', async () => {
+  for (const node of living) await calls(node, 'crm_master -v 5');
+  await on(node1).start(primary, context);
+  await untilFollows();
+  await on(node1).stop(instance, context);
+  await on(node2).start(primary, context);
+  const last = ['post-demote node1', 'pre-promote node2', 'promote'];
+  expect((await diary(node2)).slice(-4, -1)).toEqual(last);
+});
+
+test.each([
+  ['its owner', {demoting: node1}, 'pre-demote node1 node1'],
+  ['a node that another has replaced', {demoting: node1, primary: node2}, 'pre-demote node1'],
+])('a crashed primary on %s is notified by %j', async (_, now, expected) => {
+  for (const resource of [instance, primary]) await on(node1).start(resource, context);
+  roles = {...roles, ...now, record: {writer: node1, epoch: 1, version: 1, copies: [], acks: 0}};
+  await folder.file('node1.code', '9');
+  await on(node1).probe(primary, context);
+  await on(node1).stop(primary, context);
+  expect(await diary(node1)).toContain(expected);
+});
+
+test.each([
+  ['leaves a standby has written nothing', 'exit 1', true],
+  ['leaves a primary may have written', 'echo 8 >node1.code; exit 1', undefined],
+  ['leaves no server may have written', 'echo 7 >node1.code; exit 1', undefined],
+])('a failed promotion that %s', async (_, commands, untouched) => {
+  await on(node1).start(instance, context);
+  await folder.file('node1.promote', commands);
+  const outcome = await on(node1).start(primary, context);
+  expect([outcome.kind, outcome.untouched]).toEqual(['failed', untouched]);
+});
+
+test('a standby of MariaDB is ready only while it replicates, and stays barred after', async () => {
+  await mkdir(`${folder.path}/resource.d/heartbeat`);
+  await folder.script('resource.d/heartbeat/mariadb', agent);
+  await folder.script('client', `cat ${folder.path}/status`);
+  const parameters = new Map([['client_binary', `${folder.path}/client`]]);
+  const mariadb = {...instance, provider: 'heartbeat', agent: 'mariadb', parameters};
+  const readyWith = async (receives: string, applies: string, lag: number) => {
+    const threads = `Slave_IO_Running: ${receives}\n Slave_SQL_Running: ${applies}`;
+    await folder.file('status', `${threads}\n Seconds_Behind_Master: ${lag}\n`);
+    const {word, bars} = await on(node2).ready(mariadb, context);
+    return bars ? 'barred' : word;
+  };
+  for (const node of living) await calls(node, 'crm_master -v 5');
+  await on(node1).start(primary, context);
+  await untilFollows();
+  roles = {...roles, primary: node1};
+  expect(await readyWith('Yes', 'No', 0)).toBe('barred');
+  expect(await readyWith('Yes', 'Yes', 0)).toBe('ready');
+  expect(await readyWith('Yes', 'Yes', 60)).toBe('behind');
+  expect(await readyWith('Connecting', 'Yes', 0)).toBe('not-ready');
+  expect(await readyWith('No', 'Yes', 0)).toBe('barred');
+  [living, roles] = [[node2], {...roles, primary: null}];
+  expect(await readyWith('Yes', 'Yes', 0)).toBe('barred');
 });
 
 test.each([

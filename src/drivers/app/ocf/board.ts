@@ -40,9 +40,13 @@ export class Board {
 
   /** Returns false if the value is not valid, or has no room. */
   set(key: string, value: string | null): boolean {
-    if (this.get(key) === value) return true;
+    return this.get(key) === value || this.#take(this.draft(key, value));
+  }
+
+  /** The line that would set the value. */
+  draft(key: string, value: string | null): string {
     const versions = [...this.#entries.values()].map(({version}) => version + 1);
-    return this.#take(lineOf(key, {version: Math.max(Date.now(), ...versions), value}));
+    return lineOf(key, {version: Math.max(Date.now(), ...versions), value});
   }
 
   /** Takes what is newer. Whatever is not a line is left out. */

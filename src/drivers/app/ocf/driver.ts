@@ -84,6 +84,7 @@ const callKinds = {
   'demote': 'stop',
   'monitor': 'status',
   'notify': 'status',
+  'recover': 'stop',
   'meta-data': 'status',
 } as const;
 
@@ -198,13 +199,14 @@ class OcfAgents implements AgentPorts {
 
   async call(act: Act<OcfResource>, action: Action, variables: Variables = {}): Promise<Ran> {
     const {resource} = act;
-    const own = environmentOf({...act, action, root: this.#root(), node: this.host.node});
+    const word = action === 'recover' ? 'notify' : action;
+    const own = environmentOf({...act, action: word, root: this.#root(), node: this.host.node});
     if (!resource.encap) await makeStateFolder();
     else if (action === 'start') await this.#makeStateFolderInside(act);
     return call({
       ...act,
       action: callKinds[action],
-      argv: [this.pathOf(resource), action],
+      argv: [this.pathOf(resource), word],
       environment: {...own, ...variables},
     });
   }

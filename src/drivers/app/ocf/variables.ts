@@ -52,16 +52,22 @@ const roleBefore = {
   demote: 'Promoted',
 } as const;
 
-/** As in Pacemaker, the lists show the roles before the operation, and an empty one is a blank. */
+export type Step = Omit<AgentNotice, 'moment'>;
+
+/**
+ * As in Pacemaker, the lists have all `steps` of one change. They show the roles before the first,
+ * and an empty one is a blank.
+ */
 export function noticeVariables(
-  {operation, node: acting}: Omit<AgentNotice, 'moment'>,
+  steps: readonly Step[],
   scene: {
     readonly name: string;
     readonly roles: ReadonlyMap<NodeName, Role>;
     readonly living: readonly NodeName[];
   },
 ): Variables {
-  const roles = new Map(scene.roles).set(acting, roleBefore[operation]);
+  const roles = new Map(scene.roles);
+  for (const {operation, node} of steps.toReversed()) roles.set(node, roleBefore[operation]);
   const all = [...roles.keys()];
   const nodesIn = (...wanted: Role[]) => all.filter((node) => wanted.includes(roles.get(node)!));
   const lists: Record<string, readonly NodeName[]> = {
@@ -75,7 +81,7 @@ export function noticeVariables(
     master: nodesIn('Promoted'),
     unpromoted: nodesIn('Unpromoted'),
     slave: nodesIn('Unpromoted'),
-    [operation]: [acting],
+    ...Object.fromEntries(steps.map(({operation, node}) => [operation, [node]])),
   };
   const values: Record<string, string> = {
     notify_all_uname: all.join(' '),

@@ -3,7 +3,8 @@
  * latter are in the run directory, so that an agent can be demoted when the disk is full.
  */
 
-import {mkdir, open, readFile, readlink, rename, rm, symlink, writeFile} from 'node:fs/promises';
+import {appendFile, mkdir, open, readFile, readlink, rename} from 'node:fs/promises';
+import {rm, symlink, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {replaceDurably} from '../../../../base/host/durable-file.ts';
@@ -34,6 +35,20 @@ const tools = [
 
 /** So much of the end of an agent's changes is read. */
 const changesBytesMax = 256 * 1_024;
+
+/** A value that a process of the agent waits to have set. Null stands for a deleted value. */
+export interface Ask {
+  readonly pid: string;
+  readonly key: string;
+  readonly value: string | null;
+}
+
+export interface Changes {
+  /** By key. */
+  readonly values: ReadonlyMap<string, string | null>;
+  /** The first call that bin/ha-crm could not answer. */
+  readonly unsupported: string | undefined;
+}
 
 export class AgentFiles {
   readonly state: string;
@@ -79,11 +94,19 @@ export class AgentFiles {
     return shown;
   }
 
-  /** Prepares a call of the agent, and returns its variables. */
-  async begin(view: readonly string[]): Promise<Readonly<Record<string, string>>> {
+  /** Prepares a call of the agent, and returns its variables. With `asks` its changes wait. */
+  async begin(
+    view: readonly string[],
+    {asks}: {readonly asks: boolean},
+  ): Promise<Readonly<Record<string, string>>> {
     const bin = `${this.#folder}/bin`;
     await this.show(view);
-    await writeFile(`${this.#folder}/changes`, '');
+    const changes = `${this.#folder}/changes`;
+    await Promise.all([
+      writeFile(changes, ''),
+      writeFile(`${changes}.answers`, ''),
+      asks ? writeFile(`${changes}.asks`, '') : rm(`${changes}.asks`, {force: true}),
+    ]);
     if ((await readlink(`${bin}/${tools.at(-1)}`).catch(() => null)) !== program) {
       await rm(bin, {recursive: true, force: true});
       await mkdir(bin);
@@ -93,19 +116,37 @@ export class AgentFiles {
       PATH: `${bin}:${fixedPath}`,
       HA_SBIN_DIR: bin,
       HA_CRM_VIEW: `${this.#folder}/view`,
-      HA_CRM_CHANGES: `${this.#folder}/changes`,
+      HA_CRM_CHANGES: changes,
     };
   }
 
-  /** What the agent has set since `begin`, by key. Null stands for a deleted value. */
-  async changes(): Promise<ReadonlyMap<string, string | null>> {
-    const file = await open(`${this.#folder}/changes`);
+  /** What the agent has done since `begin`. */
+  async changes(): Promise<Changes> {
+    const text = await this.#endOf('changes');
+    const found = text.matchAll(/^((?:cluster|forever|reboot) \S+ \S+) (?:-|=(.*))\n/gm);
+    const values = new Map([...found].map(([, key, value]) => [key!, value ?? null]));
+    return {values, unsupported: /^unsupported (.*)$/m.exec(text)?.[1]};
+  }
+
+  /** All since `begin`. */
+  async asks(): Promise<readonly Ask[]> {
+    const found = (await this.#endOf('changes.asks')).matchAll(
+      /^(\d+) (\S+ \S+ \S+) (?:-|=(.*))\n/gm,
+    );
+    return [...found].map(([, pid, key, value]) => ({pid: pid!, key: key!, value: value ?? null}));
+  }
+
+  answer({pid}: Ask, isSet: boolean): Promise<void> {
+    return appendFile(`${this.#folder}/changes.answers`, `${pid} ${isSet ? 0 : 1}\n`);
+  }
+
+  async #endOf(name: string): Promise<string> {
+    const file = await open(`${this.#folder}/${name}`);
     try {
       const {size} = await file.stat();
       const buffer = Buffer.alloc(Math.min(size, changesBytesMax));
       await file.read({buffer, position: size - buffer.length});
-      const found = buffer.toString().matchAll(/^(\S+ \S+ \S+) (?:-|=(.*))\n/gm);
-      return new Map([...found].map(([, key, value]) => [key!, value ?? null]));
+      return buffer.toString();
     } finally {
       await file.close();
     }

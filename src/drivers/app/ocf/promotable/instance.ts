@@ -15,20 +15,15 @@ import type {ProbeOutcome} from '../../../../failover/types.ts';
 import {outcomeOf, type Untimed} from '../../../kit/outcome.ts';
 import {answer} from '../../../kit/verdict.ts';
 import {ocfSentence, ocfVerdict} from '../codes.ts';
-import {meta, noticeVariables, type Variables} from '../variables.ts';
-import {Agent, asLongAs, type Action, type AgentPorts} from './agent.ts';
+import {meta, noticeVariables, type Step, type Variables} from '../variables.ts';
+import {Agent, asLongAs, exchangeMs, type Action, type AgentPorts} from './agent.ts';
+import {Candidate, promotionKey} from './candidate.ts';
 import {actOf, type Act} from '../../../kit/act.ts';
 import {stepOf} from '../../../kit/context.ts';
 import type {OcfResource} from '../type.ts';
 
-/** The time for an exchange of values without a notification. */
-const exchangeMs = 2_000;
 /** The notifications before an action may take this share of its time, and so may those after. */
 const noticeShare = 1 / 4;
-/** Pacemaker's INFINITY. */
-const scoreMax = 1_000_000;
-/** `NODE EPOCH TIME` of the last promotion. */
-const promotionKey = 'cluster - #promotion';
 const busy = 'the agent is still busy with an earlier call';
 
 export class Instance {
@@ -36,9 +31,14 @@ export class Instance {
   readonly #name: string;
   readonly #node: NodeName;
   readonly #agent: Agent;
+  readonly #candidate: Candidate;
   readonly #closed = new AbortController();
   #monitoring: Promise<ProbeOutcome> | null = null;
   #wasUp = false;
+  /** What `monitor` has answered last, until the next action. */
+  #code: number | null = null;
+  /** The last notification of a promotion or a demotion that the agent has carried out. */
+  #heard = '';
   #isActing = false;
   #isFollowing = false;
   #isExchanging = false;
@@ -49,6 +49,7 @@ export class Instance {
     this.#name = name;
     this.#node = ports.host.node;
     this.#agent = new Agent(ports, name);
+    this.#candidate = new Candidate(this.#agent, this.#node);
   }
 
   close(): void {
@@ -72,27 +73,9 @@ export class Instance {
       const seen = await this.#monitor(act);
       if (seen.state !== 'up') return {word: 'not-ready', detail: seen.detail, bars: true};
     }
-    const primary = this.#unfollowed(act);
-    if (primary === null) return this.#scored(act);
+    const primary = this.#candidate.unfollowed(act);
+    if (primary === null) return this.#candidate.ready(act);
     return {word: 'behind', detail: `its agent has not yet turned to the new primary ${primary}`};
-  }
-
-  #scored({context, resource}: Act<OcfResource>): Readiness {
-    const own = (kind: string, name: string) =>
-      this.#agent.board.get(`${kind} ${this.#node} ${name}`);
-    const barred = {word: 'not-ready', bars: true} as const;
-    if (own('forever', '#ban') !== null) {
-      const instance = `--rid ${resource.rid} --node ${this.#node}`;
-      const remedy = `ha restart ${context.service.name} ${instance} --force`;
-      return {...barred, detail: 'its agent has banned this node', remedy};
-    }
-    const text = own('reboot', `master-${this.#name}`) ?? own('forever', `master-${this.#name}`);
-    if (text === null) return {...barred, detail: 'its agent has given it no promotion score'};
-    const score = /^\+?INFINITY$/.test(text) ? scoreMax : Number.parseInt(text, 10);
-    const detail = `its promotion score is ${text}`;
-    return score >= 0
-      ? {word: 'ready', detail, score: Math.min(score, scoreMax)}
-      : {...barred, detail};
   }
 
   async act(act: Act<OcfResource>, operation: AgentNotice['operation']): Promise<Untimed> {
@@ -110,25 +93,31 @@ export class Instance {
     const node = this.#node;
     const share = (): Act<OcfResource> => stepOf(act, act.context.deadline.limitMs * noticeShare);
     if (operation === 'promote') await this.#tellLosses(share());
+    if (operation === 'promote') await this.#leavePrimary(share());
     await this.#announce(share(), {moment: 'pre', operation, node});
-    if (operation === 'promote' && board.get(`forever ${node} #ban`) !== null) {
-      return {kind: 'failed', detail: this.#scored(act).detail, untouched: true};
-    }
+    const ban = operation === 'promote' ? this.#candidate.ban(act) : null;
+    if (ban !== null) return {kind: 'failed', detail: ban.detail, untouched: true};
     const known = board.get(promotionKey);
     const seesPrimary = [...this.#agent.roles(act).values()].includes('Promoted');
-    const lists = this.#lists(act, {operation, node});
+    const wasPrimary = this.#role() === 'Promoted' && !this.#isSecond(act);
+    const lists = this.#lists(act, [{operation, node}]);
     const result = await this.#agent.call(act, operation, lists);
+    this.#code = null;
     if (result === null) return {kind: 'unknown', code: 'timed-out', detail: busy};
     if (result.code === 0) {
       if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
-      if (operation === 'promote')
-        board.set(promotionKey, `${node} ${act.context.epoch} ${Date.now()}`);
+      if (operation === 'promote') this.#candidate.promoted(act);
       if (operation === 'stop') board.set(`forever ${node} #ban`, null);
+      this.#candidate.setSteppedDown(operation === 'demote' && wasPrimary);
       this.#wasUp = operation !== 'stop';
       await this.#announce(share(), {moment: 'post', operation, node});
     }
     const program = this.#program(act, operation);
-    return {...outcomeOf(program, result), detail: ocfSentence(program, result)};
+    const outcome = {...outcomeOf(program, result), detail: ocfSentence(program, result)};
+    if (operation !== 'promote' || result.kind !== 'exited' || result.code === 0) return outcome;
+    // An agent may refuse because another copy is better. That one must not count as behind now.
+    const isRefused = (await this.#look(act)).role === 'standby';
+    return isRefused ? {...outcome, kind: 'failed', untouched: true} : outcome;
   }
 
   /** Answers another node. */
@@ -160,19 +149,21 @@ export class Instance {
 
   /** The probes of the instance and of the primary share one call. */
   #monitor(act: Act<OcfResource>): Promise<ProbeOutcome> {
-    const look = async (): Promise<ProbeOutcome> => {
-      await this.#agent.loaded;
-      const wasUp = this.#wasUp;
-      const interval = Math.max(1, act.context.service.monitorMs);
-      const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
-      const result = await this.#agent.call(act, 'monitor', recurring);
-      if (result === null) return answer('unknown', busy, 'timed-out');
-      const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
-      if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';
-      if (seen.state !== 'up') return seen;
-      return {...seen, role: result.code === 8 || result.code === 191 ? 'primary' : 'standby'};
-    };
-    return (this.#monitoring ??= look().finally(() => (this.#monitoring = null)));
+    return (this.#monitoring ??= this.#look(act).finally(() => (this.#monitoring = null)));
+  }
+
+  async #look(act: Act<OcfResource>): Promise<ProbeOutcome> {
+    await this.#agent.loaded;
+    const wasUp = this.#wasUp;
+    const interval = Math.max(1, act.context.service.monitorMs);
+    const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
+    const result = await this.#agent.call(act, 'monitor', recurring);
+    if (result === null) return answer('unknown', busy, 'timed-out');
+    this.#code = result.code;
+    const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
+    if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';
+    if (seen.state !== 'up') return seen;
+    return {...seen, role: result.code === 8 || result.code === 191 ? 'primary' : 'standby'};
   }
 
   async #keepUp(act: Act<OcfResource>): Promise<void> {
@@ -183,36 +174,37 @@ export class Instance {
     await this.#follow(this.unasked(act));
   }
 
-  /** The primary of whose promotion this instance has yet to be notified. */
-  #unfollowed(act: Act<OcfResource>): NodeName | null {
-    const {board} = this.#agent;
-    const promotion = board.get(promotionKey);
-    if (promotion === null || promotion === board.get(`reboot ${this.#node} #followed`))
-      return null;
-    const node = promotion.split(' ')[0] as NodeName;
-    return this.#role() === 'Unpromoted' && this.#agent.roles(act).get(node) === 'Promoted'
-      ? node
-      : null;
-  }
-
   async #follow(act: Act<OcfResource>): Promise<void> {
-    const node = this.#unfollowed(act);
+    const node = this.#candidate.unfollowed(act);
     if (node === null || this.#isFollowing || this.#isActing) return;
     const {board} = this.#agent;
     const promotion = board.get(promotionKey);
     // An agent may wait for ever for a primary that is gone.
-    const isWanted = (): boolean => !this.#isActing && this.#unfollowed(act) === node;
+    const isWanted = (): boolean => !this.#isActing && this.#candidate.unfollowed(act) === node;
     this.#isFollowing = true;
     try {
-      const isDone = await this.#notify(
-        act,
-        {moment: 'post', operation: 'promote', node},
-        isWanted,
-      );
-      if (isDone) board.set(`reboot ${this.#node} #followed`, promotion);
+      const notify = (moment: AgentNotice['moment']) =>
+        this.#notify(act, {moment, operation: 'promote', node}, isWanted);
+      if (!this.#heard.endsWith(`-promote ${node}`)) await notify('pre');
+      if (await notify('post')) board.set(`reboot ${this.#node} #followed`, promotion);
     } finally {
       this.#isFollowing = false;
     }
+  }
+
+  /**
+   * A primary may end without a demotion. Its standby must still hear of one before it is promoted:
+   * only then do some agents apply all that they have received.
+   */
+  async #leavePrimary(act: Act<OcfResource>): Promise<void> {
+    const node = this.#candidate.followed();
+    if (node === null || this.#heard === `post-demote ${node}`) return;
+    await this.#notify(act, {moment: 'post', operation: 'demote', node});
+  }
+
+  /** True if another instance is promoted. */
+  #isSecond(act: Act<OcfResource>): boolean {
+    return this.#candidate.primary(act) !== null;
   }
 
   /** The instance of a node that is out counts as demoted and stopped. */
@@ -236,7 +228,9 @@ export class Instance {
 
   async #announce(act: Act<OcfResource>, notice: AgentNotice): Promise<void> {
     const isLeftToThem = notice.moment === 'post' && notice.operation === 'promote';
-    const isTold = !isLeftToThem && act.resource.promotable?.notifies === true;
+    // The standbys would take it for the end of their primary.
+    const isMisleading = notice.operation === 'demote' && this.#isSecond(act);
+    const isTold = !isLeftToThem && !isMisleading && act.resource.promotable?.notifies === true;
     const [silent] = await Promise.all([
       isTold ? this.#agent.tell(act, notice) : this.#agent.tell(stepOf(act, exchangeMs)),
       this.#notify(act, notice),
@@ -251,25 +245,49 @@ export class Instance {
     notice: AgentNotice,
     isWanted = (): boolean => true,
   ): Promise<boolean> {
-    if (act.resource.promotable?.notifies !== true || this.#role() === 'Stopped') return true;
+    const recovery = this.#recovery(act, notice);
+    const isRunning = recovery !== null || this.#role() !== 'Stopped';
+    if (act.resource.promotable?.notifies !== true || !isRunning) return true;
     if (!(await this.#ports.hasAction(act, 'notify'))) return true;
     const {moment, operation, node} = notice;
+    const isSwitch = moment === 'pre' && operation === 'promote';
+    const old = isSwitch ? this.#candidate.steppedDown(act) : null;
+    const before: Step[] = old === null || old === node ? [] : [{operation: 'demote', node: old}];
+    const action = recovery === null ? 'notify' : 'recover';
     const variables = {
-      ...this.#lists(act, notice),
+      ...this.#lists(act, [...before, notice, ...(recovery === null ? [] : [recovery])]),
       ...meta({notify_type: moment, notify_operation: operation}),
     };
     const result = await asLongAs(act, isWanted, (signal) =>
-      this.#agent.call({...act, context: {...act.context, signal}}, 'notify', variables),
+      this.#agent.call({...act, context: {...act.context, signal}}, action, variables),
     );
     const text = result === null ? busy : ocfSentence(this.#program(act, 'notify'), result);
     act.context.log(`${moment}-${operation} of ${node}: ${text}`);
-    return result?.code === 0;
+    if (result?.code !== 0) return false;
+    const isOfRole = operation === 'promote' || operation === 'demote';
+    if (isOfRole || node === this.#node) this.#heard = `${moment}-${operation} ${node}`;
+    return true;
   }
 
-  #lists(act: Act<OcfResource>, notice: Omit<AgentNotice, 'moment'>): Variables {
+  /**
+   * Pacemaker repairs a failed instance in one change, which ends with its start or promotion. Some
+   * agents can only stop a crashed server if they see that step: they first start it once more. A
+   * primary may do so only if it wrote last, and no other node can be taking its place.
+   */
+  #recovery(act: Act<OcfResource>, {moment, operation, node}: AgentNotice): Step | null {
+    if (moment !== 'pre' || node !== this.#node) return null;
+    if (operation === 'stop' && this.#code === 1) return {operation: 'start', node};
+    if (operation !== 'demote' || this.#code !== 9) return null;
+    const {primary, promoting, demoting, record, living, out} = this.#agent.cluster(act);
+    const isOwner = (primary ?? promoting ?? demoting) === node && record?.writer === node;
+    const isAllKnown = living.length + out.length === act.context.service.nodes.length;
+    return isOwner && isAllKnown && !this.#isSecond(act) ? {operation: 'promote', node} : null;
+  }
+
+  #lists(act: Act<OcfResource>, steps: readonly Step[]): Variables {
     if (act.resource.promotable?.notifies !== true) return {};
     const {living} = this.#agent.cluster(act);
-    return noticeVariables(notice, {name: this.#name, roles: this.#agent.roles(act), living});
+    return noticeVariables(steps, {name: this.#name, roles: this.#agent.roles(act), living});
   }
 
   #role(): string {
