@@ -62,6 +62,8 @@ export const wanted = {
   'postgresql': 'a database under its agent, and in the recipes',
   'pgbackrest': 'its backup, in a recipe',
   'mariadb-server': 'a database of the recipes',
+  'bc': 'its agent compares positions with it',
+  'resource-agents-paf': 'pgsqlms, another agent for PostgreSQL',
   'drbd-utils': 'drbdadm, over an emulated kernel',
   'zfs-fuse': 'zpool, zfs: a ZFS of its own for each of two hosts',
   'mbuffer': 'a copy that leaves room on its line',

@@ -46,6 +46,11 @@ export class Client {
   async start(): Promise<void> {
     const {prepare} = this.#traffic;
     if (prepare !== undefined) await must([...this.#enter, ...prepare]);
+    this.resume();
+  }
+
+  /** Writes again after `lost`. */
+  resume(): void {
     this.#writes = true;
     this.#loop = this.#write();
   }

@@ -1,0 +1,90 @@
+/** Types docs/recipes/mariadb-replication.md: Debian's agent `mariadb`, unchanged, and its server. */
+
+import {expect, vi} from 'vitest';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import {askStatus} from '../cluster/kit/status.ts';
+import {pageBlocks} from '../recipes/kit/blocks.ts';
+import {Client} from '../recipes/kit/client.ts';
+import {Machine} from '../recipes/kit/machine.ts';
+import {mariadbTraffic} from '../recipes/kit/mariadb.ts';
+import {readyMs, untilReady} from '../recipes/kit/ready.ts';
+import {typeBlocks} from '../recipes/kit/type-blocks.ts';
+
+vi.setConfig({testTimeout: 1_500_000});
+
+/** Several takeovers follow each other. */
+const blocks = pageBlocks('docs/recipes/mariadb-replication.md').map((block) => ({
+  ...block,
+  text: block.text.replace('[cluster]\n', '$&damping = 0\n'),
+}));
+const section = (name: string) => blocks.filter((one) => one.section.startsWith(name));
+const sql = async (machine: Machine, text: string) =>
+  (await machine.type(`mariadb -N app -e "${text}"`)).trim();
+
+/** Waits until the status is not OK, and shows that. */
+async function untilShows(machine: Machine, pattern: RegExp): Promise<void> {
+  const look = async (): Promise<boolean> => {
+    const text = await machine.type('ha status db || true');
+    if (pattern.test(text)) return (await askStatus(machine.node)).level !== 'OK';
+    throw new Error(text);
+  };
+  await waitFor(`the status shows ${pattern}`, look, readyMs);
+}
+
+clusterTest(
+  'MariaDB keeps each confirmed write, and no wrong copy counts as a standby',
+  {bmcs: true, disk: 'none'},
+  async (cluster) => {
+    const machines = await Machine.install(cluster, {});
+    const [node1, node2] = machines as [Machine, Machine];
+    const client = await Client.plug(cluster, mariadbTraffic);
+    const expectWell = async (story: string, active: Machine): Promise<void> => {
+      await client.served();
+      expect((await untilReady(machines, 'db')).name, story).toBe(active.name);
+      expect(await client.missing(), story).toEqual([]);
+      console.info(story);
+    };
+    await typeBlocks(machines, section('Set up'));
+    await client.start();
+    await expectWell('the set-up', node1);
+    await typeBlocks(machines, section('Rehearse'));
+    await expectWell('the rehearsal', node1);
+
+    await sql(node2, 'stop slave sql_thread');
+    await untilShows(node2, /replication has stopped/);
+    await node2.type('ha restart db --rid ocf#1 --node node2 --force');
+    await expectWell('a standby that has stopped to replicate', node1);
+
+    // No write is under way, so node1 has none that node2 lacks.
+    await client.lost();
+    await node1.powerOff();
+    client.resume();
+    await client.served();
+    await node1.powerOn();
+    await expectWell('a power cut, and the return', node2);
+    await node2.type('ha switch db');
+    await expectWell('the switch back', node1);
+
+    await sql(node1, 'set global rpl_semi_sync_master_timeout = 600000');
+    await node1.type(`ip rule add to 10.50.0.2 ipproto tcp sport 3306 blackhole
+      ! timeout 3 mariadb app -e 'insert into numbers values (-1)'`);
+    await node1.powerOff();
+    await client.served();
+    await node1.powerOn();
+    await untilShows(node1, /1236/);
+    await typeBlocks(machines, section('A new copy'));
+    await expectWell('a primary with a write that its standby lacks', node2);
+    expect(await sql(node1, 'select count(*) from numbers where number = -1')).toBe('0');
+
+    await client.lost();
+    const hung = node2.node.pidsOf('mariadbd');
+    expect(hung).not.toEqual([]);
+    for (const pid of hung) process.kill(pid, 'SIGSTOP');
+    const state = async () => (await askStatus(node1.node)).stateOf('db', 'node1');
+    await waitFor('node1 takes over', async () => (await state()) === 'STARTED', 2 * readyMs);
+    client.resume();
+    await client.served();
+    expect(await client.lost()).toEqual([]);
+  },
+);
