@@ -6,7 +6,8 @@ import {copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node
 import {expect, onTestFinished, test, vi} from 'vitest';
 import {overseeRuns} from '../../../src/base/host/run.ts';
 import {Server} from '../../../src/drivers/app/postgresql/server.ts';
-import {asOwner, canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
+import {asOwner, canRun, eventually, port, programs} from '../../drivers/postgresql/nodes.ts';
+import {World, type Node} from '../../drivers/postgresql/nodes.ts';
 
 const real = test.skipIf(!canRun);
 const patient = {timeout: 400_000};
@@ -144,6 +145,37 @@ real('a refusal is an alarm, and commits go on without a lost standby', patient,
   admit(one, peer, copies);
   await eventually(async () => expect(await one.sql('select 1')).toBe('1'));
   await one.sql('insert into t values (1)');
+});
+
+real('a role that has expired is mended', patient, async () => {
+  const {world, one, two} = await pair();
+  await one.sql(`alter role ha_replica valid until '2001-01-01'`);
+  await two.crash();
+  await two.must('start', 'instance');
+  await world.settle([two]);
+  expect(await one.sql(`select rolvaliduntil from pg_roles where rolname = 'ha_replica'`)).toBe(
+    'infinity',
+  );
+});
+
+real('a standby whose data refuses ha still follows, and so is mended', patient, async () => {
+  const {world, one, two} = await pair();
+  const socket = ['-h', `${one.root}/run/postgresql`, '-p', port, '-d', 'template1'];
+  const allow = (word: string) =>
+    asOwner(
+      `${programs}/psql`,
+      ...socket,
+      '-c',
+      `set synchronous_commit = local; alter database postgres allow_connections ${word}`,
+    );
+  await allow('false');
+  await eventually(() => expect(two.sql('select 1')).rejects.toThrow('postgres'));
+  await two.must('stop', 'instance');
+  world.primary = null;
+  await two.must('start', 'instance');
+  world.primary = one;
+  await allow('true');
+  await world.settle([two]);
 });
 
 real('a node that admits only TLS is asked with TLS', patient, async () => {

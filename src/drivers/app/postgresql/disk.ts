@@ -40,6 +40,11 @@ export async function ownCopy(
   const look = await ask(server, here).catch(asTrouble);
   if (!(look instanceof Trouble)) return look;
   if (look.state !== states.notNow || here.isStopping || !(await seemsStandby(server))) throw look;
+  return closedCopy(server, here);
+}
+
+/** For a standby that runs, but can not be asked. */
+export async function closedCopy(server: Server, here: Postmaster): Promise<Copy> {
   const {isWaiting, receives} = await recoveryOf(here);
   const {memory} = server;
   if (memory.walChecked?.pid !== here.pid) memory.walChecked = {pid: here.pid, upTo: 0};

@@ -10,7 +10,7 @@ import {notReady, refusal, unknown, unmeasured} from '../../kit/ready/answers.ts
 import {answer} from '../../kit/verdict.ts';
 import {isLeftAlone, tellStored} from './adopt.ts';
 import {handBack} from './hand-back.ts';
-import {ownCopy, rests} from './disk.ts';
+import {closedCopy, ownCopy, rests} from './disk.ts';
 import {checkEntry, closureOf, ownLook} from './health.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
@@ -23,8 +23,8 @@ import {actOf, defineDriver, type Act, type DefinedDriver} from '../../kit/act.t
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
-import {readControl} from './files.ts';
-import {findPostmaster, isOutdated, type Postmaster} from './postmaster.ts';
+import {readControl, seemsStandby} from './files.ts';
+import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isOpen} from './rules/following.ts';
 import {standbyOf, type Look} from './rules/look.ts';
 import {isDamage, isRefusal, states} from './rules/states.ts';
@@ -178,6 +178,8 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const {memory, leader} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
+  const left = here === null ? await survivorsOf(server) : null;
+  if (left !== null) return broken(left);
   if (here === null) memory.refusal = memory.entry = null;
   if (here === null && rests(server)) return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
@@ -188,7 +190,8 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   // Clients wait, and the promotion that comes next asks the server itself.
   const isNext = server.context.roles?.promoting === server.node && run.silentSinceMs === null;
   if (isNext) return answer('up', 'PostgreSQL runs');
-  const own = await ownCopy(server, here, ownLook);
+  const own = await ownCopy(server, here, ownLook).catch(asTrouble);
+  if (own instanceof Trouble) return followUnasked(server, here, own);
   if (isOpen(own)) await checkEntry(server, here, own);
   else if (closureOf(server) === 'stuck') return broken(stuckText);
   const pending = {
@@ -214,6 +217,19 @@ async function probe(server: Server): Promise<ProbeOutcome> {
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
   const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
   return {...answer('up', detail), role: 'standby', replica: {...pending, ...lag}};
+}
+
+/** What refuses ha may be in the data, and is then mended by the WAL of the primary. */
+async function followUnasked(
+  server: Server,
+  here: Postmaster,
+  why: Trouble,
+): Promise<ProbeOutcome> {
+  const {leader, memory} = server;
+  if (leader === null || !isRefusal(why.state) || !(await seemsStandby(server))) throw why;
+  if (memory.mending !== null) return broken(memory.mending.why);
+  followApart(server, here, await closedCopy(server, here));
+  throw why;
 }
 
 function pendingRestart(here: Postmaster, own: Look): {pendingRestart: string} | null {

@@ -1,7 +1,7 @@
 /** The files of the data directory, and those that ha writes for the server. */
 
 import * as fs from 'node:fs';
-import {open, stat, statfs} from 'node:fs/promises';
+import {access, open, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
@@ -89,13 +89,17 @@ export async function removeMark(server: Server, data = server.resource.data): P
   await server.run(['sh', '-c', script, 'sh', data]);
 }
 
-/** Says so if there is no room for one more file of WAL. Otherwise null. */
+/** Says so if the disk would not take one more file of WAL. Otherwise null. */
 export async function fullDisk({resource}: Server, segmentBytes: number): Promise<string | null> {
   for (const path of [resource.data, `${resource.data}/pg_wal`]) {
     const disk = await onDisk(`room in ${path}`, () => statfs(path));
     if (disk === null) continue;
     const isFull = disk.bavail * disk.bsize < segmentBytes || (disk.files > 0 && disk.ffree === 0);
     if (isFull) return `the disk of ${path} is full`;
+    const refusal = await onDisk(`access ${path}`, () =>
+      access(path, fs.constants.W_OK).catch(({code}: NodeJS.ErrnoException) => code),
+    );
+    if (refusal === 'EROFS') return `the disk of ${path} is read-only`;
   }
   return null;
 }

@@ -20,6 +20,8 @@ export class Memory {
   actions = 0;
   /** True from the order to promote until its success, or the end of the server. */
   isPromoting = false;
+  /** See `survivorsOf`. */
+  killed: readonly number[] = [];
   /** Why the last start of the server has failed. */
   failure: string | null = null;
   /** What the next start has to do. */

@@ -92,7 +92,20 @@ export async function halt(server: Server): Promise<void> {
   const found = await findPostmaster(server);
   server.isTouched = true;
   if (found !== null) await end(server, found.pid);
+  const left = await survivorsOf(server);
+  if (left !== null) throw new Trouble('timed-out', left);
   server.memory.isPromoting = false;
+}
+
+/**
+ * Names the processes that SIGKILL has not ended, after the disk had taken no commit. To wait for
+ * them as for other leftovers would delay the fencing by the whole timeout of the stop.
+ */
+export async function survivorsOf({memory}: Server): Promise<string | null> {
+  const living = await Promise.all(memory.killed.map(lives));
+  memory.killed = memory.killed.filter((_, at) => living[at]);
+  if (memory.killed.length === 0) return null;
+  return `PostgreSQL (process ${memory.killed.join(', ')}) hangs on its disk, and does not end`;
 }
 
 async function end(server: Server, pid: number): Promise<void> {
@@ -104,6 +117,7 @@ async function end(server: Server, pid: number): Promise<void> {
   const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
   for (const [signal, withinMs] of steps.slice(server.memory.isUseless ? 1 : 0)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
+    if (signal === 'KILL' && server.memory.isUseless) server.memory.killed = pids;
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // It may have ended just now. Only its absence counts.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asTrouble);

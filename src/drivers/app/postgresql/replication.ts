@@ -107,7 +107,7 @@ export async function keepRole(server: Server, here: Target, own: Look): Promise
     set log_min_duration_statement = -1; set synchronous_commit = local`;
   const change = `begin read write;
     do $$ begin create role ${role}; exception when duplicate_object then end $$;
-    alter role ${role} login replication password '${verifier}';
+    alter role ${role} login replication password '${verifier}' valid until 'infinity';
     grant pg_monitor to ${role};
     grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
       pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) to ${role};

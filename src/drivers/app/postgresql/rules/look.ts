@@ -76,7 +76,8 @@ const fileText = (path: string): string =>
 /** A primary adds a line like the answer to IDENTIFY_SYSTEM, which a standby must be asked. */
 export function lookCommand(role: string | null): string {
   const login = `(select encode(sha256(rolpassword::bytea), 'hex') from pg_authid
-    where rolname = '${role}' and rolcanlogin and rolreplication)`;
+    where rolname = '${role}' and rolcanlogin and rolreplication
+      and coalesce(rolvaliduntil, 'infinity') = 'infinity')`;
   const rules = `jsonb_build_object('loaded', extract(epoch from pg_conf_load_time()),
     'changed', (select extract(epoch from max(change)) from unnest('{hba_file,ident_file}'::text[])
       name, pg_stat_file(current_setting(name), true)),

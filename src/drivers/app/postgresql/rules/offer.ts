@@ -121,12 +121,14 @@ type Serves = (own: string, primary: string) => boolean;
 
 const plain = (value: string): string => value.toLowerCase().replaceAll(/^etc\/|[\s"]/g, '');
 const isSame: Serves = (own, primary) => plain(own) === plain(primary);
+const archives = (mode: string): boolean => isOn(mode) || plain(mode) === 'always';
 const hasAll: Serves = (own, primary) => listIn(primary).every((one) => listIn(own).includes(one));
 
 /** Clients fail, or get other results, if these differ. Memory and timeouts may follow the node. */
 const compared: Readonly<Record<string, Serves>> = {
   ssl: (own, primary) => isOn(own) || !isOn(primary),
   wal_level: (own, primary) => plain(own) === 'logical' || plain(primary) !== 'logical',
+  archive_mode: (own, primary) => archives(own) || !archives(primary),
   shared_preload_libraries: hasAll,
   session_preload_libraries: hasAll,
   synchronous_commit: isSame,
