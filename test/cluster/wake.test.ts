@@ -32,6 +32,10 @@ pairTest('waiting clients are reset once the other node listens', options, async
   expect(await runCommand([...inside, ...own])).toMatchObject({code: 0});
   const noWait = 'echo 0 > /proc/sys/net/ipv6/conf/eth0/dad_transmits';
   for (const node of pair.cluster.nodes) await node.must(['sh', '-c', noWait]);
+  // For half of the clients node2 has a stateful filter.
+  const filter = `table inet test { chain out { type filter hook output priority 0;
+    tcp dport & 2 == 2 ct state invalid drop; }; }`;
+  await pair.node('node2').must(['nft', filter]);
   const serve = async (name: string): Promise<unknown> =>
     pair.node(name).start([...program, 'serve', '5000'], 'server');
   await Promise.all([serve('node1'), serve('node2'), pair.start()]);

@@ -34,7 +34,8 @@ const rounds: readonly (readonly [number, Tickle])[] = [
   [600, 'fin-ack'],
   [1_500, 'syn-ack'],
   [3_000, 'fin-ack'],
-  [30_000, 'syn-ack'],
+  [3_000, 'syn'],
+  [27_000, 'syn-ack'],
 ];
 /** A woken client connects again at once, so its port gets this long to listen, ms. */
 const listenMsMax = 10_000;
@@ -136,8 +137,15 @@ function createSender({system, sleep}: RoundPorts) {
         const slice = all.slice(at, at + sliceMax);
         await pace(slice.length);
         if (!isWanted()) return sent;
-        const segments = slice.filter((one) => !own.has(one)).map((one) => tickle(one, kind));
-        if (segments.length > 0) sent = sum(sent, await system.send(seat, segments));
+        const dead = slice.filter((one) => !own.has(one));
+        if (dead.length === 0) continue;
+        const send = (as: Tickle): Promise<Sent> =>
+          system.send(
+            seat,
+            dead.map((one) => tickle(one, as)),
+          );
+        const first = await send(kind);
+        sent = sum(sent, first.isFiltered === true && kind !== 'syn' ? await send('syn') : first);
       }
     }
     return sent;

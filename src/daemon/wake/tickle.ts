@@ -14,10 +14,14 @@ import type {Segment} from '../../base/os/parts/connections.ts';
  * direction, and then drops the client's next SYN from the same port. It notes nothing for these
  * two. A `syn-ack` also passes the client's tracking, but before version 6.0 Linux answers only
  * about 1,000 in a second. A `fin-ack` has no such limit.
+ *
+ * A filter on this node may drop both as invalid, or the answer as new without a SYN. A `syn` opens
+ * a connection in its eyes, to which the answer and the reset belong. It is the second choice,
+ * because the client's tracking finds it invalid, and the port stays taken here for 10 s.
  */
-export type Tickle = 'syn-ack' | 'fin-ack';
+export type Tickle = 'syn-ack' | 'fin-ack' | 'syn';
 
-const flags = {'syn-ack': 0x12, 'fin-ack': 0x11} as const;
+const flags = {'syn-ack': 0x12, 'fin-ack': 0x11, 'syn': 0x02} as const;
 const headerBytes = 20;
 const protocolTcp = 6;
 const window = 1_024;

@@ -141,18 +141,32 @@ async function running(ports: readonly number[], change?: (nodes: Nodes) => void
 const many = (count: number): number[] => Array.from({length: count}, (_, index) => index + 1);
 
 describe('after a takeover', () => {
-  test('the new node wakes the clients at once, five times in all, and says so once', async () => {
+  test('the new node wakes the clients at once, six times in all, and says so once', async () => {
     const nodes = await running([1, 2]);
     const {b, c} = nodes;
     expect([b.wake.counts(), c.wake.counts()]).toEqual([{web: 2}, {web: 2}]);
     await nodes.takeOver();
     expect(b.woken).toEqual([1, 2]);
     await nodes.pass(60_000);
-    expect([b.slices.length, c.slices.length]).toEqual([5, 0]);
+    expect([b.slices.length, c.slices.length]).toEqual([6, 0]);
     expect([b.wake.counts(), c.wake.counts()]).toEqual([{}, {}]);
     expect(b.records).toMatchObject([
       {cause: {reason: 'clients-woken'}, data: {from: 'a', connections: 2}},
     ]);
+  });
+
+  test('what the filter of the node drops is sent as a SYN', async () => {
+    const flags: number[] = [];
+    const nodes = await running([1], ({b}) => {
+      b.system.send = async (_, [segment]) => {
+        flags.push(segment!.bytes[13]!);
+        const isSyn = flags.at(-1) === 0x02;
+        return isSyn ? {count: 1, fault: null} : {count: 0, fault: 'dropped', isFiltered: true};
+      };
+    });
+    await nodes.takeOver();
+    expect(flags).toEqual([0x12, 0x02]);
+    expect(nodes.b.records).toMatchObject([{cause: {reason: 'clients-woken'}}]);
   });
 
   test('nobody is woken before the service has started and the port listens', async () => {

@@ -19,6 +19,10 @@ const partBytes = 32_768;
 const listMsMax = 10_000;
 /** struct sockaddr_nl of the kernel. */
 const kernel = [afNetlink, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+/** EPERM, which a sender gets for a packet that netfilter drops. */
+const dropped = 1;
+const filtered =
+  'the firewall of this node drops them; let new TCP connections out from the address';
 const noKoffi = 'the Node.js package koffi is not installed';
 
 let loaded: Promise<SocketCalls | null> | null = null;
@@ -145,13 +149,14 @@ async function send(
     if (calls.bind(fd, place, place.length) !== 0) {
       return {count: 0, fault: `${address.text} can not send (errno ${calls.errno()})`};
     }
-    let [count, fault]: [number, string | null] = [0, null];
+    let [count, errno] = [0, 0];
     for (const {to, bytes} of segments) {
       place.set(to, at);
       if (calls.sendto(fd, bytes, bytes.length, dontWait, place, place.length) >= 0) count += 1;
-      else fault ??= `the kernel refused a packet (errno ${calls.errno()})`;
+      else errno ||= calls.errno();
     }
-    return {count, fault};
+    if (errno === dropped) return {count, fault: filtered, isFiltered: true};
+    return {count, fault: errno === 0 ? null : `the kernel refused a packet (errno ${errno})`};
   } finally {
     calls.close(fd);
   }
