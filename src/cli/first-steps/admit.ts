@@ -11,6 +11,7 @@ import {isFatal} from '../../config/service/claims.ts';
 import {reparse, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {snapshotOf} from '../../daemon/files/carried.ts';
 import {partsOf} from '../../daemon/files/marks.ts';
+import {ownersOf} from '../../daemon/files/owners.ts';
 import {listTree} from '../../daemon/files/tree.ts';
 import type {Admission} from '../../operator/join/io/sessions.ts';
 import {
@@ -176,10 +177,12 @@ async function moreFor(
   try {
     const {marks, contents} = await snapshotOf(await listTree(conf, new Map()), conf, new Set());
     const names = [...marks.keys()].filter((name) => files.every((one) => one.name !== name));
+    const owners = await ownersOf(names, (name) => `${conf}/${name}`);
     return names.toSorted().map((name) => {
       const {kind, mode, sum} = partsOf(marks.get(name)!);
       const base64 = contents.get(sum)?.toString('base64') ?? '';
-      return {name, mode, base64, ...(kind === 'file' ? {} : {type: kind})};
+      const owner = owners.get(name);
+      return {name, mode, base64, ...(kind === 'file' ? {} : {type: kind}), ...(owner && {owner})};
     });
   } catch (error) {
     return messageOf(error);

@@ -7,6 +7,7 @@
 import {randomBytes} from 'node:crypto';
 import {
   chmod,
+  lchown,
   link,
   lstat,
   mkdir,
@@ -19,6 +20,7 @@ import {
 import {dirname} from 'node:path';
 import {syncDirectory} from '../../base/host/durable-file.ts';
 import {stageEntries} from '../../daemon/files/install.ts';
+import {idsOfEntries, type Ids} from '../../daemon/files/owners.ts';
 import type {Staged} from '../../daemon/files/stage.ts';
 import type {StagedFiles} from '../../operator/join/io/sessions.ts';
 import type {JoinEntry, JoinFile} from '../../operator/join/messages.ts';
@@ -38,19 +40,27 @@ export async function stageFiles(
   await mkdir(directory, {recursive: true, mode: 0o755});
   const {wanted, kept} = await sortOut(directory, more);
   const all: readonly JoinEntry[] = [...wanted, ...files];
+  const listed = wanted.map((one) => ({
+    ...one,
+    path: one.name,
+    kind: one.type ?? ('file' as const),
+  }));
+  const ids = await idsOfEntries(directory, listed);
+  if (!ids.ok) throw new Error(ids.error);
   const entries = new Map<string, Staged>();
   for (const entry of all) {
     if (await isThere(directory, entry)) continue;
     const {name, type: kind = 'file', base64} = entry;
     const mode = name === 'secret.key' ? secretMode : entry.mode;
-    entries.set(name, {kind, mode, bytes: Buffer.from(base64, 'base64')});
+    const owner = ids.value.get(name);
+    entries.set(name, {kind, mode, bytes: Buffer.from(base64, 'base64'), ...(owner && {owner})});
   }
   const folder = `${directory}/.join.${randomBytes(6).toString('hex')}`;
   const installation = await stageEntries({conf: directory, folder}, entries);
   const drop = (): Promise<void> => installation.keep();
   const place = async (): Promise<void> => {
     try {
-      await placeAll(directory, all, `${folder}/new`);
+      await placeAll(directory, all, `${folder}/new`, ids.value);
     } finally {
       await drop();
     }
@@ -85,6 +95,7 @@ async function placeAll(
   directory: string,
   entries: readonly JoinEntry[],
   staged: string,
+  owners: ReadonlyMap<string, Ids>,
 ): Promise<void> {
   const placed: JoinEntry[] = [];
   try {
@@ -95,7 +106,10 @@ async function placeAll(
       else if (entry.type === 'link') await symlink(Buffer.from(entry.base64, 'base64'), path);
       else await link(`${staged}/${entry.name}`, path);
       placed.push(entry);
-      if (entry.type === 'folder') await chmod(path, entry.mode);
+      if (entry.type !== 'folder') continue;
+      await chmod(path, entry.mode);
+      const owner = owners.get(entry.name);
+      if (owner !== undefined) await lchown(path, owner.uid, owner.gid);
     }
     for (const name of new Set(placed.map((entry) => dirname(entry.name)))) {
       await syncDirectory(`${directory}/${name}`);

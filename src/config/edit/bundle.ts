@@ -14,6 +14,7 @@ import {
   isObject,
   object,
   only,
+  optional,
   readOrNull,
 } from '../../base/common/fields.ts';
 
@@ -27,6 +28,8 @@ export interface BundleEntry {
   readonly changedMs: number;
   /** The bytes of a file in base64, the target of a link, or '' for a folder. */
   readonly content: string;
+  /** `USER:GROUP`. Absent for root, and from a node of release 0.3. */
+  readonly owner?: string;
 }
 
 export interface Bundle {
@@ -150,6 +153,7 @@ const anyEntry = object({
   mode: count(0, modeMax),
   changedMs: count(),
   content: withoutZero,
+  owner: optional(withoutZero),
 });
 const bundleEntry = only(anyEntry, 'its content', ({kind, content}) => {
   if (kind === 'file') return /^[A-Za-z0-9+/]*={0,2}$/.test(content);

@@ -32,6 +32,7 @@ import {changesBetween, keyFile, pathsOf, sumsIn, withChanges} from '../files/ma
 import {withFolders, type Change} from '../files/marks.ts';
 import type {Accepted, Claim, StageRefusal} from './member.ts';
 import type {NodeFiles} from '../files/node-state.ts';
+import {rootOwner} from '../files/owners.ts';
 import {isOff, refusal, type Refusal} from '../files/ports.ts';
 import {serviceChanges} from './service-changes.ts';
 import {fetchContents, fetchOffer, type Offer} from './source.ts';
@@ -210,7 +211,9 @@ async function latestOf(parts: Parts, states: States): Promise<Offer> {
 function withWish({parts, claim, order, wish}: Lead, base: Base): Offer {
   const {history, basis, forks} = base;
   const head = headOf(history);
-  const isSame = head?.digest === wish.files.digest && wish.key === undefined;
+  const owners = ownersAfter(history, wish, order.back !== null);
+  const isOwned = JSON.stringify(owners) === JSON.stringify(head?.owners ?? []);
+  const isSame = head?.digest === wish.files.digest && wish.key === undefined && isOwned;
   const overwrites = [...wish.overwrites, ...base.overwrites];
   if (isSame && forks.length === 0 && overwrites.length === 0) return base;
   const paths = pathsOf(
@@ -225,8 +228,20 @@ function withWish({parts, claim, order, wish}: Lead, base: Base): Offer {
     spared: [...wish.files.spared.keys()],
     overwrites,
     ...(wish.key === undefined ? {} : {key: wish.key}),
+    ...(owners.length > 0 && {owners}),
   });
   return {history: next, basis};
+}
+
+/**
+ * A file goes back to root only if an earlier change has given it away, because an operator may
+ * have set its owner on another node by hand. An old generation may not know the owners at all.
+ */
+function ownersAfter({generations}: History, {files, owners}: Wish, isBack: boolean) {
+  const former = generations.findLast((one) => one.owners)?.owners ?? [];
+  const rest = former.map(([path, owner]) => [path, isBack ? owner : rootOwner] as const);
+  const all = [...new Map([...rest, ...owners])].filter(([path]) => files.marks.has(path));
+  return all.sort(([left], [right]) => (left < right ? -1 : 1));
 }
 
 /** Keeps in the history what `--force` is about to overwrite: one generation for each node. */
@@ -273,7 +288,7 @@ async function stageAll(run: Lead, states: States, offer: Offer): Promise<Stagin
     ),
   ]);
   const here: Result<StepValues['stage'], StageRefusal> = own.ok
-    ? ok({...own.value, digest: own.value.config.digest})
+    ? ok({...own.value, digest: own.value.config.digest, takesOwners: true})
     : own;
   const accepted = new Map<NodeName, StepValues['stage']>();
   const refusals = new Map<NodeName, StageRefusal>();
@@ -329,7 +344,8 @@ function described(
   const services = [...Map.groupBy(all, ({service}) => service).values()].map((one) => one[0]!);
   // Each node compares with what it has in force, which may be of another history.
   const losses = [...new Set([...staging.accepted.values()].flatMap((one) => one.losses ?? []))];
-  const warnings = [...warningsOf(staging), ...losses.map((loss) => `warning: ${loss}`)];
+  const more = [...losses, ...ownersLeft(wish, staging)].map((line) => `warning: ${line}`);
+  const warnings = [...warningsOf(staging), ...more];
   const nodes = [...staging.accepted.keys()].map((node): NodeOutcome => ({
     node,
     state: 'accepts',
@@ -343,6 +359,17 @@ function described(
     ...(losses.length > 0 && {losses}),
     nodes: staging.refusals.size === 0 ? start.nodes : sorted(nodes, start),
   };
+}
+
+/** peer 0.3: it installs the files without their owners. */
+function ownersLeft({owners}: Wish, {accepted}: Staging): readonly string[] {
+  const old = [...accepted].flatMap(([node, {takesOwners}]) => (takesOwners ? [] : [node]));
+  if (old.length === 0) return [];
+  return [...Map.groupBy(owners.keys(), (path) => owners.get(path)!)].map(
+    ([owner, paths]) =>
+      `the release on ${old.join(', ')} does not take over owner and group. ` +
+      `Give ${someOf(paths)} to ${owner} there with chown, or upgrade it and apply again`,
+  );
 }
 
 /** A warning names its nodes, unless all nodes give it. */

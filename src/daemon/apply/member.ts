@@ -40,7 +40,9 @@ import {
 import {fetchContents, type Offer} from './source.ts';
 import type {OwnFiles} from '../files/own-files.ts';
 import {isOff, refusal, type ApplyPorts, type Refusal} from '../files/ports.ts';
-import {finishStage, installStaged, stageChanges, stageMoves, stageOf} from '../files/stage.ts';
+import {idsOf, isSameIds, type Ids} from '../files/owners.ts';
+import {finishStage, installStaged, lookAt, stageChanges} from '../files/stage.ts';
+import {stageMoves, stageOf} from '../files/stage.ts';
 import {loadForCommand} from '../process/optional-code.ts';
 import {lazy} from '../../base/common/lazy.ts';
 
@@ -231,12 +233,16 @@ export class Member {
     const beside = [...marks.keys()].filter((path) => !disk.marks.has(path));
     const held = new Map([...disk.marks, ...(await readMarks(this.#files.tree, beside)).marks]);
     const links = new Set([...held.keys()].filter((path) => this.#files.tree.get(path)?.isLinked));
-    const {changes, conflicts} = neededFor(offer, {node, own, held, links});
+    const {changes: edits, conflicts} = neededFor(offer, {node, own, held, links});
     if (conflicts.length > 0) return err({...changedHere(conflicts), conflicts});
+    const named = [headOf(offer.history)!, ...missedOf(offer, own)].findLast((one) => one.owners);
+    const owners = await idsOf(place.conf, marks, new Map(named?.owners));
+    if (!owners.ok) return err(refusal('HA_APPLY_INVALID', owners.error));
+    const changes = await this.#withNewOwners(edits, marks, owners.value);
     const key = sumsIn(changes.filter(([path]) => path === keyFile));
     const contents: Contents = await fetchContents(this.#ports, from, key, offer.history.contents);
     const history = pruned(offer.history);
-    await stageChanges(stageOf(place), changes, contents);
+    await stageChanges(stageOf(place), changes, contents, owners.value);
     const checked = await checkStaged(this.#ports, {changes, held, marks, contents});
     if (!checked.ok) return checked;
     await stageMoves(stageOf(place), checked.value.moves);
@@ -254,6 +260,21 @@ export class Member {
       ({change}) => change === 'removed' || change === 'renamed',
     );
     return ok({...checked.value, isDone, gone});
+  }
+
+  /** A file that only gets another owner is installed anew too. A link to one stays as it is. */
+  async #withNewOwners(
+    changes: readonly Change[],
+    marks: Marks,
+    owners: ReadonlyMap<string, Ids>,
+  ): Promise<readonly Change[]> {
+    const all = new Map(changes);
+    for (const [path, ids] of owners) {
+      const found = await lookAt(`${this.#ports.place.conf}/${path}`);
+      if (found?.isSymbolicLink() === false && !isSameIds(found, ids))
+        all.set(path, marks.get(path)!);
+    }
+    return [...all].sort(([left], [right]) => (left < right ? -1 : 1));
   }
 
   /** Returns the paths that somebody has changed since they were staged. */

@@ -21,6 +21,8 @@ export interface StepValues {
     readonly warnings: readonly string[];
     /** Absent from a node of release 0.3. */
     readonly losses?: readonly string[];
+    /** The same. */
+    readonly takesOwners?: true;
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -63,7 +65,7 @@ async function stepHere(
         const staged = await member.stage(change, offer, node);
         if (!staged.ok) return staged;
         const {config, warnings, losses, isDone, gone} = staged.value;
-        return ok({digest: config.digest, warnings, losses, isDone, gone});
+        return ok({digest: config.digest, warnings, losses, isDone, gone, takesOwners: true});
       }
       case 'install':
         return resultOf(await member.install(change));

@@ -5,7 +5,8 @@ import {readMarks, snapshotOf, type Snapshot} from '../files/carried.ts';
 import type {Parts} from './catch-up.ts';
 import {filesOf, type Generation, type History, type Overwrite} from '../files/history.ts';
 import {changesBetween, digestOf, keyFile, partsOf, type Mark} from '../files/marks.ts';
-import {withEdits} from '../files/tree.ts';
+import {ownersOf, type Owners} from '../files/owners.ts';
+import {withEdits, type Tree} from '../files/tree.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 import {readInChild} from '../files/reader.ts';
 
@@ -13,6 +14,7 @@ export interface Wish {
   readonly files: Pick<Snapshot, 'marks' | 'digest' | 'contents' | 'spared' | 'unnamed'>;
   /** The local changes of this node that the operator's edits build on. */
   readonly overwrites: readonly Overwrite[];
+  readonly owners: Owners;
   /** Set if the cluster key changes. */
   readonly key?: Mark;
   readonly what: string | null;
@@ -21,9 +23,12 @@ export interface Wish {
 /** Returns the files of this node with the edits. Rejects if that is not possible. */
 export async function editedFiles({ports, files}: Parts, edits: Edits): Promise<Wish> {
   const disk = await files.read();
-  if (edits.write.length + edits.move.length === 0)
-    return {files: disk, overwrites: [], what: null};
   const before = files.tree;
+  // A file that is written anew keeps the owner of the one that it replaces.
+  const ownersIn = (tree: Tree, {marks}: Snapshot): Promise<Owners> =>
+    ownersOf(marks.keys(), (path) => tree.get(path)?.source || `${ports.place.conf}/${path}`);
+  if (edits.write.length + edits.move.length === 0)
+    return {files: disk, owners: await ownersIn(before, disk), overwrites: [], what: null};
   const tree = withEdits(before, edits);
   const carried = filesOf(files.history.generations);
   const written = new Set(edits.write.map(([path]) => path));
@@ -36,8 +41,10 @@ export async function editedFiles({ports, files}: Parts, edits: Edits): Promise<
   const overwrites = paths.map((path): Overwrite => [ports.node, path, found.get(path) ?? null]);
   const key = await readMarks(tree, written.has(keyFile) ? [keyFile] : []);
   const mark = key.marks.get(keyFile);
-  if (mark === undefined) return {files: edited, overwrites, what: null};
+  const owners = await ownersIn(tree, edited);
+  if (mark === undefined) return {files: edited, owners, overwrites, what: null};
   return {
+    owners,
     files: {...edited, contents: new Map([...edited.contents, ...key.contents])},
     overwrites: [...overwrites, ['*', keyFile, found.get(keyFile) ?? null]],
     key: mark,
@@ -60,7 +67,9 @@ export function formerFiles({generations, contents}: History, old: Generation): 
   const own = [...old.spared, ...generations.at(-1)!.spared].filter((path) => !marks.has(path));
   const spared = new Map(own.map((path) => [path, 'it belongs to one node']));
   const files = {marks, digest: digestOf(marks), contents, spared, unnamed: []};
-  return {files, overwrites: [], what: `back to generation ${old.number}`};
+  const upTo = generations.slice(0, generations.indexOf(old) + 1);
+  const owners = new Map(upTo.findLast((one) => one.owners)?.owners);
+  return {files, owners, overwrites: [], what: `back to generation ${old.number}`};
 }
 
 /** Returns the nodes that the wished configuration has. Rejects if they can not be read. */

@@ -19,6 +19,8 @@ export interface Generation extends GenerationView {
   readonly overwrites: readonly Overwrite[];
   /** Set if it has replaced the cluster key. The history never holds the key itself. */
   readonly key?: Mark;
+  /** The paths that do not belong to root, or once did not. The others keep their owners. */
+  readonly owners?: readonly (readonly [path: string, owner: string])[];
 }
 
 export type Overwrite = readonly [node: string, path: string, mark: Mark | null];
@@ -119,7 +121,7 @@ export function areGenerations(value: unknown): value is readonly Generation[] {
 
 function isGeneration(value: Partial<Record<keyof Generation, unknown>> | null): boolean {
   const {id, number, digest, author, node, at, what, kind} = value ?? {};
-  const {changes, spared, overwrites, key} = value ?? {};
+  const {changes, spared, overwrites, key, owners = []} = value ?? {};
   return (
     [id, digest, author, node, at, what, kind].every((one) => typeof one === 'string') &&
     Number.isSafeInteger(number) &&
@@ -129,6 +131,10 @@ function isGeneration(value: Partial<Record<keyof Generation, unknown>> | null):
     spared.every((path) => typeof path === 'string') &&
     Array.isArray(overwrites) &&
     overwrites.every((one) => Array.isArray(one) && isPlainPath(one[1])) &&
+    Array.isArray(owners) &&
+    owners.every(
+      (one) => Array.isArray(one) && isPlainPath(one[0]) && typeof one[1] === 'string',
+    ) &&
     (key === undefined || isMark(key))
   );
 }

@@ -8,6 +8,7 @@ import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bund
 import {isMissing} from '../../config/io/bounded.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {isFolder, markOf, noSum, partsOf, type Change, type Kind, type Marks} from './marks.ts';
+import {idsOfEntries, type Ids} from './owners.ts';
 import {
   beginStage,
   completeStage,
@@ -15,6 +16,7 @@ import {
   finishStage,
   lookAt,
   stageFiles,
+  stepsOf,
   writeStaged,
   type Stage,
   type Staged,
@@ -45,13 +47,24 @@ export async function stageEntries(
     ...[...old.keys()].filter((path) => !next.has(path)).map((path): Change => [path, null]),
     ...next,
   ];
+  const [owners, former] = [new Map<string, Ids>(), new Map<string, Ids>()];
+  for (const [path, {owner}] of entries) {
+    if (owner === undefined) continue;
+    owners.set(path, owner);
+    former.set(path, (await lookAt(`${stage.conf}/${path}`)) ?? owner);
+  }
   try {
-    await stageFiles(stage, 'back', replacing(coming, held), async (to, path, mark) => {
-      const old = `${stage.conf}/${path}`;
-      // A second name keeps owner and times. Some systems would follow a link to make it.
-      await (partsOf(mark).kind === 'link' ? symlink(await readlink(old), to) : link(old, to));
-    });
-    await stageFiles(stage, 'staged', replacing(held, coming), (to, path) =>
+    await stageFiles(
+      stage,
+      'back',
+      stepsOf(replacing(coming, held), former),
+      async (to, path, mark) => {
+        const old = `${stage.conf}/${path}`;
+        // A second name keeps owner and times. Some systems would follow a link to make it.
+        await (partsOf(mark).kind === 'link' ? symlink(await readlink(old), to) : link(old, to));
+      },
+    );
+    await stageFiles(stage, 'staged', stepsOf(replacing(held, coming), owners), (to, path) =>
       writeStaged(to, entries.get(path)!),
     );
   } catch (error) {
@@ -82,10 +95,13 @@ export async function installBundle(
   const stage = {conf, folder: `${conf}/${prefix}${service}`};
   // An interrupted installation may hold the only copy of the old files.
   await finishInstall(stage);
+  const ids = await idsOfEntries(conf, entries);
+  if (!ids.ok) throw new Error(ids.error);
   const coming = new Map(
-    entries.map(({path, content, ...entry}) => {
-      const bytes = Buffer.from(content, entry.kind === 'link' ? 'utf8' : 'base64');
-      return [path, {...entry, bytes}];
+    entries.map(({path, content, kind, mode, changedMs}) => {
+      const bytes = Buffer.from(content, kind === 'link' ? 'utf8' : 'base64');
+      const owner = ids.value.get(path);
+      return [path, {kind, mode, changedMs, bytes, ...(owner && {owner})}];
     }),
   );
   const held = new Map<string, string>();

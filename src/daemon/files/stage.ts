@@ -6,7 +6,18 @@
  */
 
 import type {Stats} from 'node:fs';
-import {chmod, lstat, mkdir, open, readdir, readFile, rename, rm, symlink} from 'node:fs/promises';
+import {
+  chmod,
+  lchown,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  symlink,
+} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {isBackup} from '../../config/edit/bundle.ts';
 import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
@@ -22,6 +33,7 @@ import {
   type Kind,
   type Mark,
 } from './marks.ts';
+import type {Ids} from './owners.ts';
 import {parallelMax} from './tree.ts';
 
 export type Place = Pick<DaemonOptions, 'conf' | 'state' | 'nodeName'>;
@@ -37,8 +49,11 @@ export interface Stage {
   readonly state?: string;
 }
 
-/** A change. Its file waits in `new`, unless it names another part of the staging folder. */
-export type Step = readonly [...change: Change, from?: 'old'];
+/**
+ * A change. Its file waits in `new`, unless it names another part of the staging folder. A folder
+ * gets its owner when it is installed.
+ */
+export type Step = readonly [...change: Change, from?: 'old' | 'new', owner?: Ids];
 
 /** The list that installs the new files, or the one that takes them back. */
 type List = 'staged' | 'back';
@@ -59,14 +74,22 @@ export async function stageChanges(
   stage: Stage,
   changes: readonly Change[],
   contents: Contents,
+  owners: ReadonlyMap<string, Ids> = new Map(),
 ): Promise<void> {
   if (changes.length === 0) return;
-  await stageFiles(stage, 'staged', changes, async (to, path, mark) => {
-    // The numbers of users differ between nodes. So a file keeps the owner that it has here.
+  await stageFiles(stage, 'staged', stepsOf(changes, owners), async (to, path, mark) => {
+    // A file that comes without an owner keeps the one that it has here.
     const before = await lookAt(`${stage.conf}/${path}`);
-    const owner = before?.isFile() === true && process.geteuid?.() === 0 ? {owner: before} : {};
-    const parts = partsOf(mark);
-    await writeStaged(to, {...parts, ...owner, bytes: contents.get(parts.sum)!});
+    const kept = before?.isFile() === true && process.geteuid?.() === 0 ? before : undefined;
+    const [parts, owner] = [partsOf(mark), owners.get(path) ?? kept];
+    await writeStaged(to, {...parts, ...(owner && {owner}), bytes: contents.get(parts.sum)!});
+  });
+}
+
+export function stepsOf(changes: readonly Change[], owners: ReadonlyMap<string, Ids>): Step[] {
+  return changes.map((one): Step => {
+    const owner = isFolder(one[1]) ? owners.get(one[0]) : undefined;
+    return owner === undefined ? one : [...one, 'new', {uid: owner.uid, gid: owner.gid}];
   });
 }
 
@@ -74,7 +97,7 @@ export async function stageChanges(
 export async function stageFiles(
   stage: Stage,
   list: List,
-  changes: readonly Change[],
+  changes: readonly Step[],
   write: Write,
 ): Promise<void> {
   const root = `${stage.folder}/${list === 'back' ? 'old' : 'new'}`;
@@ -94,18 +117,21 @@ export async function stageFiles(
   );
   const failure = failures.find((one) => one !== null);
   if (failure !== undefined) throw failure;
-  const steps = list === 'back' ? changes.map((one): Step => [...one, 'old']) : changes;
+  const steps = list === 'back' ? changes.map(fromOld) : changes;
   await replaceWhole(`${stage.folder}/${list}`, JSON.stringify(steps));
   const written = [...[...folders].map((one) => `${root}/${one}`), root, stage.folder, stage.conf];
   await mapBounded(written, parallelMax, syncDirectory);
 }
+
+const fromOld = ([path, mark, , owner]: Step): Step =>
+  owner === undefined ? [path, mark, 'old'] : [path, mark, 'old', owner];
 
 export interface Staged {
   readonly kind: Kind;
   readonly mode: number;
   /** The content of a file, or the target of a link. */
   readonly bytes: Buffer;
-  readonly owner?: Pick<Stats, 'uid' | 'gid'>;
+  readonly owner?: Ids;
   /** The time of modification, ms since 1970. */
   readonly changedMs?: number;
 }
@@ -208,13 +234,14 @@ async function remove(conf: string, relative: string): Promise<void> {
   await rm(path, {recursive: true, force: true});
 }
 
-async function put({conf, folder}: Stage, [path, mark, part]: Step): Promise<void> {
+async function put({conf, folder}: Stage, [path, mark, part, owner]: Step): Promise<void> {
   const [from, to] = [`${folder}/${part ?? 'new'}/${path}`, `${conf}/${path}`];
   const old = await lookAt(to);
   if (isFolder(mark)) {
     if (old?.isDirectory() === false) await rm(to);
     await mkdir(to, {recursive: true, mode: 0o700});
     await chmod(to, partsOf(mark!).mode);
+    if (owner !== undefined) await lchown(to, owner.uid, owner.gid);
   } else if ((await lookAt(from)) !== null) {
     if (old?.isDirectory() === true) await rm(to, {recursive: true});
     await mkdir(dirname(to), {recursive: true, mode: 0o700});

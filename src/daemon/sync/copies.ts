@@ -5,6 +5,7 @@
  */
 
 import {readBundle} from '../../config/io/service-bundle.ts';
+import {withOwners} from '../files/owners.ts';
 import {dayMs} from '../../config/read/spans.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
@@ -293,7 +294,10 @@ export class Copies {
         return done(await this.#compare.entries(request.service));
       case 'config-files': {
         const read = await readBundle(this.#ports.directory, request.service);
-        if (read.ok && read.value !== null) return done(read.value);
+        if (read.ok && read.value !== null) {
+          const entries = await withOwners(this.#ports.directory, read.value.entries);
+          return done({...read.value, entries});
+        }
         const text = read.ok
           ? `${request.service} has no configuration file on ${this.#ports.node}`
           : read.error.message;

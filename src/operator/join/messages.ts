@@ -37,6 +37,8 @@ export interface JoinFile {
 export interface JoinEntry extends JoinFile {
   /** Absent for a file. The content of a link is its target. */
   readonly type?: 'folder' | 'link';
+  /** `USER:GROUP`. Absent for root. */
+  readonly owner?: string;
 }
 
 /** The machine that sends the message. */
@@ -108,6 +110,7 @@ const entry = object({
   mode: count(0, 0o777),
   base64: only(anyText, 'base64', (content) => /^[A-Za-z0-9+/]*={0,2}$/.test(content)),
   type: optional(choice(['folder', 'link'])),
+  owner: optional(text),
 });
 const file = only(entry, 'a file', ({type, name}) => !type && /^\w[\w.+@-]{0,127}$/.test(name));
 const introduction = {protocol: number, node, version: text, wallMs: number};
