@@ -145,6 +145,8 @@ export interface HostFacts {
   readonly mountd?: {readonly fault: string; readonly hint: string};
   /** Why this host can not hold clients back. Absent if it can, or was not asked. */
   readonly holdObstacle?: string;
+  /** By interface: who would remove its service addresses. Absent if that was not looked at. */
+  readonly addressRemovers?: ReadonlyMap<string, {readonly manager: string; readonly hint: string}>;
   /** The rules of devd for CARP. Absent if no resource uses HAST. */
   readonly devdRules?: readonly DevdRule[];
   /** The output of drbdadm for each DRBD resource. Absent if drbdadm was not called. */

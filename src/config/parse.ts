@@ -21,6 +21,7 @@ import {checkAlerts} from './options/alert.ts';
 import {silent} from './findings/findings.ts';
 import type {DatabasePaths} from './declare/kind.ts';
 import type {Launch} from './declare/run-as.ts';
+import {isPlainAddress} from '../drivers/traits.ts';
 import {needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
@@ -103,6 +104,8 @@ export interface NamedPaths {
   readonly databases: readonly DatabasePaths[];
   /** True if a service holds its clients back. */
   readonly hasHolds: boolean;
+  /** The interfaces to which ha adds addresses. */
+  readonly addressed: readonly string[];
   /** The watchdog of this node, or null. */
   readonly watchdog: string | null;
   /** Agents and commands that fence the other nodes, and their password files. */
@@ -125,6 +128,7 @@ const noPaths: Omit<NamedPaths, 'deciding'> = {
   drbd: [],
   databases: [],
   hasHolds: false,
+  addressed: [],
   watchdog: null,
   fencePrograms: [],
   passwordFiles: [],
@@ -171,6 +175,9 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
     drbd: [...new Set(needs.flatMap(({drbd}) => drbd))],
     databases: needs.flatMap(({databases}) => databases),
     hasHolds: services.some(({resources}) => heldAddresses(resources).length > 0),
+    addressed: services.flatMap(({resources}) =>
+      resources.filter(isPlainAddress).map(({device}) => device),
+    ),
     watchdog,
     fencePrograms: [...new Set(fences.flatMap(fencePrograms))],
     passwordFiles: [...new Set(passwordFiles)],

@@ -101,6 +101,12 @@ export const agentRows = [
     facts: {holdObstacle: 'nft is missing'},
     at,
   },
+  {
+    code: 'HA_CONF_ADDRESS_MANAGED',
+    texts: service('[ip#1]\nipname = 192.0.2.1\nipdev = eth0\n'),
+    facts: {addressRemovers: new Map([['eth0', {manager: 'networkd', hint: 'Set it.'}]])},
+    at,
+  },
   {...hast({failure: 'missing'}), at: '/etc/hast.conf:0'},
   {...hast(hastText.replace('local', 'locale')), at: '/etc/hast.conf:2'},
   {...hast(hastText.replace('node1', 'node3')), at: '/etc/hast.conf:1'},

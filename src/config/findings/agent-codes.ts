@@ -67,6 +67,12 @@ export const agentCodes = {
     sentence: 'This host can not hold packets back, so clients may get errors in a start or stop.',
     remedy: 'On Linux install nftables. To accept the errors, write hold_clients = no.',
   },
+  HA_CONF_ADDRESS_MANAGED: {
+    severity: 'note',
+    sentence: 'A manager of the network removes service addresses, which ha then adds again.',
+    remedy:
+      'For systemd-networkd set KeepConfiguration=static. NetworkManager has no such setting.',
+  },
   HA_CONF_HAST_ASYNC: {
     severity: 'warning',
     sentence: 'A HAST resource is asynchronous, so a takeover might lose the last writes.',

@@ -39,6 +39,7 @@ import {
 } from './host.ts';
 import {folderSum} from './folder-sum.ts';
 import {launchFacts} from './launch-facts.ts';
+import type {AddressRemover} from '../../base/os/parts/network.ts';
 import {system} from '../../base/os/system.ts';
 import {interfaceNames} from '../../base/host/interface-state.ts';
 import {ownAddresses} from '../../base/host/own-addresses.ts';
@@ -433,7 +434,7 @@ async function readDevdFacts(
 async function readAgentFacts(
   paths: NamedPaths,
   {deadlineMs, asksAgents}: {readonly deadlineMs: number; readonly asksAgents: boolean},
-): Promise<Pick<HostFacts, 'agents' | 'units' | 'drbd' | 'launches' | 'mountd' | 'holdObstacle'>> {
+): Promise<Partial<HostFacts>> {
   const agents = new Map<string, AgentFact>();
   await mapBounded(paths.agents, askedMax, async (name) => {
     const fact = await Deadline.in(2 * deadlineMs).race(
@@ -452,7 +453,12 @@ async function readAgentFacts(
   const mountd = hasShares ? await Deadline.in(2 * deadlineMs).race(mountdFact()) : undefined;
   const hold = paths.hasHolds ? await Deadline.in(2 * deadlineMs).race(holdObstacle()) : null;
   const ofShares = {...(mountd && {mountd}), ...(hold && {holdObstacle: hold})};
-  const found = {agents, drbd, launches, ...ofShares};
+  const addressRemovers = new Map<string, AddressRemover>();
+  for (const device of new Set(paths.addressed)) {
+    const remover = await system.network.files?.addressRemover(device);
+    if (remover != null) addressRemovers.set(device, remover);
+  }
+  const found = {agents, drbd, launches, addressRemovers, ...ofShares};
   if (paths.units.length === 0) return found;
   const units = await Deadline.in(2 * deadlineMs).race(unitFacts(paths.units, {deadlineMs}));
   return {...found, ...(units === undefined ? {} : {units})};

@@ -8,6 +8,7 @@ import {parseIpJson} from './parse-ip-json.ts';
 import {Uplink} from './uplink.ts';
 import {openIcmp} from '../icmp-socket.ts';
 import {openAddressNetlink} from './address-netlink.ts';
+import {addressRemover} from './address-removers.ts';
 import {openArp, openIcmpv6, openIpv4Tap} from './link-socket.ts';
 import {broadcastPrefixMax} from './netlink-messages.ts';
 import {openIcmp6} from './icmp6-socket.ts';
@@ -64,6 +65,7 @@ export const network: Network = {
     uplink: (device) => new Uplink(device),
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
+    addressRemover,
   },
   connections,
   packets: {openArp, openIcmpv6, openIpv4Tap, openSender},

@@ -29,6 +29,8 @@ export interface Network {
     /** The ARP table. Empty if it can not be read. */
     neighbours(): Promise<string>;
     boundUdpPorts(): Promise<readonly number[]>;
+    /** Null if no known manager of the network would remove an address from the interface. */
+    addressRemover(device: string): Promise<AddressRemover | null>;
   } | null;
   /** Null if ha can not send and watch the packets of one interface here. */
   readonly packets: Packets | null;
@@ -40,6 +42,12 @@ export interface Network {
   openIcmp6(): Promise<IcmpSocket | string | null>;
   /** Null if only programs can list, add and remove addresses. */
   openAddresses(): Promise<KernelAddresses | null>;
+}
+
+export interface AddressRemover {
+  readonly manager: string;
+  /** The setting that prevents it. */
+  readonly hint: string;
 }
 
 /** What is wrong with an interface. Null if it has carrier, undefined if this is unknown. */

@@ -79,6 +79,13 @@ export const ipKind: ResourceKind<IpResource> = defineType({
   needs: (_, {facts}) => ({
     programs: [(facts.platform ?? 'linux') === 'linux' ? 'ip' : 'ifconfig', 'ping'],
   }),
+  checkHost(resources, {addressRemovers}, report) {
+    for (const [device, {manager, hint}] of addressRemovers ?? []) {
+      const first = resources.find((one) => one.device === device && !one.encap);
+      const message = `${manager} removes the service addresses when it configures ${device} again`;
+      if (first !== undefined) report('HA_CONF_ADDRESS_MANAGED', first.place, message, hint);
+    }
+  },
   faultInside: () => null,
   // The checksum does not include the interface, because its name may differ between nodes.
   digest: ({name, prefix}) => [name, prefix ?? '-'],
