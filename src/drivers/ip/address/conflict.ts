@@ -3,7 +3,8 @@
  * parallel: ARP, which firewalls do not block, and ping, which also reaches hosts behind a router.
  *
  * For an address in the interface's own subnet, ARP is conclusive, because every host there must
- * reply to ARP. If no host replies, the address is free, and the check does not wait for ping.
+ * reply to ARP. If no host replies, the address is free, and the check does not wait for ping. Where
+ * the network replies for every address, its reply says nothing, and ping has the last word.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -15,6 +16,7 @@ import {arpProbe, arpQuestion, claimant, type Bytes} from '../../kit/network/nei
 import {neighboursOn} from '../../kit/network/neighbours.ts';
 import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
+import {probeCount, probeGapMs, whoAnswers} from './questions.ts';
 
 export interface ConflictQuestion {
   readonly address: IpAddress;
@@ -40,12 +42,7 @@ export interface ConflictQuestion {
  */
 export type Conflict = string | null;
 
-/**
- * The conflict check sends `probeCount` ARP requests. After each request it waits `probeGapMs` for
- * a reply, and meanwhile polls the socket every `lookMs`.
- */
-export const probeCount = 3;
-export const probeGapMs = 200;
+/** The pause between two reads of the socket, ms. */
 const lookMs = 20;
 const pingSeconds = 1;
 /**
@@ -85,7 +82,7 @@ async function settle(
     if (found === null) return arpSettles;
     // Ping has found a host. Wait briefly for its ARP reply too, so that the error message can name
     // its MAC address.
-    const byMac = await Deadline.in(probeGapMs).race(byArp, null);
+    const byMac = await Deadline.in(pingSeconds * 1_000).race(byArp, null);
     return byMac ?? found;
   });
   return Promise.race([arpSettles, pingFinds]);
@@ -93,7 +90,7 @@ async function settle(
 
 /**
  * Uses ARP to find the host that has the address. Returns null if no host replied, or undefined if
- * no request could be sent.
+ * no request could be sent, or only a proxy has replied.
  */
 async function askByArp(question: ConflictQuestion): Promise<Conflict | undefined> {
   const {address, on, signal, log} = question;
@@ -117,7 +114,7 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
       if (fault === null) sent += 1;
       else log(`arp probe not sent on ${on.name}: ${fault}`);
       const claimed = await listen(socket, {own, address, signal});
-      if (claimed !== null) return `${claimed} answered on ${on.name}`;
+      if (claimed !== null) return await weigh(claimed, question);
     }
     // Nobody answered. This means that the address is free (null) only if at least one ARP request
     // was sent. Otherwise the result is unknown (undefined).
@@ -125,6 +122,19 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
   } finally {
     socket.close();
   }
+}
+
+async function weigh(claimed: string, question: ConflictQuestion): Promise<string | undefined> {
+  const {address, on, signal, log} = question;
+  const {owners, proxies} = await whoAnswers(on, address, signal);
+  const owner = proxies.includes(claimed) ? owners[0] : claimed;
+  if (owner !== undefined) return `${owner} answered on ${on.name}`;
+  log(proxyLine(claimed, on));
+  return undefined;
+}
+
+export function proxyLine(hardware: string, {name}: Interface): string {
+  return `${hardware} answers on ${name} for every address, so its answer is no conflict`;
 }
 
 /**

@@ -37,14 +37,17 @@ import {interfaceReady, plainlyReady} from '../ready.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import {defineDriver, type DefinedDriver} from '../../kit/act.ts';
 import type {ActContext} from '../../kit/context.ts';
-import type {Placement} from '../../../base/os/parts/network.ts';
+import type {KnownPlacement, Placement} from '../../../base/os/parts/network.ts';
 import {system} from '../../../base/os/system.ts';
-import {probeCount} from './conflict.ts';
+import {proxyLine} from './conflict.ts';
+import {probeCount, whoAnswers} from './questions.ts';
 
 /** Pause between two checks of a tentative IPv6 address, or of an interface that is down, ms. */
 const lookMs = 50;
 /** The longest wait for an interface, ms. */
 const interfaceMsMax = 60_000;
+/** So long an address waits for the host's own one, which must be the first of its network, ms. */
+const hostAddressMs = 1_000;
 /** The time limit for resolving a name before its start, ms. */
 const earlyNameMs = 2_000;
 const ofServicesMax = 16_384;
@@ -80,6 +83,8 @@ class IpDriver {
   readonly #searches: Searches;
   /** The addresses that were probed. They come and go, so no other may rely on their routes. */
   readonly #ofServices = new Set<string>();
+  /** The prefix with which each address was added, by `ipname`. */
+  readonly #prefixes = new Map<string, number>();
 
   constructor(host: DriverHost) {
     this.#host = host;
@@ -131,9 +136,9 @@ class IpDriver {
     return commandsFor({address, prefix, device, label, isCovered}, action);
   }
 
-  async start(resource: IpResource, context: ActContext): Promise<Untimed> {
-    if (resource.encap) return this.#startInside(resource, context);
-    if (context.patient === true) await untilUsable(resource, context);
+  async start(written: IpResource, context: ActContext): Promise<Untimed> {
+    if (written.encap) return this.#startInside(written, context);
+    const resource = context.patient === true ? await this.#whenUsable(written, context) : written;
     const found = await this.#find(resource, context);
     if (typeof found === 'string') return refused(found);
     const {address, held} = found;
@@ -153,10 +158,35 @@ class IpDriver {
     const isCovered = isCoveredOn(on, {address, prefix}, this.#ofServices);
     const isAlone =
       resumes || (await this.#monitor.isFree(resource, address, {...context, waits: false}));
-    const act = {host: this.#host, resource, context};
-    const added = await addAddress(act, on, {address, prefix, device, label, isCovered, isAlone});
-    if (added.kind !== 'done') return added;
-    return this.#settle(resource, {address, on, prefix}, context);
+    if (this.#prefixes.size < ofServicesMax) this.#prefixes.set(resource.name, prefix);
+    const place = {address, prefix, device, label, isCovered, isAlone};
+    return this.#add(resource, {on, place}, context);
+  }
+
+  /**
+   * A restart of the network takes the address away, and for a moment also the interface and the
+   * host's own address. If that one stays away, the result has the prefix of the last start.
+   */
+  async #whenUsable(resource: IpResource, context: ActContext): Promise<IpResource> {
+    const address = await this.#addressOf(resource, context);
+    if (typeof address === 'string') return resource;
+    const wait = Deadline.in(Math.min(interfaceMsMax, context.deadline.leftMs / 2));
+    const prefix = resource.prefix ?? this.#prefixes.get(resource.name) ?? null;
+    const isSingle = prefix === address.bytes.length * 8;
+    let forHost: Deadline | null = null;
+    for (let looks = 0; !wait.isOver && !context.signal.aborted; looks += 1) {
+      const interfaces = await readInterfaces();
+      if (typeof interfaces === 'string') break;
+      const on = interfaces.find((one) => one.name === resource.device);
+      if (on !== undefined && interfaceFault(resource, on) === null) {
+        if (guessPrefix(on, address) !== null) break;
+        forHost ??= Deadline.in(isSingle ? 0 : hostAddressMs);
+        if (prefix !== null && forHost.isOver) return {...resource, prefix};
+      }
+      if (looks === 0) context.log(`waiting for ${resource.device}`);
+      await sleep(lookMs);
+    }
+    return resource;
   }
 
   /** While another node may have the addresses, only a planned move asks the network. */
@@ -260,16 +290,15 @@ class IpDriver {
     return removeHeld({host: this.#host, resource, context}, found);
   }
 
-  /**
-   * Completes a start after the address was added to the interface. Waits until it is certain that
-   * no other host has the address, then announces it.
-   */
-  async #settle(
+  /** Adds the address, waits until it is certain that no other host has it, and announces it. */
+  async #add(
     resource: IpResource,
-    added: {readonly address: IpAddress; readonly on: Interface; readonly prefix: number},
+    {on, place}: {readonly on: Interface; readonly place: KnownPlacement},
     context: ActContext,
   ): Promise<Untimed> {
-    const {address, on, prefix} = added;
+    const added = await addAddress({host: this.#host, resource, context}, on, place);
+    if (added.kind !== 'done') return added;
+    const {address, prefix} = place;
     const state = address.family === 6 ? await untilSettled(address, context) : 'ok';
     if (state === 'tentative') {
       return {
@@ -282,6 +311,13 @@ class IpDriver {
     if (state === 'duplicate') {
       const held = {address, prefix, state, secondary: false} as const;
       const removed = await this.#remove(resource, context, {at: on, held});
+      if (removed.kind === 'done' && place.isAlone !== true) {
+        const {owners, proxies} = await whoAnswers(on, address, context.signal);
+        if (owners.length === 0 && proxies.length > 0) {
+          context.log(proxyLine(proxies[0]!, on));
+          return this.#add(resource, {on, place: {...place, isAlone: true}}, context);
+        }
+      }
       const taken =
         `${address.text} is already up on another host (found by IPv6 duplicate address ` +
         'detection)';
@@ -310,19 +346,6 @@ function seatOf(
   if (on === undefined || fault !== null) return fault ?? '';
   const prefix = resource.prefix ?? guessPrefix(on, address);
   return prefix === null ? noPrefix : {on, prefix};
-}
-
-/** A restart of the network takes the address away, and the interface for a moment too. */
-async function untilUsable(resource: IpResource, context: ActContext): Promise<void> {
-  const wait = Deadline.in(Math.min(interfaceMsMax, context.deadline.leftMs / 2));
-  for (let looks = 0; !wait.isOver && !context.signal.aborted; looks += 1) {
-    const interfaces = await readInterfaces();
-    if (typeof interfaces === 'string') return;
-    const on = interfaces.find((one) => one.name === resource.device);
-    if (interfaceFault(resource, on) === null) return;
-    if (looks === 0) context.log(`waiting for ${resource.device}`);
-    await sleep(lookMs);
-  }
 }
 
 async function untilSettled(

@@ -10,16 +10,14 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import type {IpResource} from './type.ts';
 import type {Expectation} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {sameAddress, sameNetwork, type IpAddress} from '../../../base/common/ip-address.ts';
+import {sameAddress, type IpAddress} from '../../../base/common/ip-address.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
-import {probeCount, probeGapMs} from './conflict.ts';
+import {openQuestions, probeCount, probeGapMs, senderOn, whoAnswers} from './questions.ts';
+import type {Questions} from './questions.ts';
 import {findAddress, type Interface} from '../../kit/network/interfaces.ts';
-import {neighboursOn, type Neighbours} from '../../kit/network/neighbours.ts';
+import {neighboursOn} from '../../kit/network/neighbours.ts';
 import {kernelAddresses} from '../../kit/network/read-interfaces.ts';
 import type {ActContext} from '../../kit/context.ts';
-import type {LinkSocket} from '../../../base/os/parts/sockets.ts';
-import {system} from '../../../base/os/system.ts';
-import {arpQuestion, claimant, type Bytes} from '../../kit/network/neighbour-packets.ts';
 
 const turnMs = 20;
 /** So many questions are sent in a turn. That is enough for `watchesMax` addresses. */
@@ -92,7 +90,12 @@ export class AddressMonitor {
     await holder.told;
     if (holder.hardware === null) return null;
     const found = await this.#await(watch, excuseOf(holder), {...context, endMs});
-    return typeof found === 'string' ? null : found.hardware;
+    if (typeof found === 'string') return null;
+    const on = (await kernelAddresses())?.interfaces()?.find(({name}) => name === resource.device);
+    if (on === undefined) return found.hardware;
+    const {owners, proxies} = await whoAnswers(on, watch.address!, context.signal);
+    if (!proxies.includes(found.hardware)) return found.hardware;
+    return owners.find((one) => holder.hardware?.includes(one) === false) ?? null;
   }
 
   /**
@@ -220,14 +223,6 @@ export class AddressMonitor {
   }
 }
 
-/** A host may ignore a question from outside of its network. */
-function senderOn(on: Interface, address: IpAddress): IpAddress | null {
-  const near = on.addresses.find(
-    (one) => one.state === 'ok' && sameNetwork(one.address, address, one.prefix),
-  );
-  return near?.address ?? null;
-}
-
 /** True if the start rests on the node's own word that it has stopped the service. */
 function hasLetGo(node: NodeName, {proof, gone = [], left = [], forced}: ActContext): boolean {
   return proof !== undefined && forced !== true && (!gone.includes(node) || left.includes(node));
@@ -238,93 +233,6 @@ function excuseOf(holder: Holder): Excuse {
 }
 
 const never: Excuse = () => false;
-
-// Asks the hosts of a network who has an address, by ARP or by neighbour discovery. These are
-// ordinary questions, so another node that is about to add the address takes them for no rival.
-
-/** A host has an address, or is about to add it. */
-interface Claim {
-  readonly bytes: Bytes;
-  readonly hardware: string;
-}
-
-interface Questions {
-  /** False if the question was not sent. */
-  ask(address: IpAddress): boolean;
-  /** `isWhole` is false if so many packets have come that some may be lost. */
-  read(): {readonly claims: readonly Claim[]; readonly isWhole: boolean};
-  close(): void;
-}
-
-/** So many packets are read at once. */
-const packetsMax = 128;
-/** The types and options of neighbour discovery (RFC 4861). */
-const [solicitation, advertisement, senderOption, targetOption] = [135, 136, 1, 2];
-const optionsAt = 24;
-
-/** `sender` is an address of the interface. Null if the system gives no socket. */
-async function openQuestions(
-  {index, own, everybody}: Neighbours,
-  sender: IpAddress,
-): Promise<Questions | null> {
-  const {packets} = system.network;
-  const isIpv4 = sender.family === 4;
-  const socket = await (isIpv4
-    ? packets?.openArp(index, everybody)
-    : packets?.openIcmpv6(index, sender.bytes));
-  if (socket === undefined || socket === null || typeof socket === 'string') return null;
-  const question = (bytes: Bytes): Uint8Array =>
-    isIpv4 ? arpQuestion(own, sender.bytes, bytes) : neighbourSolicitation(own, bytes);
-  return {
-    ask: ({bytes}) => socket.send(question(bytes)) === null,
-    read: () => readFrom(socket, (packet) => (isIpv4 ? arpClaim : ipv6Claim)(packet, own)),
-    close: () => socket.close(),
-  };
-}
-
-function readFrom(
-  socket: LinkSocket,
-  claimIn: (packet: Uint8Array) => Claim | null,
-): ReturnType<Questions['read']> {
-  const claims: Claim[] = [];
-  for (let count = 0; count < packetsMax; count += 1) {
-    const packet = socket.receive();
-    if (packet === null) return {claims, isWhole: true};
-    const claim = claimIn(packet);
-    if (claim !== null) claims.push(claim);
-  }
-  return {claims, isWhole: false};
-}
-
-function arpClaim(packet: Uint8Array, own: Bytes): Claim | null {
-  const addressAt = (at: number): Bytes => [...packet.subarray(at, at + 4)];
-  const sender = addressAt(8 + own.length);
-  const bytes = sender.some((byte) => byte !== 0) ? sender : addressAt(12 + 2 * own.length);
-  const hardware = claimant(packet, own, bytes);
-  return hardware === null ? null : {bytes, hardware};
-}
-
-/** The kernel fills in the checksum. An option is padded before the address, to 8 bytes. */
-function neighbourSolicitation(own: Bytes, address: Bytes): Uint8Array {
-  const packet = new Uint8Array(optionsAt + Math.ceil((2 + own.length) / 8) * 8);
-  packet[0] = solicitation;
-  packet.set([...address, senderOption, (packet.length - optionsAt) / 8], 8);
-  packet.set(own, packet.length - own.length);
-  return packet;
-}
-
-/** The answer to a question to all hosts always has the option with the hardware address. */
-function ipv6Claim(packet: Uint8Array, own: Bytes): Claim | null {
-  if (packet[0] !== advertisement) return null;
-  for (let at = optionsAt; (packet[at + 1] ?? 0) > 0; at += packet[at + 1]! * 8) {
-    if (packet[at] !== targetOption) continue;
-    const end = at + packet[at + 1]! * 8;
-    const bytes = [...packet.subarray(end - own.length, end)];
-    const hardware = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join(':');
-    return {bytes: [...packet.subarray(8, optionsAt)], hardware};
-  }
-  return null;
-}
 
 // The questions about one address and the answers to them, and what they prove at a given time.
 
