@@ -26,7 +26,7 @@ export interface Grounds {
   readonly forced?: boolean;
   /** For a start: true if a living node may have data that the local copy lacks. */
   readonly behind?: boolean;
-  /** For a restart: true if no other node could run the service, so that failing helps nobody. */
+  /** For a restart: true if it had better wait than fail, as where no other node could go on. */
   readonly patient?: boolean;
   /** For a probe: true if `record` names no copy. */
   readonly alone?: boolean;

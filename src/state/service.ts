@@ -134,6 +134,8 @@ export interface ServiceRuntime {
    * and when it was last restarted.
    */
   readonly restarts: Map<ResourceId, {readonly count: number; readonly atMs: number}>;
+  /** Of addresses, by other programs. Only engine/resources/removed-addresses.ts changes it. */
+  readonly removals: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
   /**
@@ -173,7 +175,13 @@ export interface ServiceRuntime {
   /** When to look again at the parents or the children. */
   relativesDueMs?: number;
   takenOverAtMs: number | null;
+  /** When a takeover was last left out of the damping, because it was given back. */
+  forgivenMs?: number;
   dual: boolean;
+  /** True if this node was cut off or paused since it last heard all others while it ran here. */
+  wasAway?: boolean;
+  /** True if it has taken a new epoch in the present conflict: engine/service/seniority.ts. */
+  hasOutbid?: boolean;
   dirty: boolean;
   /**
    * The data of the service as it was last saved, as text. If the current data differs, it is saved
@@ -216,7 +224,7 @@ export interface RunningPlan {
 
 /** An action for some resources, which does not change the state of the service. */
 export interface SidePlan extends RunningPlan {
-  readonly purpose: 'standby' | 'part' | 'rest' | 'claim' | 'resume';
+  readonly purpose: 'standby' | 'part' | 'rest' | 'claim' | 'resume' | 'address';
   readonly rids: readonly ResourceId[];
   /** The operator's command that is waiting for this action to finish. */
   readonly order: {readonly id: number; readonly actor: string} | null;

@@ -34,21 +34,17 @@ describe('a service that two nodes have', () => {
   });
 
   const alone = {disk: 'none', serviceClass: 'none'} as const;
-  pairTest(
-    'as the network was split is stopped on the first when it heals',
-    alone,
-    async (pair) => {
-      await pair.start();
-      await pair.untilRuns('node1', 'node2');
-      await pair.cluster.network.isolate('node2');
-      await pair.untilState('node2', 'STARTED');
-      expect(pair.holders()).toEqual(['node1', 'node2']);
-      await pair.cluster.network.heal();
-      await pair.untilRuns('node2', 'node1');
-      expect(pair.holders()).toEqual(['node2']);
-      expect(pair.starts()).toEqual(['node1', 'node2']);
-    },
-  );
+  pairTest('as the network was split stays on the first when it heals', alone, async (pair) => {
+    await pair.start();
+    await pair.untilRuns('node1', 'node2');
+    await pair.cluster.network.isolate('node2');
+    await pair.untilState('node2', 'STARTED');
+    expect(pair.holders()).toEqual(['node1', 'node2']);
+    await pair.cluster.network.heal();
+    await pair.untilRuns('node1', 'node2');
+    expect(pair.holders()).toEqual(['node1']);
+    expect(pair.starts()).toEqual(['node1', 'node2']);
+  });
 });
 
 describe('the process that reads and writes the shared disk', () => {

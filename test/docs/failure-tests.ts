@@ -85,10 +85,7 @@ export const failureTests: Readonly<Record<string, readonly (readonly [string, s
   F24: [['test/cluster/fence.test.ts', 'while it lives fences or is fenced: exactly one is left']],
   F29: [['test/cluster/etcd.test.ts', 'that is gone stops nothing, and proves nothing']],
   F30: [
-    [
-      'test/cluster/rejoin.test.ts',
-      'as the network was split is stopped on the first when it heals',
-    ],
+    ['test/cluster/rejoin.test.ts', 'as the network was split stays on the first when it heals'],
   ],
   F37: [['test/cluster/partition.test.ts', 'that forget the groups are heard by copies']],
   F38: [

@@ -176,6 +176,7 @@ export const reasons = {
   'commits-waiting': 'the primary confirms no writes, because it waits for a standby',
   'restart-pending': 'a new program or setting takes effect only with a restart',
   'stray-address': "a service's address is configured on a node where the service does not run",
+  'address-removed': 'another program has removed an address, which is added again',
   'restarting-resource': 'a resource is down and is being restarted on this node',
   'standby-started': 'a standby resource was down on this node and is being started',
   'standby-failed': 'a standby resource can not be started here',

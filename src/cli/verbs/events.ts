@@ -15,6 +15,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {askJournal} from '../output/journals.ts';
 import {printLines} from '../terminal/print.ts';
 import {misuse} from '../command-line/usage.ts';
+import {repairs} from '../../operator/status/history/episodes.ts';
 
 /** The folder of the journal, below the state directory. */
 const journalFolder = 'journal';
@@ -46,7 +47,7 @@ export async function events(invocation: Invocation): Promise<number> {
  */
 function isHistory({kind, cause, data}: EventRecord): boolean {
   if (cause.reason === 'service-renamed') return true;
-  if (kind === 'plan') return cause.reason === 'restarting-resource';
+  if (kind === 'plan') return repairs.has(cause.reason);
   if (kind === 'plan-end') return data['kind'] !== 'done';
   return ['transition', 'verdict', 'judged', 'command', 'failback', 'alarm'].includes(kind);
 }

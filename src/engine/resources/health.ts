@@ -26,7 +26,7 @@ export const unansweredLooks = 3;
  */
 export function noteHealth(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // The service is being repaired or stopped. The next probe shows the result.
-  if (service.plan !== null) return;
+  if (service.plan !== null || service.side?.purpose === 'address') return;
   const configs = new Map(service.config.resources.map((one) => [one.rid, one]));
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);

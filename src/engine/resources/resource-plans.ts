@@ -52,6 +52,7 @@ export function beginSide(
     force: true,
     stale,
     resumes: side.purpose === 'resume',
+    patient: side.purpose === 'address',
     ...toldRoles(engine, service),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',

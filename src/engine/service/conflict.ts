@@ -1,7 +1,7 @@
 /**
- * Handles a service that runs on two nodes (docs/safety.md, D20). The older instance is stopped,
- * and the newer one keeps running. A service of class `data` is frozen on both nodes instead,
- * because the copies of the data may differ and only an operator can choose one.
+ * Handles a service that runs on two nodes (docs/safety.md, D20). The instance with the lower epoch
+ * is stopped. A service of class `data` is frozen on both nodes instead, because the copies of the
+ * data may differ and only an operator can choose one.
  */
 
 import {announceService} from '../../state/claims.ts';
@@ -13,14 +13,21 @@ import {isHandsOff} from './moved-by-hand.ts';
 import {abortPlan} from './plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {patienceMs} from '../../ownership/fresh-probe.ts';
-import {cedeOwnership, setFreeze} from '../../ownership/epoch.ts';
+import {cedeOwnership, setFreeze, takeOwnership} from '../../ownership/epoch.ts';
+import type {Reading} from '../../ownership/evidence.ts';
+import {endAbsence, forgiveTakeover, isSenior, noteAbsence} from './seniority.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
 
 /**
  * Handles the case that another node also runs the service. Returns true if this node gives way, by
  * freezing or stopping the service here.
  */
-export function resolveConflict(engine: Engine, service: ServiceRuntime): boolean {
+export function resolveConflict(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: Reading,
+): boolean {
+  noteAbsence(engine, service, reading);
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
   // After a freeze, the reported states may be outdated, because somebody may have moved the
   // service by hand. Wait a limited time for our own probe before deciding on a conflict. A
@@ -29,7 +36,8 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   if (awaitsProbe && patienceMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
-    service.dual = false;
+    service.dual = service.hasOutbid = false;
+    endAbsence(engine, service, reading);
     return false;
   }
   const {peer, claim} = rival;
@@ -47,6 +55,11 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
     freezeDual(engine, service, peer);
     return true;
   }
+  if (!outranks(engine, service, rival) && isSenior(engine, service, rival)) {
+    takeOwnership(service);
+    [service.hasOutbid, service.dual] = [true, false];
+    persistChanged(engine, service);
+  }
   if (outranks(engine, service, rival)) {
     announceOnce(engine, service, peer);
     return false;
@@ -56,10 +69,12 @@ export function resolveConflict(engine: Engine, service: ServiceRuntime): boolea
   const why = cause(
     'higher-epoch',
     `the service is also ${claim.state} on ${peer.name}, and that instance has priority ` +
-      `(epoch ${claim.epoch}; a later start has a higher epoch). This node stops its own instance`,
+      `(epoch ${claim.epoch}). This node stops its own instance`,
   );
   notice(engine, 'alarm', service, why);
   cedeOwnership(service, claim.epoch);
+  service.dual = service.hasOutbid = false;
+  forgiveTakeover(engine, service);
   announceService(engine, service);
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
@@ -87,7 +102,7 @@ function announceOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
     kind: 'alarm',
     service: service.config.name,
     cause: why,
-    data: {peer: peer.name},
+    data: {peer: peer.name, ...(service.hasOutbid === true && {keptAs: service.epoch})},
   });
   notice(engine, 'alarm', service, why);
   announceService(engine, service);

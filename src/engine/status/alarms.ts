@@ -8,6 +8,7 @@ import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import {isHeld} from '../../ownership/arbiter-right.ts';
+import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, roleAlarms} from './health-alarms.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
 import {hasQuorum, isCountedOut, majorityOf} from '../../ownership/quorum.ts';
@@ -26,6 +27,8 @@ import {tooOldText} from '../../base/common/too-old.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {standsBy} from '../service/removed.ts';
 import {heirsOf, olderAlarm} from './inventory-view.ts';
+
+const ofResources = [healthAlarms, roleAlarms, removalAlarms];
 
 export function refreshAlarms(engine: Engine): void {
   const standing = standingAlarms(engine);
@@ -111,7 +114,7 @@ function standingAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     if (down !== null) standing.set(key, down);
     addOfService(standing, engine, service);
     addOfRivals(standing, engine, service);
-    for (const alarm of [...healthAlarms(engine, service), ...roleAlarms(engine, service)]) {
+    for (const alarm of ofResources.flatMap((alarmsOf) => alarmsOf(engine, service))) {
       standing.set(`${alarm.code}/${service.config.name}`, alarm);
     }
     const older = olderAlarm(engine, service);

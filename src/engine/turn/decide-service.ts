@@ -45,6 +45,7 @@ import {tendInstance} from '../clones/retire.ts';
 import {obeyOrders} from '../orders/obey-service.ts';
 import {noteSpared} from '../proof/spared.ts';
 import {readyDueMs} from '../readiness/ask.ts';
+import {tendRestoring} from '../resources/removed-addresses.ts';
 import {tendBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {awaitClients} from '../placement/reach.ts';
@@ -65,7 +66,8 @@ export function lookAt(engine: Engine, service: ServiceRuntime, reading: Reading
   if (tendRecord(engine, service) && service.plan === null) lookAgain(engine, service);
   tendBid(engine, service);
   if (tendSuspension(engine, service, reading)) return settleOrders(engine, service);
-  if (resolveConflict(engine, service)) return tendFailback(engine, service);
+  tendRestoring(engine, service);
+  if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
 
   expireHandOver(engine, service);
   switch (service.state) {

@@ -10,6 +10,7 @@ import {sendEvent} from '../service/machine.ts';
 import {partEnded} from '../resources/parts.ts';
 import {lookAnew} from '../service/plans.ts';
 import {resumeEnded} from '../resources/suspension.ts';
+import {restoringEnded} from '../resources/removed-addresses.ts';
 import {claimEnded} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
@@ -79,6 +80,7 @@ export function onPlanResult(
     else if (service.side.purpose === 'rest') restEnded(engine, service, ended);
     else if (service.side.purpose === 'claim') claimEnded(engine, service, ended);
     else if (service.side.purpose === 'resume') resumeEnded(engine, service, ended);
+    else if (service.side.purpose === 'address') restoringEnded(engine, service, ended);
     else standbyEnded(engine, service, ended);
     return;
   }

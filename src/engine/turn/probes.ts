@@ -30,6 +30,7 @@ import {isFoundStopped, isHandsOff, onFoundRunning, stopRemains} from '../servic
 import {tendFailedStop} from '../service/failed-stop.ts';
 import {runnerOf} from '../service/orders.ts';
 import {owesStop} from '../service/owed-stop.ts';
+import {restoreAddresses} from '../resources/removed-addresses.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isReviewing} from './stall.ts';
@@ -100,7 +101,7 @@ export function onProbeResult(
   }
   markDirty(engine, service);
   if (service.plan !== null) return;
-  if (service.side?.purpose === 'part' || service.side?.purpose === 'resume') {
+  if (['part', 'resume', 'address'].includes(service.side?.purpose ?? '')) {
     // Some resources are being started or stopped right now, so the probe result is unreliable.
     // Only check for the urgent case that another node has taken a resource, such as a disk.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
@@ -149,6 +150,7 @@ function judgeProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       if (onResourceLost(engine, service, probe)) return;
       if (isFoundStopped(engine, service, probe)) return;
       if (service.told.isFound) service.told.noteFound(!isKnownToAll(engine, service));
+      if (restoreAddresses(engine, service, probe)) return;
       if (needsRepair(service, probe, believed.state)) onResourceDown(engine, service, probe);
       else service.waiting = heldCause(service);
       return;
@@ -250,6 +252,7 @@ function takeBroken(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     );
     notice(engine, 'warning', service, why);
     sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: why});
+    if (restoreAddresses(engine, service, probe)) return true;
     if (needsRepair(service, probe, 'unknown')) onResourceDown(engine, service, probe);
     return true;
   }

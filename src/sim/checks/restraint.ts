@@ -55,6 +55,9 @@ export class Restraint implements Observer {
    * Takeovers in progress: the node has decided to take over, but the service is not running yet.
    */
   readonly #taking = new Set<string>();
+  /** When the last takeover was given back, and when the last one that did not count for that. */
+  readonly #givenBack = new Map<string, number>();
+  readonly #forgiven = new Map<string, number>();
 
   constructor(ledger: Ledger, report: Report) {
     this.#ledger = ledger;
@@ -70,6 +73,7 @@ export class Restraint implements Observer {
     this.#fenced.delete(node);
     for (const {name} of this.#ledger.world.config.services) {
       this.#drop(`${node}/${name}`);
+      this.#forgiven.delete(`${node}/${name}`);
     }
   }
 
@@ -99,7 +103,10 @@ export class Restraint implements Observer {
     if (kind === 'command') this.#drop(`${node}/${service}`);
     else if (kind === 'verdict' && data['decision'] === 'take') {
       this.#checkDamping(node, service, {atMs, proof: String(data['proof'])});
+    } else if (kind === 'alarm' && 'keptAs' in data) {
+      this.#noteState(node, service, {to: 'STARTED', atMs});
     } else if (kind === 'transition') {
+      if (cause.reason === 'higher-epoch') this.#givenBack.set(`${node}/${service}`, atMs);
       if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
       // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
       // for example, if a restarted daemon finds the service already running.
@@ -130,7 +137,10 @@ export class Restraint implements Observer {
         if (other === node) since?.clear();
         else since?.set(node, this.#ledger.turn);
       }
-      if (this.#taking.has(key)) this.#taken.set(key, {atMs, since: new Map()});
+      if (this.#taking.has(key)) {
+        this.#taken.set(key, {atMs, since: new Map()});
+        this.#givenBack.delete(key);
+      }
     }
     if (to !== 'STARTING') this.#taking.delete(key);
   }
@@ -147,8 +157,14 @@ export class Restraint implements Observer {
     const ledger = this.#ledger;
     const sinceMs = atMs - taken.atMs;
     // The factor tolerates clock drift.
-    if (sinceMs >= ledger.world.config.timing.dampingMs * 0.998) return;
+    const windowMs = ledger.world.config.timing.dampingMs * 0.998;
+    if (sinceMs >= windowMs) return;
     if (isExcused(undamped, {ledger, node, service: ledger.first(service), proof, taken})) return;
+    const [backMs, lastMs = -Infinity] = [this.#givenBack.get(key), this.#forgiven.get(key)];
+    if (backMs !== undefined && (backMs === lastMs || backMs - lastMs >= windowMs)) {
+      this.#forgiven.set(key, backMs);
+      return;
+    }
     const text = `the service was taken over twice within ${Math.round(sinceMs)} ms`;
     this.#report({rule: 'L3', node, service, text});
   }

@@ -71,6 +71,8 @@ export const plannedReasons: ReadonlySet<string> = new Set([
   'not-a-member',
   'surplus-instance',
 ]);
+/** The reasons of the plans that bring a resource back while its service stays STARTED. */
+export const repairs: ReadonlySet<string> = new Set(['restarting-resource', 'address-removed']);
 const leaseEnds = ['lease-lost', 'guard-suspended'];
 /** These stop all services of a node, which is one incident. */
 const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', ...leaseEnds]);
@@ -245,12 +247,15 @@ class Reader {
     const before = track.absences.at(-1);
     if (kind === 'transition') this.#ofTransition(record, track);
     else if (kind === 'verdict') this.#ofVerdict(record, track);
-    else if (kind === 'plan' && cause.reason === 'restarting-resource') {
+    else if (kind === 'plan' && repairs.has(cause.reason)) {
       if (this.#clones.goesOn(record)) this.#begin(record, {records: [record]});
       else if (before === undefined) this.#away(record, track);
-    } else if (kind === 'plan-end' && before?.episode.why === 'restarting-resource') {
+    } else if (kind === 'plan-end' && before !== undefined && repairs.has(before.episode.why)) {
       end(track, timeOf(record), data['kind'] === 'done' ? node : null);
       track.failedRestart = before.to === null ? before : undefined;
+    } else if (cause.reason === 'dual-active' && typeof data['keptAs'] === 'number') {
+      Object.assign(track, {runsOn: node, epoch: data['keptAs']});
+      track.displaced.delete(node);
     } else if (data['code'] === 'CLIENTS_CUT_OFF') this.#ofClients(record, track);
     else if (data['code'] === 'DOWN' && data['raised'] === true && before !== undefined) {
       this.#fail(record, track);

@@ -41,7 +41,7 @@ export function incidentsOf(
 }
 
 /** During these outages a service stays STARTED. */
-const whileStarted = new Set(['restarting-resource', 'clients-cut-off']);
+const whileStarted = new Set(['restarting-resource', 'address-removed', 'clients-cut-off']);
 
 function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
   const idle = new Set(instances.map(({service}) => service));

@@ -112,6 +112,9 @@ function tell(record: EventRecord): Told {
         ? {tone: 'plain', title: `${node} renames a service`}
         : null;
     case 'plan':
+      if (cause.reason === 'address-removed') {
+        return {tone: 'warn', title: `${node} adds an address of ${record.service ?? ''} again`};
+      }
       return cause.reason === 'restarting-resource'
         ? {tone: 'warn', title: `${node} restarts a resource of ${record.service ?? ''}`}
         : null;

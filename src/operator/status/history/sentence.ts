@@ -27,7 +27,7 @@ export function sentenceOf(episode: Episode): string {
     const own = absences.filter((one) => one.to === to);
     const hasRun = episode.first.data['from'] !== 'STARTING';
     const again = hasRun && own.every(({from}) => from === to) ? ' again' : '';
-    add(to, why === 'restarting-resource' ? 'restarted it' : `started ${names(own)}${again}`);
+    add(to, entry(repaired, why) ?? `started ${names(own)}${again}`);
   }
   const done = [...deeds].map(([who, what]) => `${who} ${what.join(' and ')}`).join(', ');
   const children = absences.filter(({isChild}) => isChild);
@@ -78,6 +78,7 @@ const causes: Readonly<Record<string, string>> = {
   'resource-failed': '{what} failed on {node}',
   'monitor-freezestop': '{what} failed on {node} and was frozen',
   'restarting-resource': 'A resource of {what} failed on {node}',
+  'address-removed': 'Another program removed an address of {what} on {node}',
   'track-failed': 'A check of {what} failed on {node}',
   'reservation-lost': '{node} lost its hold on the disks of {what}',
   'higher-epoch': '{what} ran on two nodes, and {node} gave way',
@@ -88,6 +89,8 @@ const causes: Readonly<Record<string, string>> = {
   'stop-failed': '{what} failed to stop on {node}',
   'service-down': '{what} stayed down although it should run',
 };
+
+const repaired = {'restarting-resource': 'restarted it', 'address-removed': 'added it again'};
 
 const ordered: Readonly<Record<string, string>> = {
   switch: '{who} ordered {what} to move from {node}',
