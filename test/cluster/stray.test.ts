@@ -46,5 +46,18 @@ describe('a stray address', () => {
     await untilBothSay(pair, null);
     expect(await pair.node('node1').must(['ip', '-o', 'addr'])).toContain(address);
     expect(pair.starts()).toEqual(['node1']);
+
+    // Where the service runs, each removal is undone, also if the interface is down for a moment.
+    const node1 = pair.node('node1');
+    const restart = `ip link set eth0 down; ${removal}; sleep 0.5; ip link set eth0 up`;
+    for (const line of [removal, restart, removal]) {
+      await node1.must(['sh', '-c', line]);
+      await waitFor('the address is back', async () =>
+        (await node1.must(['ip', '-o', 'addr'])).includes(address),
+      );
+    }
+    await untilBothSay(pair, null);
+    expect(pair.starts()).toEqual(['node1']);
+    expect(await pair.must('node1', 'events')).toContain('address-removed');
   });
 });

@@ -27,7 +27,9 @@ export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolea
   const {plan, side, ordered, handTo, leftover, freezeAfterStart, dual} = service;
   const isAsked = [...orders.values()].some((order) => order.service === service.config.name);
   const isPlanned = plan !== null && !plan.repair;
-  const isActive = isPlanned || side !== null || ordered.kind !== null || leftover !== null;
+  // An address may wait for an interface that stays down.
+  const isBeside = side !== null && side.purpose !== 'address';
+  const isActive = isPlanned || isBeside || ordered.kind !== null || leftover !== null;
   const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
   return isAsked || isActive || isChanging || moves.length > 0;
 }

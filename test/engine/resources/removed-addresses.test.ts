@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
+import {isBusy} from '../../../src/engine/service/held.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {Desk, clusterConfig, freeze, node1, startedHere, web} from '../rig.ts';
 
@@ -49,6 +50,8 @@ describe('an address that was removed', () => {
     expect(look(desk, 'down', 'down')).toEqual(['start ip#1']);
     expect(desk.take()).toContain('record plan address-removed');
     expect(look(desk, 'down', 'down')).toEqual([]);
+    // The service could still follow its clients to another node.
+    expect(isBusy(desk.engine, desk.engine.services[0]!)).toBe(false);
     desk.finish('done');
     look(desk, 'up');
     comesBack(desk);
