@@ -21,7 +21,7 @@ export async function addressRemover(device: string, root = ''): Promise<Address
   const file = /^NETWORK_FILE=(.+)$/m.exec(link)?.[1];
   if (file !== undefined && !(await keepsForeign(root, file))) {
     const dropIn = `/etc/systemd/network/${basename(file)}.d/ha.conf`;
-    const hint = `Write [Network] and KeepConfiguration=static into ${dropIn}, then type: networkctl reload`;
+    const hint = `Write [Network] and KeepConfiguration=static into ${dropIn}.`;
     return {manager: 'systemd-networkd', hint};
   }
   const state = await textOf(`${root}/run/NetworkManager/devices/${index}`);

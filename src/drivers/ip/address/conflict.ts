@@ -3,8 +3,8 @@
  * parallel: ARP, which firewalls do not block, and ping, which also reaches hosts behind a router.
  *
  * For an address in the interface's own subnet, ARP is conclusive, because every host there must
- * reply to ARP. If no host replies, the address is free, and the check does not wait for ping. Where
- * the network replies for every address, its reply says nothing, and ping has the last word.
+ * reply to ARP. If no host replies, the address is free, and the check does not wait for ping.
+ * Where the network replies for every address, its reply says nothing, and ping has the last word.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
