@@ -388,7 +388,6 @@ export function addService(
     failback: createFailback(facts.failback),
     tracking: createTracking(),
     restarts: new Map(),
-    removals: {timesMs: [], failed: 0, seenUp: new Set()},
     fallback: null,
     told: new Announcement(),
     ordered: new StartOrder(),

@@ -135,7 +135,7 @@ export interface ServiceRuntime {
    */
   readonly restarts: Map<ResourceId, {readonly count: number; readonly atMs: number}>;
   /** Of addresses, by other programs. Only engine/resources/removed-addresses.ts changes it. */
-  readonly removals: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
+  removals?: {timesMs: readonly number[]; failed: number; readonly seenUp: Set<ResourceId>};
   /** The other node that ran the service when the standby resources were last checked. */
   activePeer: NodeName | null;
   /**

@@ -33,7 +33,7 @@ export function restoreAddresses(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  const {removals, config} = service;
+  const [removals, {config}] = [removalsOf(service), service];
   const rids = removedIn(service, probe);
   if (rids.length === 0) removals.failed = 0;
   if (rids.length === 0 || removals.failed >= triesMax) return false;
@@ -61,7 +61,7 @@ export function restoreAddresses(
 
 /** An address that was never here has not been removed: a new one, or an optional one. */
 function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly ResourceId[] {
-  const {seenUp} = service.removals;
+  const {seenUp} = removalsOf(service);
   return service.config.resources.flatMap((resource) => {
     const {rid, optional, standby, encap, disabled, starts} = resource;
     if (!isPlainAddress(resource) || encap || disabled || !starts) return [];
@@ -84,7 +84,7 @@ export function restoringEnded(
   service: ServiceRuntime,
   {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
 ): void {
-  const {removals} = service;
+  const removals = removalsOf(service);
   const isDone = outcome.kind === 'done';
   if (isDone) removals.failed = 0;
   else if (!side.aborted) removals.failed += outcome.refusedBy === undefined ? 1 : triesMax;
@@ -93,7 +93,12 @@ export function restoringEnded(
   if (!isDone) notice(engine, 'warning', service, why);
 }
 
-function isRestless({nowMs}: Engine, {removals: {timesMs}}: ServiceRuntime): boolean {
+function removalsOf(service: ServiceRuntime): NonNullable<ServiceRuntime['removals']> {
+  return (service.removals ??= {timesMs: [], failed: 0, seenUp: new Set()});
+}
+
+function isRestless({nowMs}: Engine, {removals}: ServiceRuntime): boolean {
+  const timesMs = removals?.timesMs ?? [];
   return timesMs.length === restless.count && nowMs - timesMs[0]! < restless.withinMs;
 }
 
