@@ -77,7 +77,8 @@ function othersNear(on: Interface, address: IpAddress): readonly Bytes[] {
   const size = 2 ** Math.min(8, Math.max(3, hostBits));
   const first = address.bytes.at(-1)! - (address.bytes.at(-1)! % size);
   const known = [address, ...on.addresses.map((one) => one.address)].map(({bytes}) => bytes.join());
-  const all = Array.from({length: size - 2}, (_, at) => address.bytes.with(-1, first + 1 + at));
+  const start = address.bytes.slice(0, -1);
+  const all = Array.from({length: size - 2}, (_, at) => [...start, first + 1 + at]);
   const left = all.filter((bytes) => !known.includes(bytes.join()));
   while (left.length > othersMax) left.splice(randomInt(left.length), 1);
   return left;
